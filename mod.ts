@@ -4,6 +4,7 @@
  * **Run pipelines**
  * - {@link copy} copies between files, databases and buckets.
  * - {@link runOnce} runs a pipeline to the end of its input.
+ * - {@link chain} builds such a pipeline from an iterable and closures, with their types.
  * - {@link RouterServer} keeps pipelines running.
  * - {@link Pipeline} is the type of a pipeline. {@link OnceStage} adds your own data and code.
  *
@@ -52,6 +53,8 @@ export type {
   CopyResult,
   TargetColumn,
 } from "./lib/command/copy/copy_result.ts";
+export { chain } from "./lib/command/once/typed_chain.ts";
+export type { AsJson, Chain } from "./lib/command/once/typed_chain.ts";
 export { runOnce } from "./lib/command/once/run_once.ts";
 export type {
   OncePipeline,

@@ -1,5 +1,6 @@
 /** Lists, replays and discards dead letters. */
 import { requiredString } from "../lib/base/options.ts";
+import { withViews } from "../lib/data/plain_views.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import { onlyItem } from "../lib/net/only_item.ts";
 import { reopened } from "../lib/net/reopening.ts";
@@ -15,8 +16,25 @@ import type {
 } from "../proto/messages/dead_letters.ts";
 import { lettersService } from "../proto/services.ts";
 import { Client } from "./client.ts";
+import {
+  type ReceivedRecord,
+  type RecordInit,
+  withPayload,
+} from "./records.ts";
 
 const { methods } = lettersService;
+
+/** A `DeadLetter` whose record has `json` and `text`. */
+export interface ReceivedLetter extends DeadLetter {
+  /** The record as it entered the stage that failed. If `omittedBytes` is set, only its id. */
+  record?: ReceivedRecord | undefined;
+}
+
+/** A dead letter to store. */
+export interface LetterInit extends Omit<MessageInit<DeadLetter>, "record"> {
+  /** The record as it entered the stage that failed. */
+  readonly record?: RecordInit | undefined;
+}
 
 /** Options of `DeadLetterClient.list`. */
 export interface ListLettersOptions extends CallOptions {
@@ -79,16 +97,18 @@ export class DeadLetterClient extends Client {
   list(
     filter: MessageInit<DeadLetterFilter> = {},
     { pageSize = 0, pageToken = "", ...call }: ListLettersOptions = {},
-  ): AsyncIterable<DeadLetter> {
+  ): AsyncIterable<ReceivedLetter> {
     const { transport } = this, request = { filter, pageSize, pageToken };
     let progressed = false;
-    async function* rest(call: () => CallOptions): AsyncGenerator<DeadLetter> {
+    async function* rest(
+      call: () => CallOptions,
+    ): AsyncGenerator<ReceivedLetter> {
       progressed = false;
       const letters = transport.stream(methods.list, onlyItem(request), call());
       for await (const letter of letters) {
         request.pageToken = letter.deadLetterId;
         progressed = true;
-        yield letter;
+        yield received(letter);
         if (pageSize > 0 && --request.pageSize === 0) return;
       }
     }
@@ -99,11 +119,13 @@ export class DeadLetterClient extends Client {
   async get(
     deadLetterId: string,
     { nodeId, ...options }: GetLetterOptions = {},
-  ): Promise<DeadLetter> {
-    return await this.call(
-      methods.get,
-      { deadLetterId: requiredString("deadLetterId", deadLetterId), nodeId },
-      options,
+  ): Promise<ReceivedLetter> {
+    return received(
+      await this.call(
+        methods.get,
+        { deadLetterId: requiredString("deadLetterId", deadLetterId), nodeId },
+        options,
+      ),
     );
   }
 
@@ -130,10 +152,13 @@ export class DeadLetterClient extends Client {
 
   /** Stores dead letters of stages that run elsewhere. Resolves when all are on disk. */
   async keep(
-    letters: readonly MessageInit<DeadLetter>[],
+    letters: readonly LetterInit[],
     options?: CallOptions,
   ): Promise<void> {
-    await this.call(methods.keep, { letters }, options);
+    const request = {
+      letters: Array.isArray(letters) ? letters.map(sent) : letters,
+    };
+    await this.call(methods.keep, request, options);
   }
 
   /** The routers of the cluster. Rejects with Unimplemented if the router is too old to reach the others. */
@@ -159,4 +184,16 @@ export class DeadLetterClient extends Client {
   ): Promise<DeadLetterStats> {
     return await this.call(methods.stats, { filter }, options);
   }
+}
+
+function received(letter: DeadLetter): ReceivedLetter {
+  const { record } = letter;
+  return record ? { ...letter, record: withViews(record) } : letter;
+}
+
+/** The codec reports what is no dead letter. */
+function sent(letter: LetterInit): LetterInit {
+  if (!letter?.record) return letter;
+  const record = withPayload(letter.record);
+  return record === letter.record ? letter : { ...letter, record };
 }

@@ -75,7 +75,9 @@ export type {
 export { DeadLetterClient } from "./dead_letter_client.ts";
 export type {
   GetLetterOptions,
+  LetterInit,
   ListLettersOptions,
+  ReceivedLetter,
   ReplayOptions,
 } from "./dead_letter_client.ts";
 export { ReplayStatus } from "../proto/messages/dead_letters.ts";
@@ -224,6 +226,7 @@ export type {
   Record,
   RecordBatch,
   RecordId,
+  ServiceIdentity,
   Watermark,
 } from "../proto/messages/common.ts";
 export type { Duration, Timestamp } from "../proto/messages/google.ts";

@@ -1,17 +1,18 @@
 /** Records as a program gives them to a client, and gets them back. */
-import { invalidArgument, notAccepted } from "../lib/base/errors.ts";
+import { invalidArgument, messageOf, notAccepted } from "../lib/base/errors.ts";
 import { log } from "../lib/base/log.ts";
 import { ByteWriter } from "../lib/data/byte_writer.ts";
 import { UnwritableValue } from "../lib/data/json_digits.ts";
 import { writeJson } from "../lib/data/json_writer.ts";
 import type { PayloadViews } from "../lib/data/payload_views.ts";
+import { isChangedInput, settled } from "../lib/data/plain_views.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordBatch } from "../proto/messages/common.ts";
 
 /** One unit of data on the way from a source to sinks. The same as `Record`, whose name hides a type of TypeScript. */
 export type ConveyorRecord = Record;
 
-/** A record to send. If it has no `payload`, its `json` or its `text` becomes the payload. */
+/** A record to send. If it has no `payload`, its `json` or its `text` becomes the payload. So does a changed view of a received record. */
 export interface RecordInit extends MessageInit<ConveyorRecord> {
   /** The payload as a JSON value. A `bigint` keeps all digits. */
   readonly json?: unknown;
@@ -30,16 +31,14 @@ export interface RecordBatchInit
 export interface ReceivedRecord extends ConveyorRecord, Partial<PayloadViews> {}
 
 const encoder = new TextEncoder();
-const warned = { ofBoth: false };
+/** A program makes the same mistake for each record. */
+const warned = new Set<string>();
 
 /** The record with the payload that its `json` or `text` stands for. Later checks report what is no record. */
 export function withPayload(record: RecordInit): RecordInit {
   if (typeof record !== "object" || record === null) return record;
+  if (record.payload !== undefined) return withChange(record);
   if (!("json" in record || "text" in record)) return record;
-  if (record.payload !== undefined) {
-    warnOfBoth(record);
-    return record;
-  }
   const { json, text, ...rest } = record;
   if (text === undefined) {
     return json === undefined ? record : { ...rest, payload: jsonBytes(json) };
@@ -69,17 +68,26 @@ export function batchWithPayloads(batch: RecordBatchInit): RecordBatchInit {
     : batch;
 }
 
-/** Released programs may send other fields beside a payload, so the payload wins. */
-function warnOfBoth(record: RecordInit): void {
-  if (warned.ofBoth) return;
-  const ignored = Object.keys(record).find((name) =>
-    name === "json" || name === "text"
-  );
-  if (!ignored) return;
-  warned.ofBoth = true;
-  log.warn(
-    `Ignoring "${ignored}" of a record that has a payload. To send it, set "payload" to undefined`,
-  );
+/** Released programs may send other fields beside a payload. So the payload wins, unless a program has changed a view of it. */
+function withChange(given: RecordInit): RecordInit {
+  let record;
+  try {
+    record = settled(given);
+  } catch (error) {
+    throw notAccepted("record", messageOf(error));
+  }
+  if (record !== given) return record;
+  const ignored = ("json" in record || "text" in record) &&
+    Object.keys(record).find((name) => name === "json" || name === "text");
+  const warning = ignored
+    ? `Ignoring "${ignored}" of a record that has a payload. To send it, set "payload" to undefined`
+    : isChangedInput(record) &&
+      'Ignoring a change inside "json" of the input of a stage. To send it, write { ...record, payload: undefined, json: record.json }';
+  if (warning && !warned.has(warning)) {
+    warned.add(warning);
+    log.warn(warning);
+  }
+  return record;
 }
 
 function jsonBytes(json: unknown): Uint8Array {

@@ -1,9 +1,17 @@
 /**
  * Gives the record of a service or a client the views that a function stage has. The record stays a
- * plain object, because programs pass it to libraries that refuse or skip instances of classes.
+ * plain object, because programs pass it to libraries that refuse or skip instances of classes. That
+ * rules out views on a prototype, which would cost a tenth of the time.
+ *
+ * A change of a view must survive `{ ...record }`, which copies only the payload. So the payload leads to its views:
+ *
+ *   record.json.total = 4       notes the views under the payload {"total":3}
+ *   copy = { ...record, key }   has the same payload
+ *   settled(copy)               finds the views, and gives the payload {"total":4}
  */
 import type { Record } from "../../proto/messages/common.ts";
 import { ByteWriter } from "./byte_writer.ts";
+import { markAfter } from "./cell_marks.ts";
 import {
   defineField,
   type Output,
@@ -22,17 +30,33 @@ const bytes = Object.getOwnPropertyDescriptor(ViewedRecord.prototype, "bytes")!;
 const text = accessorOf("text");
 const json = accessorOf("json");
 
+/** The views that a program has read, by their payload. */
+const readViews = new WeakMap<object, ViewedRecord>();
+
+/** Released programs pass the input of a stage to a client, and get the payload sent as it has arrived. */
+class StageInput extends ViewedRecord {}
+
 /** A copy of `given` with views. They are not enumerable, so a spread or a comparison does not see them. */
 export function withViews(given: Record): PlainRecord {
+  return viewedBy(ViewedRecord, given);
+}
+
+/** As `withViews`, for a transform or a callback. A change counts only for the record that it returns. */
+export function asStageInput(given: Record): PlainRecord {
+  return viewedBy(StageInput, given);
+}
+
+function viewedBy(Views: typeof ViewedRecord, given: Record): PlainRecord {
   const record = { ...given };
-  Object.defineProperty(record, views, { value: new ViewedRecord(record) });
+  Object.defineProperty(record, views, { value: new Views(record) });
   Object.defineProperty(record, "bytes", bytes);
   Object.defineProperty(record, "text", text);
   return Object.defineProperty(record, "json", json) as PlainRecord;
 }
 
 /** Makes the changed view of an output its payload. */
-export function withoutViews(output: Output, origin: PlainRecord): Output {
+export function withoutViews(given: Output, origin: PlainRecord): Output {
+  const output = settled(given);
   const own = (output as Partial<PlainRecord>)[views];
   const viewed = own ? Object.assign(own, output) : output;
   const payload = encoded(ViewedRecord.payloadOf(viewed, origin[views]));
@@ -41,11 +65,44 @@ export function withoutViews(output: Output, origin: PlainRecord): Output {
   return isSame ? output : { ...output, payload, key };
 }
 
+/** A record of `withViews`, or a copy of one, with its changed view as its payload. Throws a TypeError for a bad change. */
+export function settled<Given extends Output>(record: Given): Given {
+  const viewed = readViews.get(record.payload as object);
+  if (!viewed || viewed instanceof StageInput) return record;
+  const copy = { ...record };
+  const payload = encoded(ViewedRecord.payloadOf(copy, viewed)) as Uint8Array;
+  const { json: _json, text: _text, bytes: _bytes, ...fields } = copy;
+  const cells = typeof fields.cells === "string" &&
+    markAfter(fields.cells, record.payload as Uint8Array, payload);
+  return { ...fields, payload, ...cells && { cells } } as Given;
+}
+
+/** As `settled`, and with plain fields only, because a function stage takes each own view for a change. */
+export function asFunctionOutput(output: Output): Output {
+  return settled(views in output ? { ...output } : output);
+}
+
+/** True if `record` is the input of a stage, or a copy of it, and has a changed view. */
+export function isChangedInput(record: Output): boolean {
+  const viewed = record instanceof ViewedRecord
+    ? record
+    : readViews.get(record.payload as object);
+  if (!viewed) return false;
+  try {
+    return ViewedRecord.payloadOf({ ...record }, viewed) !== record.payload;
+  } catch {
+    return true;
+  }
+}
+
 function accessorOf(name: "text" | "json"): PropertyDescriptor {
   return {
     configurable: true,
     get(this: PlainRecord): unknown {
-      return this[views][name];
+      const viewed = this[views], { payload } = viewed;
+      // All empty payloads can be one object.
+      if (payload.length > 0) readViews.set(payload, viewed);
+      return viewed[name];
     },
     set(value: unknown): void {
       defineField(this, name, value);

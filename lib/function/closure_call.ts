@@ -6,6 +6,7 @@ import { ByteWriter } from "../data/byte_writer.ts";
 import { endAnswer, type Exception } from "../data/function_answer.ts";
 import { functionBatchBytesMax, functionBatchMsMax } from "./sandbox/limits.ts";
 import { outputsOf, type ViewedRecord } from "../data/payload_views.ts";
+import { asFunctionOutput } from "../data/plain_views.ts";
 import { configOf, RecordCodec } from "./sandbox/record_codec.ts";
 
 type Closure = (
@@ -30,7 +31,9 @@ export async function callClosure(
       let returned = codec.isNotice ? record : closure(record, context);
       if (returned instanceof Promise) returned = await returned;
       const outputs = outputsOf(returned);
-      for (const output of outputs) codec.write(out, output, record);
+      for (const output of outputs) {
+        codec.write(out, asFunctionOutput(output), record);
+      }
       if (outputs.length !== 1) exceptions.push([tried, outputs.length]);
     } catch (error) {
       out.length = start;

@@ -1,6 +1,6 @@
 /** Serves a stream of records as a source that a router pulls from. */
 import type { MessageInit } from "../../proto/codec.ts";
-import type { ConveyorRecord } from "../../clients/records.ts";
+import type { RecordInit } from "../../clients/records.ts";
 import type { Watermark } from "../../proto/messages/common.ts";
 import type { RecordAck } from "../../proto/messages/source.ts";
 import { sourceService } from "../../proto/services.ts";
@@ -50,10 +50,11 @@ export interface PullStart {
 
 /**
  * Yields records from the start of the pull, in order within each partition. Each needs its `id`.
+ * Without a `payload`, its `json` or its `text` is sent.
  */
 export type SourceFunction = (
   start: PullStart,
-) => AsyncIterable<MessageInit<ConveyorRecord>>;
+) => AsyncIterable<RecordInit>;
 
 /** A source with more than one function. */
 export interface SourceHandlers {

@@ -31,9 +31,9 @@ import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
 import { encodableResults } from "./encodable_results.ts";
 import {
+  asStageInput,
   type PlainRecord,
   withoutViews,
-  withViews,
 } from "../data/plain_views.ts";
 import {
   heldBack,
@@ -205,7 +205,7 @@ function oneByOne(
       { concurrency, order, acceptsNotTried, call },
       async (record) => {
         try {
-          const viewed = withViews(record);
+          const viewed = asStageInput(record);
           return resultOf(record, await transform(viewed, context), viewed);
         } catch (error) {
           // The record is not to blame, so the router must wait instead of making it a dead letter.
@@ -225,7 +225,7 @@ function together(
   requiredFunction("transform.transformBatch", transformBatch);
   return async (records, config, { signal }, acceptsNotTried) => {
     try {
-      const viewed = records.map(withViews);
+      const viewed = records.map(asStageInput);
       const outputs = await transformBatch(viewed, { config, signal });
       if (outputs.length !== viewed.length) {
         throw new TypeError(

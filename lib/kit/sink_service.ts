@@ -42,13 +42,14 @@ export function sinkHandlers(
   >,
   exactlyOnce: boolean,
   flushes: SinkFlush = flushesOf(sink, report),
+  viewed: typeof withViews = withViews,
 ): Handlers<SinkServiceMethods> {
   const write = (
     given: readonly Record[],
     options: WriteOptions | undefined,
     call: CallContext,
   ): Promise<Outcome[]> => {
-    const records = given.map(withViews);
+    const records = given.map(viewed);
     const context = { options, signal: call.signal };
     if (sink.writeBatch) {
       return flushes.during(writeTogether(sink.writeBatch, records, context));

@@ -4,6 +4,7 @@
  * it, unless the source has `waitsAtLargeRecord`.
  */
 import { recordBytes } from "../../clients/record_bytes.ts";
+import { withPayload } from "../../clients/records.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type {
   Record,
@@ -177,7 +178,8 @@ async function* wanted(
 ): AsyncGenerator<Yielded, void, void> {
   for await (const item of source) {
     if (!Array.isArray(item)) requireSourceId(item);
-    if (Array.isArray(item) || isWanted(partitions, item)) yield item;
+    if (Array.isArray(item)) yield item;
+    else if (isWanted(partitions, item)) yield withPayload(item);
   }
 }
 

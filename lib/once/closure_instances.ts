@@ -3,6 +3,7 @@ import { sinkService } from "../../proto/services.ts";
 import { abortable } from "../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
 import { systemScheduler } from "../base/scheduler.ts";
+import { asStageInput } from "../data/plain_views.ts";
 import type { SinkContext } from "../kit/serve_sink.ts";
 import type { FunctionRecord, RecordFunction } from "../kit/serve_transform.ts";
 import { sinkHandlers } from "../kit/sink_service.ts";
@@ -36,6 +37,8 @@ export function sinkInstance(
     },
     { id, concurrency: 1, order: "key", report: () => {} },
     false,
+    undefined,
+    asStageInput,
   );
   const { request, response } = sinkService.methods.writeBatch;
   const call = limited(async (bytes, context) =>

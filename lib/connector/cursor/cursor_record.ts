@@ -1,9 +1,8 @@
 /** The records of a source whose position is not a sequence number. */
-import type { MessageInit } from "../../../proto/codec.ts";
-import type { ConveyorRecord } from "../../../clients/records.ts";
+import type { RecordInit } from "../../../clients/records.ts";
 
 /** A record with its position. The kit numbers it. Of `id`, only `idempotencyKey` counts. */
-export type CursorRecord = MessageInit<ConveyorRecord> & {
+export type CursorRecord = RecordInit & {
   /**
    * The position after this record: an LSN, a page token, a file and a byte. It should also name
    * its topic, table or file. The idempotency key is made from it. If the records of a page

@@ -53,7 +53,11 @@ interface Leadership {
   readonly sweeper: LeaseSweeper;
 }
 
-/** The leases, as one node sees them. */
+/**
+ * The leases, as one node sees them. Only a router creates them, and their members can change.
+ *
+ * @internal
+ */
 export class LeaseKeeper {
   readonly #replicated: ReplicatedState;
   readonly #leader: LeaseLeaderPort;

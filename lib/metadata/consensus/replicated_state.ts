@@ -13,7 +13,11 @@ import type { StateEvent } from "../state/types.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import type { Metadata } from "./metadata.ts";
 
-/** The state, and the method to change it. */
+/**
+ * The state, and the method to change it. Only a router creates it, and its members can change.
+ *
+ * @internal
+ */
 export class ReplicatedState {
   /** The state as this node knows it. */
   readonly state: State;

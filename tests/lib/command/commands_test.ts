@@ -98,7 +98,7 @@ Deno.test("each part of a command is listed by its own path, and ctl reads all a
 Deno.test("the library loads the reader of pipeline files and the steps of once only for a call", () => {
   assertEquals(
     loadedBy("mod.ts").filter((path) =>
-      /^lib\/(command\/(?!once\/run_once|copy\/copy(_result)?\.)|apply\/(?!admin_client))|^yaml$|forms\/pipeline/
+      /^lib\/(command\/(?!once\/(run_once|typed_chain)|copy\/copy(_result)?\.)|apply\/(?!admin_client))|^yaml$|forms\/pipeline/
         .test(path)
     ),
     [],
