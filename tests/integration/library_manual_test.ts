@@ -1,4 +1,4 @@
-/** The programs of docs/tasks/library.md, each in a folder outside the checkout. library_test.ts runs the first. */
+/** The programs of the two pages of the library, each in a folder outside the checkout. library_test.ts runs the first. */
 import { assertEquals, assertLessOrEqual } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import {
@@ -12,7 +12,8 @@ import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
 
-const [, load, router, clients] = blocksOf("docs/tasks/library.md", "ts");
+const [, table, load, sum, clients] = blocksOf("docs/tasks/library.md", "ts");
+const [router] = blocksOf("docs/reference/library.md", "ts");
 
 function outputOf(folder: string, program: string): Promise<string> {
   Deno.writeTextFileSync(`${folder}/main.ts`, program);
@@ -21,7 +22,30 @@ function outputOf(folder: string, program: string): Promise<string> {
   );
 }
 
-Deno.test("a million objects pass a closure into SQLite in 350 MiB", () =>
+Deno.test("copy() loads a table twice, and its error counts a refused row", () =>
+  inFolder(async (folder) => {
+    Deno.writeTextFileSync(`${folder}/orders.csv`, "id,zip\n1,10115\n");
+    for (const _ of [1, 2]) {
+      assertEquals(await outputOf(folder, table!), "1 []\n");
+    }
+    Deno.writeTextFileSync(`${folder}/orders.csv`, "id,zip\n1,10115\n2,a,b\n");
+    assertEquals(await outputOf(folder, table!), "1 refused\n");
+    const database = new DatabaseSync(`${folder}/shop.db`);
+    const rows = database.prepare("select * from orders").all();
+    database.close();
+    assertEquals(rows.map(Object.values), [[1, "10115"]]);
+  }));
+
+Deno.test("an iterable reaches a callback and a file", () =>
+  inFolder(async (folder) => {
+    assertEquals(await outputOf(folder, sum!), "14 true 0\n");
+    assertEquals(
+      Deno.readTextFileSync(`${folder}/orders.jsonl`),
+      '{"id":1,"total":9}\n{"id":2,"total":5}\n',
+    );
+  }));
+
+Deno.test("a million objects pass two closures into SQLite in 350 MiB", () =>
   inFolder(async (folder) => {
     // Deno's own memory for compiling the modules must not count.
     await outputOf(

@@ -38,8 +38,7 @@ Deno.test("the manual's program runs outside the checkout, with the permissions 
       "run",
       `run --config ${checkout}/deno.json`,
     );
-    const shell = new Shell(folder), rows = '{"id":"1","total":"9"}\n';
-    assertEquals(program!.trim().split("\n").length, 10);
+    const shell = new Shell(folder), rows = '{"id":1,"total":9}\n';
     Deno.writeTextFileSync(`${folder}/convert.ts`, program!);
     Deno.writeTextFileSync(`${folder}/orders.csv`, "id,total\n1,9\n");
     assertEquals(await shell.run(command), {

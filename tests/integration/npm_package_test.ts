@@ -319,17 +319,21 @@ END
 }
 
 async function useLibrary(user: Shell, node: string): Promise<void> {
-  const [program] = blocksOf("docs/tasks/library.md", "ts");
+  const [program, , , sum] = blocksOf("docs/tasks/library.md", "ts");
   const [command] = blocksOf("docs/tasks/library.md", "sh");
   await user.output(`cat > convert.ts <<'END'\n${program}END
     printf 'id\n7\n' > orders.csv; cp convert.ts convert.js`);
   assertEquals(
     await user.output(`${command}cat orders.jsonl`),
-    '1\n{"id":"7"}\n',
+    '1\n{"id":7}\n',
+  );
+  assertEquals(
+    await user.output(`cat > convert.ts <<'END'\n${sum}END\n${command}`),
+    "14 true 0\n",
   );
   assertStringIncludes(
     (await user.run(`${node} convert.js`)).stderr,
-    "Cannot run a pipeline under Node.js",
+    "Cannot copy under Node.js",
   );
   await using router = await serve(user, node);
   assertEquals(
