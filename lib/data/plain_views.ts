@@ -30,8 +30,30 @@ const bytes = Object.getOwnPropertyDescriptor(ViewedRecord.prototype, "bytes")!;
 const text = accessorOf("text");
 const json = accessorOf("json");
 
-/** The views that a program has read, by their payload. */
-const readViews = new WeakMap<object, ViewedRecord>();
+/** Its subclass adds private fields to `target`. */
+class Extension {
+  constructor(target: object) {
+    return target;
+  }
+}
+
+/** The views that a program has read, in a private field of their payload. A WeakMap would take 0.4 µs a record. */
+class ReadViews extends Extension {
+  #viewed: ViewedRecord | undefined;
+
+  static add(viewed: ViewedRecord): void {
+    const { payload } = viewed;
+    // All empty payloads can be one object.
+    if (!(payload instanceof Uint8Array) || payload.length === 0) return;
+    (#viewed in payload ? payload : new ReadViews(payload)).#viewed = viewed;
+  }
+
+  static of({ payload }: Output): ViewedRecord | undefined {
+    return payload instanceof Uint8Array && #viewed in payload
+      ? payload.#viewed
+      : undefined;
+  }
+}
 
 /** Released programs pass the input of a stage to a client, and get the payload sent as it has arrived. */
 class StageInput extends ViewedRecord {}
@@ -67,7 +89,7 @@ export function withoutViews(given: Output, origin: PlainRecord): Output {
 
 /** A record of `withViews`, or a copy of one, with its changed view as its payload. Throws a TypeError for a bad change. */
 export function settled<Given extends Output>(record: Given): Given {
-  const viewed = readViews.get(record.payload as object);
+  const viewed = ReadViews.of(record);
   if (!viewed || viewed instanceof StageInput) return record;
   const copy = { ...record };
   const payload = encoded(ViewedRecord.payloadOf(copy, viewed)) as Uint8Array;
@@ -84,9 +106,7 @@ export function asFunctionOutput(output: Output): Output {
 
 /** True if `record` is the input of a stage, or a copy of it, and has a changed view. */
 export function isChangedInput(record: Output): boolean {
-  const viewed = record instanceof ViewedRecord
-    ? record
-    : readViews.get(record.payload as object);
+  const viewed = record instanceof ViewedRecord ? record : ReadViews.of(record);
   if (!viewed) return false;
   try {
     return ViewedRecord.payloadOf({ ...record }, viewed) !== record.payload;
@@ -99,9 +119,8 @@ function accessorOf(name: "text" | "json"): PropertyDescriptor {
   return {
     configurable: true,
     get(this: PlainRecord): unknown {
-      const viewed = this[views], { payload } = viewed;
-      // All empty payloads can be one object.
-      if (payload.length > 0) readViews.set(payload, viewed);
+      const viewed = this[views];
+      ReadViews.add(viewed);
       return viewed[name];
     },
     set(value: unknown): void {

@@ -16,7 +16,7 @@ Deno.test("mod.ts exports the types that its constructors take", () => {
   )
     .filter((text) => /^\w+/.exec(text)![0] in library)
     .flatMap((text) =>
-      /^ {2}constructor\(([^]*?)\) \{$/m.exec(text)?.[1]!.match(
+      /^ {2}constructor\(([^]*?)\) \{$/m.exec(text)?.[1]?.match(
         /\b[A-Z]\w+/g,
       ) ?? []
     );
