@@ -156,3 +156,25 @@ for (let seed = testSeed; seed < testSeed + Number(Deno.args[0] ?? 4); seed++) {
     assertEquals([cluster.staleKeys, cluster.gaps], [[], []]);
   });
 }
+
+Deno.test("a sink that was never reached has processed no record after a handover", async () => {
+  configureLog({ level: "CRITICAL" });
+  try {
+    const cluster = new Cluster({ seed: 1, load: "changes", source: "topic" });
+    const { world, store } = cluster;
+    store.isDown = true;
+    await world.until("a holder", () => cluster.holder !== undefined);
+    const first = cluster.holder!;
+    const report = () =>
+      first.flow.report(cluster.planOf(cluster.names!).config.id)!.stages
+        .get("store")!;
+    await world.until("records", () => report().buffered > 0);
+    first.process.pause();
+    await world.until("a handover", () => (cluster.holder ?? first) !== first);
+    first.process.resume();
+    await world.until("the withdrawal", () => report().buffered === 0);
+    assertEquals([store.applied, report().processed], [[], 0]);
+  } finally {
+    configureLog();
+  }
+});

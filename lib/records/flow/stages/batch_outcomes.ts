@@ -44,21 +44,24 @@ export class BatchOutcomes {
     run.settle(batch.slotsOf(done));
   }
 
-  /** Makes dead letters and drops records after a failure. */
-  giveUp({ deadLetters, dropped }: NextStep): void {
-    const batch = this.#batch;
-    for (const position of deadLetters) {
+  /** Makes dead letters and drops records after a failure. Returns the number of dead letters. */
+  giveUp({ deadLetters, dropped }: NextStep): number {
+    const batch = this.#batch, positions = [...deadLetters];
+    for (const position of positions) {
       batch.statuses[position] = RecordStatus.Done;
       this.#stage.deadLetters.add(
         batch.buffer(position),
         batch.indexes[position]!,
         batch.failures.get(position)!,
-        batch.attempts[position]!,
-        batch.firstFailureMs.get(position),
+        {
+          attempts: batch.attempts[position]!,
+          firstFailureMs: batch.firstFailureMs.get(position),
+        },
       );
     }
     if (dropped.length > 0) noteMissed(this.#stage, batch.slotsOf(dropped));
     this.#end(dropped, "dropped");
+    return positions.length;
   }
 
   /** Settles records that need no further call. */

@@ -20,7 +20,15 @@ import type { StageScope } from "./stage_scope.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
 
+interface Tried {
+  readonly attempts: number;
+  /** In ms since the epoch. */
+  readonly firstFailureMs: number | undefined;
+}
+
 interface Waiting {
+  /** True if the record counts as processed only when it is stored. Until then it would pass for a written one. */
+  readonly isUncounted: boolean;
   readonly slot: number;
   readonly sinceMs: number | undefined;
   readonly deadLetter: FailedRecord;
@@ -63,14 +71,14 @@ export class DeadLetterQueue {
     return this.#trouble;
   }
 
-  /** Makes record `i` of `buffer` a dead letter. `firstFailureMs` is in ms since the epoch. */
+  /** Makes record `i` of `buffer` a dead letter. `tried` is set if the record has failed in a lane. */
   add(
     buffer: RecordBuffer,
     i: number,
     failure: Failure,
-    attempts = 0,
-    firstFailureMs?: number,
+    tried?: Tried,
   ): void {
+    const { attempts = 0, firstFailureMs } = tried ?? {};
     const { run, settings } = this.#stage;
     const nowMs = run.context.ports.clock.nowMs();
     const slot = buffer.slots[i]!;
@@ -96,7 +104,9 @@ export class DeadLetterQueue {
     };
     this.#bytes += bytesOf(deadLetter);
     run.context.budget.addDerived(bytesOf(deadLetter));
-    this.#waiting.push({ slot, sinceMs: buffer.queuedMs, deadLetter });
+    const isUncounted = tried !== undefined && settings.kind !== "relay";
+    const sinceMs = buffer.queuedMs;
+    this.#waiting.push({ slot, sinceMs, deadLetter, isUncounted });
     this.#put();
   }
 
@@ -172,6 +182,7 @@ export class DeadLetterQueue {
     this.#waiting = this.#waiting.slice(batch.length);
     this.#failures = 0;
     this.#trouble = undefined;
+    counters.processed += batch.filter((it) => it.isUncounted).length;
     counters.deadLettered += batch.length;
     run.context.counters.deadLettered += batch.length;
     for (const { slot, deadLetter } of batch) {

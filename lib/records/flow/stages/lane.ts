@@ -194,8 +194,9 @@ export class Lane<Kind extends ServedKind> {
     if (this.busy || !this.#calls.some(isSkipped)) return;
     this.#retries?.endInquiry();
     if (this.#isAhead) this.#dropAnswer();
-    this.#outcomes.skip(Uint32Array.from(this.#calls.takeOut(isSkipped)));
-    this.#finish();
+    const skipped = Uint32Array.from(this.#calls.takeOut(isSkipped));
+    this.#outcomes.skip(skipped);
+    this.#finish(skipped.length);
     if (this.#calls.isEmpty) this.#resume();
   }
 
@@ -393,18 +394,19 @@ export class Lane<Kind extends ServedKind> {
 
   /** Makes dead letters and drops records after a failure. Returns the pause before the next call. */
   #follow(step: NextStep): Pause | undefined {
-    this.#outcomes.giveUp(step);
-    this.#finish();
+    this.#finish(this.#outcomes.giveUp(step));
     return step.pause;
   }
 
-  /** Counts and forwards finished records. */
-  #finish(): void {
+  /** Counts and forwards finished records. `uncounted` of them were skipped, or are dead letters that are not stored yet. */
+  #finish(uncounted = 0): void {
     const { counters, settings } = this.#stage;
     const { count } = this.batch;
     const done = count - this.#calls.count;
     // Records at another sidecar are counted there.
-    if (settings.kind !== "relay") counters.processed += done - this.#done;
+    if (settings.kind !== "relay") {
+      counters.processed += done - this.#done - uncounted;
+    }
     this.#done = done;
     const turns = this.#supply?.turns;
     if (turns) turns.pass();

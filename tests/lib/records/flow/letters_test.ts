@@ -118,15 +118,17 @@ Deno.test("Flow acks a failed record when its dead letter is stored, and blocks 
   world.time.pass(10_000);
   assertEquals(source.acks, []);
   assert(world.callsOf("archive").length <= 2, "nothing more is sent");
-  const { trouble, buffered } = world.flow.report("orders")!.stages
-    .get("archive")!;
+  const report = () => world.flow.report("orders")!.stages.get("archive")!;
+  const { trouble, buffered, processed } = report();
   assertEquals(trouble?.code, "RESOURCE_EXHAUSTED");
-  assertEquals(buffered, 100);
+  // A processed record that is no stored dead letter would be shown as written.
+  assertEquals([buffered, processed], [100, 0]);
   world.lettersRefused = undefined;
   state.broken = false;
   assert(world.time.runUntil(() => source.acks.length === 100, 1_000));
   const kept = world.letters.length;
   assert(kept >= 10 && kept <= 20, `${kept}`);
+  assertEquals([report().processed, report().deadLettered], [100, kept]);
   assertEquals(world.sequencesOf("archive").flat().length, 100);
   assertEquals(world.flow.inFlight.bytes, 0);
   world.flow.close();

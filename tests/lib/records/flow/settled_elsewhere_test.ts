@@ -14,6 +14,12 @@ function commitElsewhere(world: FlowWorld, offset: bigint): void {
   world.flow.positionChanged("orders", 0);
 }
 
+/** The processed records and the dead letters of the sink. Their difference is shown as written. */
+function countsOf(world: FlowWorld): number[] {
+  const sink = [...world.flow.report("orders")!.stages.values()].at(-1)!;
+  return [sink.processed, sink.deadLettered];
+}
+
 Deno.test("Flow settles waiting records that another router has settled, if their source has disconnected", async () => {
   const world = new FlowWorld();
   world.flow.setPipeline(straight(batches(2)));
@@ -29,10 +35,12 @@ Deno.test("Flow settles waiting records that another router has settled, if thei
   world.time.pass(2_000);
   assertEquals(world.flow.inFlight.records, 5);
   assertEquals(world.flow.report("orders")?.branches, 5);
+  assertEquals(countsOf(world), [0, 0]);
   world.serve("archive", writesAll);
   world.flow.servicesChanged();
   world.time.pass(5_000);
   assertEquals(world.sequencesOf("archive").flat(), [1, 2, 3, 9, 10]);
+  assertEquals(countsOf(world), [5, 0]);
   assertEquals(others.outcomes(), Array(3).fill("Accepted"));
   assertEquals([source.acks, world.letters], [[], []]);
   assertEquals(world.committed.get("orders/0"), 10n);
