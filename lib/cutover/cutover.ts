@@ -208,7 +208,10 @@ class Cutover {
     this.#freeze.keep();
     for (const warning of await this.#parts.release()) yield { warning };
     await this.#parts.move.finish();
-    for (const warning of await this.#parts.move.unguard()) yield { warning };
+    const { move, guardNote } = this.#parts;
+    const warnings = await move.unguard(await guardNote.isSet());
+    for (const warning of warnings) yield { warning };
+    if (warnings.length === 0) await guardNote.set(false);
   }
 
   readonly #refusal = (

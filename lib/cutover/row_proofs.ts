@@ -23,11 +23,18 @@ import {
 } from "./proof.ts";
 import type { News, Refusal } from "./schema_rounds.ts";
 
+/** Says whether the target may have a guard. */
+export interface GuardNote {
+  isSet(): Promise<boolean>;
+  set(value: boolean): Promise<void>;
+}
+
 export interface ProofSides {
   readonly move: Pick<
     Move,
     "note" | "keepNote" | "ledger" | "guard" | "guarded"
   >;
+  readonly guardNote: GuardNote;
   readonly mirror: MirrorParts;
   /** Changes with each version of the pipeline. */
   readonly pipeline: string;
@@ -77,6 +84,7 @@ export class RowProofs {
           "For a shorter downtime, upgrade all routers, and run this command again",
       };
     }
+    await this.#sides.guardNote.set(true);
     await move.guard();
     const guard = await move.guarded();
     const basis = await this.#basis(), atMs = systemClock.nowMs();

@@ -25,7 +25,10 @@ import { TargetMove } from "../postgres/target_move.ts";
 import { sealedSuffix } from "../postgres/target_side.ts";
 import { disconnect } from "../../builtin/postgres/database.ts";
 import type { SinkOptions } from "../../builtin/postgres/definition.ts";
-import { liftedKeys } from "../../builtin/postgres/mirror/lifted_keys.ts";
+import {
+  liftedAdvice,
+  liftedKeys,
+} from "../../builtin/postgres/mirror/lifted_keys.ts";
 import { folded } from "../../builtin/postgres/mirror/fitting.ts";
 import {
   isShortened,
@@ -211,16 +214,11 @@ class MySqlMove extends TargetMove implements Move {
     }
     const keys = await liftedKeys(target.sql, target.mirror);
     const behind = (await this.#sequences()).filter((it) => it.isBehind);
-    const advice = {
-      "add the foreign keys in conveyor.lifted_keys": keys,
-      "set these sequences to the source's counters": behind,
-    };
-    return Object.entries(advice).filter(([, [first]]) => first).map((
-      [text, all],
-    ) =>
-      `If an application is to move to the target, ${text}: ${
-        listed(all.map(({ name }) => name))
-      }`
+    return liftedAdvice(keys).concat(
+      behind.length === 0 ? [] : [
+        "If an application is to move to the target, set these sequences to the source's counters: " +
+        listed(behind.map(({ name }) => name)),
+      ],
     );
   }
 

@@ -43,6 +43,24 @@ export function lateKey(
   };
 }
 
+/** Names each lifted key that the source has neither by its name nor by its definition. The switch brings only the source's. */
+export function liftedWarnings(
+  lifted: readonly ForeignKey[],
+  wanted: readonly SchemaObject[],
+): string[] {
+  const tables = new Map(wanted.map(({ key, name }) => [key, name]));
+  const keys = wanted.filter(({ kind }) => kind === "FK CONSTRAINT");
+  return lifted.filter(({ table, name, definition }) =>
+    !keys.some((it) =>
+      tables.get(it.host!) === table &&
+      (it.name === name || it.create.endsWith(` ${definition}`))
+    )
+  ).map(({ table, name, definition }) =>
+    `The mirror has dropped the foreign key ${name} of ${table}, which the source lacks, and the switch does not bring it back. ` +
+    `To keep it, run at the target after the switch: ALTER TABLE ${table} ADD CONSTRAINT ${name} ${definition};`
+  );
+}
+
 /**
  * A foreign key cannot point to a table that is `copied` only at the switch. And only on a replica's writes,
  * no key, trigger or rule acts. Old rows can break a check that is NOT VALID.

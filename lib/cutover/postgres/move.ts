@@ -24,6 +24,10 @@ import {
   slotOf,
   type SourceOptions,
 } from "../../builtin/postgres/definition.ts";
+import {
+  liftedAdvice,
+  liftedKeys,
+} from "../../builtin/postgres/mirror/lifted_keys.ts";
 import { defaultTemplate } from "../../builtin/postgres/mirror/sql_names.ts";
 import { hasSlot } from "../../builtin/postgres/changes/slot.ts";
 import type { Look } from "./fitness/application.ts";
@@ -33,7 +37,7 @@ import { type Coverage, coverageOf, hidesData, without } from "./coverage.ts";
 import { Dumps, tableKey } from "./dumps.ts";
 import { hasFollowed, tableObstacles, warningsOf } from "./findings.ts";
 import { freezing, setFrozen } from "./freeze.ts";
-import { withLateSteps } from "./late_objects.ts";
+import { liftedWarnings, withLateSteps } from "./late_objects.ts";
 import { oldRows } from "./old_rows.ts";
 import { rehearseSource, rehearseViews } from "./rehearsal.ts";
 import { loginsOf } from "./roles.ts";
@@ -173,6 +177,7 @@ class PostgresMove extends TargetMove implements Move {
     this.#views = pair.wanted.filter(({ kind, name }) =>
       kind === "MATERIALIZED VIEW" && filled.has(name)
     ).map(({ name }) => name);
+    const lifted = await target.answer(liftedKeys(target.sql, target.mirror));
     return {
       ...await source.answer(this.#dataOf(coverage, sides[0])),
       differences: steps.map(differenceOf),
@@ -186,6 +191,7 @@ class PostgresMove extends TargetMove implements Move {
         ...warnings,
         ...this.#application!.warnings,
         ...warningsOf(pair, ...sides),
+        ...liftedWarnings(lifted, pair.wanted),
         ...await source.answer(source.warnings()),
       ],
     };
@@ -335,7 +341,10 @@ class PostgresMove extends TargetMove implements Move {
     if (!claims.some(({ mirror }) => mirror === target.mirror)) {
       return await this.switch.shortfalls();
     }
-    return await shortfalls(this.#source.sql, target.sql);
+    return [
+      ...await shortfalls(this.#source.sql, target.sql),
+      ...liftedAdvice(await liftedKeys(target.sql, target.mirror)),
+    ];
   }
 
   async close(): Promise<void> {

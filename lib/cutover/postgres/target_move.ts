@@ -106,8 +106,8 @@ export abstract class TargetMove {
     return this.target.answer(this.#guard.read());
   }
 
-  unguard(answerMs?: number): Promise<readonly string[]> {
-    return this.#guard.remove(answerMs);
+  unguard(isExpected: boolean, answerMs?: number): Promise<readonly string[]> {
+    return this.#guard.remove(isExpected, answerMs);
   }
 
   async unanalyzed(): Promise<readonly string[]> {

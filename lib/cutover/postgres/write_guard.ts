@@ -119,15 +119,18 @@ export class WriteGuard {
   }
 
   /** It waits only briefly for a reader, because the application may run already. */
-  async remove(answerMs = cutoverLockTimeoutMs): Promise<string[]> {
+  async remove(
+    isExpected: boolean,
+    answerMs = cutoverLockTimeoutMs,
+  ): Promise<string[]> {
     const target = this.#target, name = this.#name;
     const rest =
       `DROP FUNCTION IF EXISTS ${name} CASCADE; DROP TABLE IF EXISTS ${name};`;
     const exists = await inTime(answerMs, this.#exists()).catch(() => {});
-    if (exists === false) return [];
+    if (!(exists ?? isExpected)) return [];
     if (!exists) {
       return [
-        `The target does not answer. If "cutover --prepare --verify before" has left its triggers there, run at the target: ${rest}`,
+        `The target does not answer, so the triggers of "cutover --prepare --verify before" may stay. They refuse no write. Run at the target: ${rest}`,
       ];
     }
     try {

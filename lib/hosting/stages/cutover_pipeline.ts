@@ -20,6 +20,7 @@ import { pathsOf } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import { connectorStepMs, guardAnswerMs, shortfallsMs } from "../limits.ts";
+import { guardNoteIn } from "./guard_notes.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
@@ -53,6 +54,7 @@ export async function* cutoverPipeline(
     const memory = host.memoryOf(endsOf(path, config.id)[1]);
     yield* cutover({
       ...control,
+      guardNote: guardNoteIn(memory),
       hasEarlierRouters: async () => !await isLevelOpen(6, { memory }),
       signal,
       isEnabled: config.enabled,
@@ -76,6 +78,7 @@ export async function* cutoverPipeline(
 /** What an application would miss at the targets of a deleted pipeline. It removes their guards, or says how to. */
 export async function shortfallsOf(
   plan: Plan,
+  guardedStageIds: readonly string[],
   host: ConnectorHost,
 ): Promise<string[]> {
   const signal = AbortSignal.timeout(connectorStepMs);
@@ -85,7 +88,8 @@ export async function shortfallsOf(
     paths.filter(canMove).map((path) =>
       moveOf(path, { noOwner: true }, run)
         .then(async (move) => {
-          const kept = await move.unguard(guardAnswerMs);
+          const isGuarded = guardedStageIds.includes(path.at(-1)!.id);
+          const kept = await move.unguard(isGuarded, guardAnswerMs);
           const lacks = await inTime(shortfallsMs, move.shortfalls())
             .then(async (found) =>
               found && [...found, ...await lateWrites(move)]

@@ -178,10 +178,13 @@ export class HostedLifecycle {
   }
 
   /** What an application would miss at the targets of the pipeline's mirrors. */
-  async shortfalls(plan: Plan): Promise<readonly string[]> {
+  async shortfalls(
+    plan: Plan,
+    guardedStageIds: readonly string[],
+  ): Promise<readonly string[]> {
     if (mirrorFeeds(plan).length === 0 || this.#host.local) return [];
     const { shortfallsOf } = await import("./cutover_pipeline.ts");
-    return await shortfallsOf(plan, this.#host);
+    return await shortfallsOf(plan, guardedStageIds, this.#host);
   }
 
   /** Describes the records that a deletion would destroy. */

@@ -23,6 +23,7 @@ import {
   copyWarnings,
   mirrorStatuses,
 } from "../../hosting/stages/copy_reports.ts";
+import { guardedStages } from "../../hosting/stages/guard_notes.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../../hosting/stages/open_gaps.ts";
 import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
@@ -210,6 +211,7 @@ export class AdminHandler implements AdminHandlers {
       }
     }
     const copies = copyWarnings(this.#replicated.state, pipelineId);
+    const guarded = plan ? guardedStages(this.#replicated.state, plan) : [];
     try {
       await this.#replicated.change(
         `delete pipeline "${pipelineId}"`,
@@ -220,7 +222,7 @@ export class AdminHandler implements AdminHandlers {
       audit(context, "delete", { pipeline: pipelineId });
       await this.#hosted.gaps.remove(pipelineId, context.signal);
       const left = plan
-        ? [this.#hosted.remove(plan), this.#hosted.shortfalls(plan)]
+        ? [this.#hosted.remove(plan), this.#hosted.shortfalls(plan, guarded)]
         : [];
       const warnings = [copies, ...await Promise.all(left)].flat();
       return { success: true, warnings };

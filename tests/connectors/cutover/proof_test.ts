@@ -219,4 +219,20 @@ testOrSkip(postgresMissing, "a proof stays true", async (t) => {
     await lost.target.unsafe(/does not answer.*: (DROP.*;)/.exec(stderr)![1]!);
     assertEquals([...await lost.target.unsafe(guardSql)], []);
   });
+
+  await t.step("delete names no triggers if there are none", async () => {
+    await using bare = await Moving.create("bare", router, server);
+    await bare.source.unsafe(tableSql("calm"));
+    await bare.mirror();
+    await bare.cutover(0, "--prepare");
+    await using moved = await proven("moved", "calm");
+    await moved.cutover(0, ...before);
+    for (const { id } of [bare, moved]) {
+      await server.superuser.unsafe(
+        `alter database ${id}_copy allow_connections false`,
+      );
+      const { code, stderr } = await router.ctl("delete", id, "--force");
+      assertEquals([code, stderr], [0, ""]);
+    }
+  });
 });

@@ -1,4 +1,5 @@
 /** Takes away the foreign keys that would act on a mirror's writes, and keeps their definitions for `cutover`. */
+import { listed } from "../../../mirror/name_list.ts";
 import type { MirrorSession } from "../../../mirror/session.ts";
 import type { Queries } from "../database.ts";
 import type { Ledger } from "./ledger.ts";
@@ -61,7 +62,7 @@ async function lift(
   return rows.map(({ text }) => text);
 }
 
-/** The keys that are still away. Those of an earlier pipeline count if this one has their table. */
+/** The keys that are still away. Those of an earlier pipeline count if this one has their table or their parent. */
 export async function liftedKeys(
   sql: Queries,
   mirror: string,
@@ -69,8 +70,18 @@ export async function liftedKeys(
   if (!await hasTable(sql, "conveyor.lifted_keys")) return [];
   return await sql<LiftedKey[]>`
     select "table", name, definition from conveyor.lifted_keys
-    where (mirror = ${mirror} or to_regclass("table") in (
-        select to_regclass(target) from conveyor.mirror_tables where mirror = ${mirror}))
+    where (mirror = ${mirror} or exists(
+        select from conveyor.mirror_tables join pg_class c on c.oid = to_regclass(target)
+        where mirror = ${mirror} and (c.oid = to_regclass("table")
+          or strpos(definition, format(' REFERENCES %s.%I(', relnamespace::regnamespace, relname)) > 0)))
       and not exists(select from pg_constraint where conrelid = to_regclass("table") and quote_ident(conname) = name)
     order by 1, 2`;
+}
+
+/** The warning of `delete`, if keys are still away. */
+export function liftedAdvice(keys: readonly LiftedKey[]): string[] {
+  return keys.length === 0 ? [] : [
+    "If an application is to move to the target, add the foreign keys in conveyor.lifted_keys: " +
+    listed(keys.map(({ name }) => name)),
+  ];
 }
