@@ -142,10 +142,12 @@ async function runBundler(
   return { code: printed.slice(0, at), mappings, names };
 }
 
+/** `source` is a URL, which a source map writes relative to `cwd`. */
 function nameOf(source: string, cwd: string): string {
   if (source.endsWith(inlineName)) return "the function";
-  const path = source.startsWith("file:") ? fileURLToPath(source) : source;
-  return relative(cwd, resolve(cwd, path)).replaceAll(sep, "/")
+  const url = new URL(source, pathToFileURL(cwd + sep));
+  if (url.protocol !== "file:") return source;
+  return relative(cwd, fileURLToPath(url)).replaceAll(sep, "/")
     .replace(configMapFolder, "");
 }
 

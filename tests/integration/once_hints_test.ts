@@ -98,3 +98,26 @@ Deno.test("a condition reads record.json, and a CSV file counts the cells that i
   assertEquals(await run("b.csv", { escape_formulas: false }), []);
   assertEquals(folder.lines("b.csv"), orders.split("\n").slice(0, 2));
 });
+
+Deno.test("paths with a space, an accent, # and % work, and advice quotes them", async () => {
+  const odd = "é #1 %41";
+  using folder = new OnceFolder();
+  Deno.mkdirSync(`${folder.path}/${odd}`);
+  folder.write(`${odd}/${odd}.jsonl`, '{"n":1}\n')
+    .write(`${odd}/two.ts`, "export const two = 2;")
+    .write(
+      `${odd}/${odd}.ts`,
+      'import { two } from "./two.ts"; export default (r) => ({ json: { n: r.json.n * two } });',
+    )
+    .pipeline({
+      read: fileAt(`${odd}/*.jsonl`),
+      double: { function: { file: `${odd}/${odd}.ts` } },
+      out: fileAt(`out ${odd}/${odd}.jsonl`),
+    });
+  await folder.once();
+  assertEquals(folder.lines(`out ${odd}/${odd}.jsonl`), ['{"n":2}']);
+  const { stderr } = await folder.run(
+    "serve p.yaml --listen-addr 127.0.0.1:0 --http-addr off --connector-dirs other",
+  );
+  assertMatch(stderr, new RegExp(`router with --connector-dirs='${odd}'`));
+});

@@ -46,6 +46,7 @@ import {
   parquetTakesBlocks,
 } from "../../connector/files/parquet_options.ts";
 import { partitionField } from "../../connector/files/partitions.ts";
+import { pathOption } from "../../connector/files/path_option.ts";
 import { headersField } from "../../connector/http/http_options.ts";
 import { nameOption } from "../../connector/names/name_option.ts";
 import { filledIn, hasPlaceholder } from "../../connector/names/template.ts";
@@ -99,7 +100,7 @@ const whenDone = group(
   {
     delete: optional(flag, "`true` deletes the file.", { default: false }),
     move_to: optional(
-      text(),
+      pathOption(text()),
       "In place of `delete`: a folder on the same file system that gets the file.",
     ),
     after: optional(
@@ -116,10 +117,10 @@ const whenDone = group(
 
 const sourcePath = since(
   5,
-  text(
+  pathOption(text(
     "must be the path of a file or a folder, without .. after a *",
     (path) => isUrl(path) || isPathPattern(path),
-  ),
+  )),
   /^(-$|https?:\/\/)/i,
 );
 
@@ -134,7 +135,7 @@ const sourceOptions = group({
     "A file, or a folder with all files below it. `*` stands for any text in a name, and `**/` for any folders. Neither matches a hidden name. Under `once`, it can be a [pipe or URL](#pipes-and-downloads).",
   ),
   exclude: optional(
-    list(text()),
+    list(pathOption(text())),
     "Patterns of files and folders to leave out, such as `*.tmp` or `pods/kube-system_*`. A relative pattern matches the end of a path.",
     { since: 3 },
   ),
@@ -227,11 +228,11 @@ export const fileSource: Spec<FileSourceOptions> = {
   words: wordsBy([/^file:(\S*)(.*)$/, filesWords]),
 };
 
-const sinkPath = nameOption(text(
+const sinkPath = nameOption(pathOption(text(
   "must be a path without .. after a placeholder",
   (path) =>
     path !== "" && !/\0.*\/\.\.(\/|$)/s.test(filledIn(path, () => "\0")),
-));
+)));
 
 const parquetName = /\.parquet$/i;
 

@@ -7,6 +7,7 @@
  * goes back to its name.
  */
 import { basename, dirname, join, relative, sep } from "node:path";
+import { shellWord } from "../../base/option_words.ts";
 import { systemClock } from "../../base/clock.ts";
 import { messageOf, quote } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
@@ -218,7 +219,9 @@ export function requireRemovable(
   for (const path of target === undefined ? [base] : [base, target]) {
     if (processPermits.query({ name: "write", path })) continue;
     throw new Error(
-      `"when_done" needs to write: start the router with --allow-write=${path}`,
+      `"when_done" needs to write: start the router with --allow-write=${
+        shellWord(path)
+      }`,
     );
   }
   if (target === undefined) return;

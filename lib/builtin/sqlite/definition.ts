@@ -16,6 +16,7 @@ import {
   text,
   type ValueOf,
 } from "../../connector/option.ts";
+import { pathOption } from "../../connector/files/path_option.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
@@ -34,10 +35,10 @@ import {
 import { sqliteBatchBytes, sqliteBatchRecords } from "./limits.ts";
 
 const path = required(
-  text(
+  pathOption(text(
     'must be the path of a file, such as "data/shop.db"',
     (path) => /[^/]$/.test(path) && !/^(:memory:$|file:)/.test(path),
-  ),
+  )),
   "The file of the database.",
 );
 

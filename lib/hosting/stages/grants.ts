@@ -22,6 +22,7 @@ import {
   needsOfAddress,
   processPermits,
 } from "../../base/permissions.ts";
+import { shellWord } from "../../base/option_words.ts";
 import { isInside } from "../../connector/files/granted_path.ts";
 import type { Reference } from "../../connector/references/secret_references.ts";
 
@@ -176,8 +177,8 @@ function isGranted(
 function refusal(wanted: string, flag: string): ConveyorError {
   return new ConveyorError(
     Code.PermissionDenied,
-    `Connectors may not use ${
-      quote(wanted)
-    }: start the router with --${flag}=${wanted}`,
+    `Connectors may not use ${quote(wanted)}: start the router with --${flag}=${
+      shellWord(wanted)
+    }`,
   );
 }

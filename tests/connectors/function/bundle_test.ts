@@ -45,6 +45,20 @@ export function shout(text: Text): Text {
   return text.toUpperCase();
 }`;
 
+Deno.test("an error names a file with a space, an accent, # or % as the folder does", async () => {
+  const files = {
+    "lib/é #1.ts": util,
+    "50%41 ü.ts": `import { shout } from "./lib/é %231.ts";
+export default (r) => r.text === "own" ? r.no.such : { text: shout(r.text) };`,
+  };
+  await using it = hosted(await stored({ file: "50%41 ü.ts" }, files));
+  const results = await resultsOf(it, ["util", "own"]);
+  assertEquals(results.map((text) => /\(line .*/.exec(`${text}`)?.[0]), [
+    "(line 4 of lib/é #1.ts)",
+    "(line 2 of 50%41 ü.ts)",
+  ]);
+});
+
 Deno.test("code in a pipeline file imports files, and its bundle is the same in any folder", async () => {
   const code = `import { shout } from "./lib/util.ts";
 import names from "./names.json" with { type: "json" };
