@@ -1,24 +1,32 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { hasBash } from "../runner/run_job.ts";
 import { planOf } from "./main.ts";
 import { mutants } from "./mutants.ts";
 import { raftMutants } from "./raft.ts";
 
-Deno.test("deno task sim mutants prints what catches a bug, and fails if one check misses it", async () => {
-  const { code, stdout } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      ...["run", "-A", "--quiet", import.meta.resolve("./main.ts")],
-      ...["--only", "vote before", "--threads", "1"],
-      ...["--seeds", "1", "--events", "100"],
-    ],
-    stderr: "inherit",
-  }).output();
-  const text = new TextDecoder().decode(stdout);
-  assertEquals(code, 1, text);
-  assertMatch(text, /s {2}a node votes once in a term/);
-  assertMatch(text, /NOT CAUGHT in 1 seeds/);
-  assertMatch(text, /SEED=1 .* has not that on disk/);
-  assertMatch(text, /Not caught: raft writes the vote.*\n1 of 2 planted bugs/);
-});
+Deno.test(
+  "deno task sim mutants prints what catches a bug, and fails if one check misses it",
+  { ignore: !hasBash() },
+  async () => {
+    const { code, stdout } = await new Deno.Command(Deno.execPath(), {
+      args: [
+        ...["run", "-A", "--quiet", import.meta.resolve("./main.ts")],
+        ...["--only", "vote before", "--threads", "1"],
+        ...["--seeds", "1", "--events", "100"],
+      ],
+      stderr: "inherit",
+    }).output();
+    const text = new TextDecoder().decode(stdout);
+    assertEquals(code, 1, text);
+    assertMatch(text, /s {2}a node votes once in a term/);
+    assertMatch(text, /NOT CAUGHT in 1 seeds/);
+    assertMatch(text, /SEED=1 .* has not that on disk/);
+    assertMatch(
+      text,
+      /Not caught: raft writes the vote.*\n1 of 2 planted bugs/,
+    );
+  },
+);
 
 Deno.test("planOf() puts each bug of a check into one part", () => {
   for (

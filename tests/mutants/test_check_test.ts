@@ -1,5 +1,6 @@
 import { pathToFileURL } from "node:url";
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { hasBash } from "../runner/run_job.ts";
 import { Copy } from "./copy.ts";
 import { checkByTest } from "./test_check.ts";
 
@@ -8,7 +9,9 @@ Deno.test("it's two", () => { if (sum() !== 2) throw new Error("wrong sum"); });
 Deno.test("failing", () => { throw new Error("always"); });
 Deno.test.ignore("skipped", () => {});`;
 
-Deno.test("checkByTest() counts only a test that fails because of the bug", async () => {
+Deno.test("checkByTest() counts only a test that fails because of the bug", {
+  ignore: !hasBash(),
+}, async () => {
   using stack = new DisposableStack();
   const source = Deno.makeTempDirSync(), file = "tests/sum_test.ts";
   stack.defer(() => Deno.removeSync(source, { recursive: true }));

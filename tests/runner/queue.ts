@@ -7,7 +7,12 @@ import { delimiter, dirname } from "node:path";
 import { serversFolder } from "../connectors/servers/server_program.ts";
 import { laneCount } from "./limits.ts";
 import { type Result, resultLine, summaryOf } from "./report.ts";
-import { runFolderVariable, runJob } from "./run_job.ts";
+import {
+  hasBash,
+  runFolderVariable,
+  runJob,
+  runWithoutBash,
+} from "./run_job.ts";
 import type { Runnable } from "./test_files.ts";
 
 /** In a job or an install, `deno` is the Deno of this process. */
@@ -45,7 +50,9 @@ export async function runQueue(
     const result = {
       name: job.name,
       seed,
-      ...await runJob(job.command, env, log),
+      ...await (job.runs && !hasBash()
+        ? runWithoutBash(job.runs, env, log)
+        : runJob(job.command, env, log)),
     };
     results.push(result);
     onResult?.(result);

@@ -1,5 +1,11 @@
 /** Runs one job in its own process group, and measures it. No process of that group outlives the job or the runner. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { open } from "node:fs/promises";
 import { stripVTControlCharacters } from "node:util";
+import { thisSystem } from "../../lib/base/platform.ts";
+import type { System } from "../../lib/base/systems.ts";
+import { findProgram } from "../connectors/servers/server_program.ts";
 import type { Cost } from "./job_list.ts";
 import { jobSecondsMax } from "./limits.ts";
 
@@ -44,7 +50,7 @@ export async function runJob(
   );
   const { success, stdout } = await child.output();
   clearTimeout(timer);
-  const note = killing ? `\nThe job was killed after ${secondsMax} s` : "";
+  const note = killing ? killedNote(secondsMax) : "";
   await (killing ?? child.stdin.close());
   return {
     passed: success,
@@ -53,6 +59,55 @@ export async function runJob(
     cpuSeconds: new TextDecoder().decode(stdout).matchAll(/(\d+)m([\d.]+)s/g)
       .reduce((sum, [, m, s]) => sum + 60 * Number(m) + Number(s), 0),
   };
+}
+
+export interface DenoRun {
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** The `bash` of Windows can be that of WSL, which has other paths and another Deno. */
+export function hasBash(system: System = thisSystem): boolean {
+  return system !== "windows" && findProgram("bash") !== undefined;
+}
+
+/** As `runJob`, without bash, until a run fails. It measures no CPU time, and its time limit ends only Deno itself. */
+export async function runWithoutBash(
+  runs: readonly DenoRun[],
+  env: Readonly<Record<string, string>>,
+  log: string,
+  secondsMax: number = jobSecondsMax,
+): Promise<Outcome> {
+  const startMs = performance.now();
+  await using file = await open(log, "w");
+  // Windows spells this variable "Path", and a second spelling would lose against it.
+  const { Path: _, ...inherited } = Deno.env.toObject();
+  let passed = true, note = "";
+  for (const run of runs) {
+    const child = spawn(Deno.execPath(), run.args, {
+      env: { ...inherited, ...env, ...run.env },
+      stdio: ["ignore", file.fd, file.fd],
+    });
+    const timer = setTimeout(() => {
+      note = killedNote(secondsMax);
+      child.kill("SIGKILL");
+    }, startMs + secondsMax * 1_000 - performance.now());
+    const [code] = await once(child, "close").finally(() =>
+      clearTimeout(timer)
+    );
+    passed = code === 0;
+    if (!passed) break;
+  }
+  return {
+    passed,
+    output: stripVTControlCharacters(await Deno.readTextFile(log)) + note,
+    seconds: (performance.now() - startMs) / 1_000,
+    cpuSeconds: 0,
+  };
+}
+
+function killedNote(secondsMax: number): string {
+  return `\nThe job was killed after ${secondsMax} s`;
 }
 
 /** A text as one word of a command. */

@@ -3,7 +3,7 @@ import { globSync } from "node:fs";
 import { thisSystem } from "../../lib/base/platform.ts";
 import { withSlashes } from "../../lib/base/systems.ts";
 import type { Job } from "./job_list.ts";
-import { quoted } from "./run_job.ts";
+import { type DenoRun, quoted } from "./run_job.ts";
 
 /** Types are not checked here, because every job would check them again. `deno task static` checks them once. */
 export const denoTest: readonly string[] = [
@@ -47,14 +47,20 @@ export function testsOfRouter(): string[] {
 }
 
 /** A job with its command. */
-export type Runnable = Job & { readonly command: string };
+export type Runnable = Job & {
+  readonly command: string;
+  /** For a job of test files: what its command runs. */
+  readonly runs?: readonly DenoRun[];
+};
 
 /** All jobs of the list. A job without a command gets one for its files. */
 export function withCommands(jobs: readonly Job[]): Runnable[] {
   const files = Map.groupBy(allTestFiles(), (file) => jobOfFile(jobs, file));
   return jobs.map((job) => ({
     ...job,
-    command: job.command ?? commandFor(files.get(job) ?? [], []),
+    ...job.command === undefined
+      ? commandFor(files.get(job) ?? [], [])
+      : { command: job.command },
   }));
 }
 
@@ -67,18 +73,24 @@ export function jobsFor(
   const groups = Map.groupBy(files, (file) => jobOfFile(jobs, file));
   return Array.from(groups, ([job, files]) => {
     if (!job) throw new Error(`${files[0]} needs a job in tests/jobs.txt`);
-    return { ...job, command: commandFor(files, args) };
+    return { ...job, ...commandFor(files, args) };
   });
 }
 
 /** Most files need longer to load their modules than to run their tests, so they share one process. */
-function commandFor(files: readonly string[], args: readonly string[]): string {
-  const words = [...denoTest, "tests/runner/part.ts", ...args.map(quoted)];
+function commandFor(
+  files: readonly string[],
+  more: readonly string[],
+): Pick<Runnable, "command" | "runs"> {
+  const args = [...denoTest, "tests/runner/part.ts", ...more];
   const parts = Map.groupBy(files, (file) => needsProcess(file) && file);
-  return Array.from(
-    parts.values(),
-    (files) => `TEST_FILES=${quoted(files.join("\n"))} deno ${words.join(" ")}`,
-  ).join(" && ");
+  const lists = Array.from(parts.values(), (files) => files.join("\n"));
+  return {
+    command: lists.map((list) =>
+      `TEST_FILES=${quoted(list)} deno ${args.map(quoted).join(" ")}`
+    ).join(" && "),
+    runs: lists.map((TEST_FILES) => ({ args, env: { TEST_FILES } })),
+  };
 }
 
 function needsProcess(file: string): boolean {

@@ -1,12 +1,14 @@
 /** A server that is one process with a configuration file and a folder for its data. */
 import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { delimiter } from "node:path";
 import { fileURLToPath } from "node:url";
 import { signalled } from "../../fixtures/process/signalled.ts";
 import { until } from "../../fixtures/time/until.ts";
 
 /** The folder into which the scripts in `.ci/servers` install. */
 export const serversFolder: string = Deno.env.get("CONVEYOR_TEST_SERVERS") ??
-  `${Deno.env.get("HOME")}/.cache/conveyor-test-servers`;
+  `${homedir()}/.cache/conveyor-test-servers`;
 
 /** The folder of the test certificates. */
 export const tlsFolder: string = fileURLToPath(
@@ -18,7 +20,7 @@ export function findProgram(
   name: string,
   ...folders: readonly string[]
 ): string | undefined {
-  return [...folders, ...Deno.env.get("PATH")!.split(":")]
+  return [...folders, ...Deno.env.get("PATH")!.split(delimiter)]
     .map((folder) => `${folder}/${name}`).find(existsSync);
 }
 
