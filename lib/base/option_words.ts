@@ -34,6 +34,11 @@ export function worded(text: string): string {
   );
 }
 
+/** The name of the time that a run waits for a server. */
+export function waitOption(): string {
+  return optionStyle() === "call" ? "waitMs" : "--wait";
+}
+
 /** Without `value`, the user must choose one. */
 export function optionText(
   of: keyof typeof sides,

@@ -1,6 +1,7 @@
 /** Runs a stored pipeline until its sources have no more records, or until it cannot go on. */
 import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
+import { waitOption } from "../base/option_words.ts";
 import { inTime, pause } from "../base/pause.ts";
 import { errorWith } from "../base/problem.ts";
 import type { StoredWait } from "../mirror/copy_report.ts";
@@ -277,7 +278,7 @@ export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
   const { stageId, message, problem } = trouble,
     stage = `stage ${quote(stageId)}`;
   if (!isLasting(trouble)) {
-    const waited = `waited for ${waitMs / 1000} s (--wait)`;
+    const waited = `waited for ${waitMs / 1000} s (${waitOption()})`;
     return new ConveyorError(
       Code.Unavailable,
       `Stopped after ${stage} ${waited}: ${message}`,

@@ -1,4 +1,5 @@
 /** Ends a run of `once` whose sinks have `replace`: their tables get the rows of their drafts. */
+import { waitOption } from "../base/option_words.ts";
 import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, hasCode, quote } from "../base/errors.ts";
 import { pause } from "../base/pause.ts";
@@ -103,7 +104,9 @@ async function swapWhenFree(
     if (systemClock.monotonicMs() >= endMs) {
       throw new ConveyorError(
         Code.Unavailable,
-        `Stopped after waiting ${waitMs / 1000} s (--wait) for the lock of ${
+        `Stopped after waiting ${
+          waitMs / 1000
+        } s (${waitOption()}) for the lock of ${
           drafts.map(({ table }) => quote(table)).join(", ")
         }`,
       );

@@ -10,6 +10,7 @@ import {
   CopyError,
   type CopyOptions,
 } from "../../mod.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
 
@@ -133,6 +134,18 @@ Deno.test("copy() rejects with the counts when its signal stops it", () =>
       "Stopped by a signal",
     );
     assertEquals([result.finished, result.written], [false, 0]);
+  }));
+
+Deno.test("copy() names waitMs if a server stays away, and no password", () =>
+  inFolder(async (folder) => {
+    Deno.writeTextFileSync(`${folder}/a.csv`, "id\n1\n");
+    const to = `postgres://ada:hunter2@127.0.0.1:${freePort()}/shop`;
+    const { message, result } = await assertRejects(
+      () => copy(`${folder}/a.csv`, to, { waitMs: 100 }),
+      CopyError,
+      "(waitMs)",
+    );
+    assert(!JSON.stringify([message, result]).includes("hunter2"));
   }));
 
 Deno.test("copy() prints nothing, rejects for a refused row, and the advised replay loads it", () =>
