@@ -15,7 +15,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Router {{ $labels.instance }} knows no leader, so it takes no records.
-          action: Start routers until a majority runs, and check that they reach each other on the port of --raft-addr. If the disks of a majority are lost, run "conveyor recover" on a router that has its own.
+          action: Start routers until a majority runs, and check that they reach each other on the port of --raft-addr. If the disks of a majority are lost, run "conveyor recover" on a router that still has its data.
       - alert: ConveyorOtherHistory
         expr: max_over_time(conveyor_other_history[5m]) > 0
         labels: { severity: critical }

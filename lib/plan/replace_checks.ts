@@ -36,7 +36,7 @@ function templateReason(plan: Plan, sink: PlannedStage): string | undefined {
   const { name, kind } = sink.facts.table!;
   return kind || !hasPlaceholder(name) || readsSnapshot(plan) && isByTable(name)
     ? undefined
-    : 'a table that no record names would keep its old rows. Give it a "table" without placeholders, or a source with "snapshot"';
+    : 'a table that no record names would keep its old rows. Give it a "table" without placeholders, or a source with "snapshot" or "tables"';
 }
 
 function twinReason({ stages }: Plan, sink: PlannedStage): string | undefined {

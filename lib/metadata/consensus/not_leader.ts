@@ -9,7 +9,7 @@ import type { Member } from "./members.ts";
 /** Why a request that needs a leader fails, and how to get one. */
 export const noLeaderReason =
   "the cluster has no leader; a majority of its nodes must run and reach each other. " +
-  'If their disks are lost, run "conveyor recover" on a router that has its own';
+  'If their disks are lost, run "conveyor recover" on a router that still has its data';
 
 /** The error of a request that only a leader can process. */
 export function notLeader(leader: Member | undefined): ConveyorError {

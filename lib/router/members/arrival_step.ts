@@ -29,7 +29,7 @@ export function arrivalStep(
   if (member !== undefined) {
     return wait(
       `the router at ${member} belongs to a cluster that has no leader now. ` +
-        'If a majority of its data directories is lost, run "conveyor recover" on a router that has its own',
+        'If a majority of its data directories is lost, run "conveyor recover" on a router that still has its data',
     );
   }
   for (const [url, greeting] of greetings) {
