@@ -2,9 +2,11 @@
  * Runs `deno install -g`, `deno compile`, `deno cache` or `deno publish` with the arguments that this
  * package needs. The first argument names the tool, and the others go to it.
  */
-import { cpSync } from "node:fs";
-import { posix, resolve } from "node:path";
+import { cpSync, existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { basename, posix, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { parseArgs } from "node:util";
 import manifest from "../../deno.json" with { type: "json" };
 import { lateList } from "./late_modules.ts";
 import {
@@ -78,4 +80,29 @@ function configIn(folder: string, linkOf: (link: string) => string): string {
   return `--config=${path}`;
 }
 
+/** Deno would ask its makers for a newer version. Only a variable stops that, and `deno install` cannot set one. */
+function endUpdateChecks(): void {
+  const { values } = parseArgs({
+    args: flags,
+    options: { root: { type: "string" }, name: { type: "string", short: "n" } },
+    strict: false,
+  });
+  const { root, name = basename(program, ".ts") } = values;
+  const folder = `${
+    root ?? (Deno.env.get("DENO_INSTALL_ROOT") || resolve(homedir(), ".deno"))
+  }`;
+  const script = resolve(
+    folder,
+    basename(folder) === "bin" ? "" : "bin",
+    `${name}`,
+  );
+  if (!existsSync(script)) return;
+  const text = Deno.readTextFileSync(script);
+  writeFile(
+    script,
+    text.replace(/^#!.*\n/, "$&export DENO_NO_UPDATE_CHECK=1\n"),
+  );
+}
+
 await runStaged((stage) => [Deno.execPath(), tool!, ...argumentsFor(stage)]);
+if (tool === "install" && Deno.exitCode === 0) endUpdateChecks();

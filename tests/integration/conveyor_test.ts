@@ -20,4 +20,12 @@ Deno.test("conveyor has the commands of ctl, the servers and completion, in any 
         echo "\${COMPREPLY[@]}"`),
       "text json\n",
     );
+    // A stand-in for Deno shows what the command passes to it.
+    assertEquals(
+      await shell.output(
+        `printf '#!/bin/sh\\necho $DENO_NO_UPDATE_CHECK' > bin/deno; chmod +x bin/deno
+        env -u DENO_NO_UPDATE_CHECK conveyor`,
+      ),
+      "1\n",
+    );
   }));
