@@ -1,8 +1,9 @@
 /** Goal: a foreign key that a user adds at the target under `at_switch` comes back, or the cutover names it. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type postgres from "postgres";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
@@ -98,5 +99,55 @@ testOrSkip(
     const { code, stderr } = await router.ctl("cutover", "later");
     assertEquals(code, 0, stderr);
     assertEquals(await keysAt(moving.target), all);
+  },
+);
+
+testOrSkip(
+  mysqlMissing("mariadb") ?? postgresMissing,
+  "a trial's key that replaces a dropped key of its name is named, with its repair",
+  async () => {
+    const asUser = { superuser: false };
+    await using from = await MySqlServer.start({
+      flavor: "mariadb",
+      ...asUser,
+    });
+    await using server = await PostgresServer.start(asUser);
+    await using router = await HostedRouter.start();
+    await using moving = await MySqlMoving.create("shop", router, from, server);
+    const { target } = moving;
+    const items = (ofA: string) =>
+      `create table items (id int primary key, a int, b int,
+        constraint of_a foreign key (a) references kinds (id) ${ofA},
+        constraint "Of b" foreign key (b) references kinds (id) on delete cascade on update cascade)`;
+    await moving.source(
+      tables[0]!,
+      items("on delete restrict").replaceAll('"', "`"),
+      ...writes,
+    );
+    await target.unsafe(`${tables[0]}; ${items("deferrable")}`);
+    const advice = async (...flags: string[]) =>
+      (await moving.cutover(0, ...flags)).warnings.flatMap((it) =>
+        /after the switch: (.*)/.exec(it)?.[1] ?? []
+      );
+    await moving.mirror({}, lifting);
+    assertEquals(await advice("--prepare"), []);
+    await router.ctl("disable", "shop");
+    await target`alter table items add constraint "Of b" foreign key (b) references kinds deferrable`;
+    await router.ctl("enable", "shop");
+    await moving.source("insert into items values (2, null, 1)");
+    await until(async () => (await keysAt(target)).length === 0);
+    const statements = await advice("--check");
+    assertEquals(await advice(), statements);
+    assertMatch(
+      router.process.lines.join("\n"),
+      /has replaced a dropped key.*earlier.*ON DELETE CASCADE/,
+    );
+    await target.unsafe(statements.join(""));
+    assertEquals(
+      await moving.texts(
+        "select pg_get_constraintdef(oid) from pg_constraint where conname = 'Of b'",
+      ),
+      ["FOREIGN KEY (b) REFERENCES kinds(id) ON UPDATE CASCADE ON DELETE CASCADE DEFERRABLE"],
+    );
   },
 );

@@ -36,30 +36,43 @@ export async function liftKeys(
   { id }: TargetTable,
   { name, stage: { log } }: MirrorSession,
 ): Promise<void> {
-  const statements = await ledger.transact("", (sql) => lift(sql, id, name));
-  for (const statement of statements) {
+  const lifted = await ledger.transact("", (sql) => lift(sql, id, name));
+  for (const { statement, definition, earlier } of lifted) {
     log.info("Took a foreign key away until the switch", { statement });
+    if (earlier === null || earlier === definition) continue;
+    log.warn(
+      "A foreign key has replaced a dropped key of the same name. To keep the earlier one, write its definition into conveyor.lifted_keys",
+      { statement, definition, earlier },
+    );
   }
+}
+
+interface Lifted {
+  readonly statement: string;
+  readonly definition: string;
+  /** The definition that was stored under this name before. */
+  readonly earlier: string | null;
 }
 
 async function lift(
   sql: Queries,
   id: number,
   mirror: string,
-): Promise<string[]> {
+): Promise<readonly Lifted[]> {
   if (!await hasTable(sql, "conveyor.lifted_keys")) {
     await sql.unsafe(tableSql).simple();
   }
   // Each name then has its schema.
   await sql`set local search_path = ''`;
-  const rows = await sql`
-    insert into conveyor.lifted_keys
+  const rows = await sql<Lifted[]>`
+    insert into conveyor.lifted_keys as k
     select conrelid::regclass, quote_ident(conname), pg_get_constraintdef(oid), ${mirror}::text
     from pg_constraint where contype = 'f' and conparentid = 0 and ${`${id}`}::text::oid in (conrelid, confrelid)
     on conflict ("table", name) do update set definition = excluded.definition, mirror = excluded.mirror
-    returning format('alter table %s drop constraint %s', "table", name) as text`;
-  for (const { text } of rows) await sql.unsafe(text);
-  return rows.map(({ text }) => text);
+    returning format('alter table %s drop constraint %s', "table", name) as statement, definition,
+      (select definition from conveyor.lifted_keys where "table" = k."table" and name = k.name) as earlier`;
+  for (const { statement } of rows) await sql.unsafe(statement);
+  return rows;
 }
 
 /** The keys that are still away. Those of an earlier pipeline count if this one has their table or their parent. */

@@ -79,7 +79,8 @@ export class SchemaComparer {
         ...it,
         keys: [
           ...it.keys,
-          ...lifted.filter(({ table }) => table === it.sql),
+          ...lifted.filter(({ table }) => table === it.sql)
+            .map((key) => ({ ...key, sql: key.name })),
         ],
       }]),
     );

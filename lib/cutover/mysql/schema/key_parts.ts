@@ -108,8 +108,27 @@ export function keyPart(
     list.map((it) => it.target.sql).join(", ")
   );
   const head = `FOREIGN KEY (${from}) REFERENCES ${parent.target.sql}(${to})`;
-  if (table.target.keys.some((it) => it.definition.startsWith(head))) {
-    return { object };
+  const alike = table.target.keys.filter((it) =>
+    it.definition.startsWith(head)
+  );
+  if (alike[0]) {
+    const wanted = actionsOf(key.actions), { sql, definition } = alike[0];
+    if (
+      alike.some((it) => actionsOf(it.definition.slice(head.length)) === wanted)
+    ) {
+      return { object };
+    }
+    const rest = definition.slice(head.length);
+    const deferral = / DEFERRABLE( INITIALLY DEFERRED)?/.exec(rest)?.[0] ?? "";
+    const warning =
+      `The ${object} has ${wanted || "no action"} at the source, but ${
+        actionsOf(rest) || "no action"
+      } at the target. ` +
+      "To get the source's, run at the target after the switch: " +
+      `ALTER TABLE ${table.target.sql} DROP CONSTRAINT ${sql}, ADD CONSTRAINT ${sql} ${
+        `${head} ${wanted}`.trim()
+      }${deferral};`;
+    return { object, warning };
   }
   const isUnique = parent.source.indexes.some(({ isUnique, parts }) =>
     isUnique && parts.length === own.length &&
@@ -128,6 +147,14 @@ export function keyPart(
     definition: `${head} ${key.actions}`.trim(),
   };
   return reason ? { object, reason } : { object, late: lateKey(object, parts) };
+}
+
+/** What a key does to the rows of its table. RESTRICT and NO ACTION do nothing to them. */
+function actionsOf(clauses: string): string {
+  const found = clauses.match(
+    /ON (DELETE|UPDATE) (CASCADE|SET NULL|SET DEFAULT)/g,
+  );
+  return found?.sort().join(" ") ?? "";
 }
 
 /** PostgreSQL casts an integer to the parent's decimal, but not the other way round. */

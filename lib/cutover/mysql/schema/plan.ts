@@ -57,12 +57,14 @@ export function planSchema(schemas: Schemas): SchemaPlan {
   const { tables, broken, leaveOut } = schemas, freeName = indexNamer(schemas);
   const steps: Step[] = [],
     lacking: string[] = [],
+    warnings: string[] = [],
     behind = programsBehind(schemas);
   for (const table of tables.values()) {
     const parts = partsOf(schemas, table, (index) => freeName(table, index)),
       due: Part[] = [];
     for (const part of parts) {
       const { object, reason } = part, [step] = additions(table, [part]);
+      if (part.warning) warnings.push(part.warning);
       if (reason) behind.push({ object, reason });
       else if (!step || broken.some((it) => it.object === object)) continue;
       // No wildcard leaves out what can be made.
@@ -103,7 +105,7 @@ export function planSchema(schemas: Schemas): SchemaPlan {
     warnings: listings({
       "These stay behind": left.map(({ object }) => object),
       "The application's tables lack these, and stay as they are": lacking,
-    }),
+    }).concat(warnings),
   };
 }
 

@@ -20,7 +20,8 @@ export interface TargetTable extends TableName {
     isConstraint: boolean;
     parts: string[];
   }[];
-  readonly keys: readonly { name: string; definition: string }[];
+  /** `sql` is the name as the server prints it. */
+  readonly keys: readonly { name: string; sql: string; definition: string }[];
   readonly checks: readonly { name: string; columns: string[] }[];
   readonly triggers: readonly string[];
 }
@@ -66,7 +67,7 @@ const schemaSql = `
           select pg_get_indexdef(indexrelid, k + 1, true) || case indoption[k] & 1 when 1 then ' DESC' else '' end
           from generate_series(0, indnkeyatts - 1) k order by k))
         from pg_index join pg_class i on i.oid = indexrelid where indrelid = c.oid and indisvalid) as indexes,
-      array(select json_build_object('name', conname, 'definition', pg_get_constraintdef(oid))
+      array(select json_build_object('name', conname, 'sql', quote_ident(conname), 'definition', pg_get_constraintdef(oid))
         from pg_constraint where conrelid = c.oid and contype = 'f') as keys,
       array(select json_build_object('name', conname, 'columns', array(
           select attname from pg_attribute where attrelid = c.oid and attnum = any(conkey)))

@@ -37,4 +37,6 @@ export interface Part {
   readonly late?: Step;
   /** Says why it cannot be made. */
   readonly reason?: string | undefined;
+  /** Says how the target's own differs from it. */
+  readonly warning?: string | undefined;
 }
