@@ -148,7 +148,9 @@ function mirrorOf(
 ): Pick<PipelineRow, "isMirror" | "tablesLeftOut"> {
   const isMirror =
     hostedPlans([pipeline]).flatMap((plan) => pathsOf(plan)).length > 0;
-  const tables = (isMirror ? copyReports(state, pipeline.pipelineId) : [])
+  // The switch has copied such tables, or the user has accepted their absence.
+  const isFollowed = isMirror && !pipeline.isCutOver;
+  const tables = (isFollowed ? copyReports(state, pipeline.pipelineId) : [])
     .flatMap(({ tables }) => tables);
   const tablesLeftOut =
     tables.filter(({ phase }) => phase === "left out").length;

@@ -6,12 +6,14 @@ import {
 } from "../../../../lib/router/dashboard/pipeline_views.ts";
 import { Query } from "../../../../lib/router/dashboard/query.ts";
 import { Survey } from "../../../../lib/router/dashboard/survey.ts";
+import { keepReport } from "../../../../lib/hosting/stages/copy_reports.ts";
 import { ReplicatedGaps } from "../../../../lib/hosting/stages/replicated_gaps.ts";
 import { codecOf } from "../../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../../proto/messages/router.ts";
 import { schema } from "../../../../proto/schema.ts";
 import { configCodec } from "../../../../proto/shared_codecs.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
+import { planFrom, postgres } from "../../../fixtures/flow/plans.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 Deno.test("pipelineView() links the offsets of a buffer's reader, and the overview shows its gap", async () => {
@@ -61,4 +63,40 @@ Deno.test("overview() has the text of a condition only for a browser that may re
     const view = await overview(state, survey, new Query(`files=${mayRead}`));
     assertEquals(JSON.stringify(view).includes("secret"), mayRead);
   }
+});
+
+Deno.test("overview() counts the tables that a mirror leaves out only until its cutover", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1), { state } = replicated;
+  const { signal } = new AbortController();
+  const { config } = planFrom({
+    read: postgres('tables: ["*"], existing_rows: true'),
+    write: postgres("mirror: true"),
+  });
+  await replicated.change("create", {
+    createPipeline: {
+      pipelineId: "p",
+      config: configCodec.encode(config),
+      enabled: true,
+    },
+  }, signal);
+  await keepReport(replicated, { pipelineId: "p", stageId: "read" }, {
+    heldBytes: 0,
+    tables: [{
+      name: "public.notes",
+      phase: "left out",
+      rowsCopied: 0,
+      rowsEstimated: 0,
+      waitsFor: "a key",
+    }],
+  });
+  const survey = new Survey({ state, clock: systemClock, places: () => [] });
+  const shown = async () =>
+    (await overview(state, survey, new Query(""))).pipelines.rows
+      .map(({ isMirror, tablesLeftOut }) => [isMirror, tablesLeftOut]);
+  assertEquals(await shown(), [[true, 1]]);
+  await replicated.change("switch", {
+    setPipelineEnabled: { pipelineId: "p", enabled: false, isCutOver: true },
+  }, signal);
+  assertEquals(await shown(), [[true, 0]]);
 });
