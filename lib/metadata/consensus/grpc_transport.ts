@@ -7,6 +7,7 @@ import type { Dial } from "../../net/rpc/dial.ts";
 import { peerDeadMs, snapshotBytesPerSecondMax } from "../limits.ts";
 import { invariant } from "../../base/invariant.ts";
 import { integerOption, timeOption } from "../../base/options.ts";
+import type { Timers } from "../../base/scheduler.ts";
 import type { Message } from "../raft/types.ts";
 import type { SnapshotManifest } from "../store/store.ts";
 import type { PeerGate } from "./peer_gate.ts";
@@ -26,6 +27,8 @@ export interface GrpcTransportOptions extends Dial {
   readonly onPeers?: () => void;
   /** Replaces the scheme of each address, because TLS may have been turned on or off since it was stored. */
   readonly scheme?: string | undefined;
+  /** Timers that limit the wait for a peer's first answer. @default those of the event loop */
+  readonly dialTimers?: Timers;
 }
 
 /** The gRPC transport of one node. */
@@ -36,6 +39,7 @@ export class GrpcTransport implements RaftTransport {
   readonly #bytesPerSecond: number;
   readonly #onPeers: (() => void) | undefined;
   readonly #scheme: string | undefined;
+  readonly #dialTimers: Timers | undefined;
   readonly #links = new Map<number, PeerLink>();
   readonly #senders = new Map<number, SnapshotSender>();
   /** Streams and transfers that have not ended yet, including those of removed peers. */
@@ -58,6 +62,7 @@ export class GrpcTransport implements RaftTransport {
     );
     this.#onPeers = options.onPeers;
     this.#scheme = options.scheme;
+    this.#dialTimers = options.dialTimers;
     this.#connect = {
       ...options.tls ? { tls: options.tls } : {},
       ...options.bearerToken ? { bearerToken: options.bearerToken } : {},
@@ -90,7 +95,11 @@ export class GrpcTransport implements RaftTransport {
       if (this.#links.has(peer)) continue;
       this.#links.set(
         peer,
-        new PeerLink(this.#addressOf(peer, url), this.#events),
+        new PeerLink(
+          this.#addressOf(peer, url),
+          this.#events,
+          this.#dialTimers,
+        ),
       );
     }
   }

@@ -17,6 +17,7 @@ import {
 } from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { systemRandom } from "../../base/random.ts";
+import { systemScheduler, type Timers } from "../../base/scheduler.ts";
 import { streamWorkedMs } from "../../net/limits.ts";
 import { isProxyReset } from "../../net/reopening.ts";
 import type { Message } from "../raft/types.ts";
@@ -47,6 +48,7 @@ export class PeerLink {
   readonly #address: PeerAddress;
   readonly #events: TransportEvents;
   readonly #policy: typeof redialPolicy;
+  readonly #dialTimers: Timers;
   readonly #queue = new SendQueue();
   readonly #running: Promise<void>;
   #stream: PeerStream | undefined;
@@ -65,10 +67,12 @@ export class PeerLink {
   constructor(
     address: PeerAddress,
     events: TransportEvents,
+    dialTimers: Timers = systemScheduler,
     policy: typeof redialPolicy = redialPolicy,
   ) {
     this.#address = address;
     this.#events = events;
+    this.#dialTimers = dialTimers;
     this.#policy = policy;
     this.#running = this.#run();
   }
@@ -135,18 +139,18 @@ export class PeerLink {
       peerDialTimeoutMs * 2 ** failures,
       peerDialTimeoutMsMax,
     );
-    const lateTimer = setTimeout(() => {
+    const cancelLate = this.#dialTimers.after(peerDialTimeoutMs, () => {
       this.#late = true;
       this.#queue.clear();
       this.#lose("broken");
-    }, peerDialTimeoutMs);
-    const timer = setTimeout(
-      () => stream.end(`no answer within ${timeoutMs} ms`),
+    });
+    const cancelEnd = this.#dialTimers.after(
       timeoutMs,
+      () => stream.end(`no answer within ${timeoutMs} ms`),
     );
     const answered = (): void => {
-      clearTimeout(timer);
-      clearTimeout(lateTimer);
+      cancelEnd();
+      cancelLate();
       this.#late = false;
     };
     try {

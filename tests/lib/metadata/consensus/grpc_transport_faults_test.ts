@@ -5,6 +5,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { systemClock } from "../../../../lib/base/clock.ts";
 import { Code } from "../../../../lib/base/errors.ts";
+import { peerDialTimeoutMs } from "../../../../lib/metadata/limits.ts";
 import {
   PeerLink,
   redialPolicy,
@@ -15,6 +16,7 @@ import {
 } from "../../../fixtures/consensus/raft_messages.ts";
 import { RaftPeer } from "../../../fixtures/consensus/raft_peer.ts";
 import { TcpProxy } from "../../../fixtures/net/tcp_proxy.ts";
+import { until } from "../../../fixtures/time/until.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 
@@ -175,6 +177,7 @@ Deno.test(
     const link = new PeerLink(
       { peer: 2, url: two.url, connect: {}, gate: one.gate },
       one,
+      one.dialTime,
       { ...redialPolicy, initialBackoffMs: 1e9, maxBackoffMs: 1e9 },
     );
     one.gate.onAdmitted = () => link.connected();
@@ -196,12 +199,13 @@ Deno.test(
     proxy.hold();
     one.transport.setPeers(new Map([[2, proxy.url]]));
     one.transport.send([heartbeat(1, 2, 1)]);
-    // It was silent twice, and the first attempt still runs.
-    let before = Infinity;
-    await one.until(() => {
-      if (proxy.accepted === 1) before = one.count("unreachable");
-      return one.count("unreachable") > before + 1;
-    });
+    // The first dial times out. The second one has more time, so it is late but still runs.
+    for (const dials of [1, 2]) {
+      await until(() => proxy.accepted === dials);
+      const lost = one.count("unreachable");
+      await one.dialTime.advance(peerDialTimeoutMs);
+      await one.until(() => one.count("unreachable") > lost);
+    }
     const { accepted } = proxy;
     two.transport.setPeers(new Map([[1, one.url]]));
     await one.until(() => one.admitted.length > 0);
