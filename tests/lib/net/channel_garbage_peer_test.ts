@@ -8,6 +8,7 @@ import { TransformClient } from "../../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { Channel } from "../../../lib/net/channel.ts";
+import { grpc } from "../../../lib/net/runtime/grpc.ts";
 import { healthService } from "../../../proto/services.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
@@ -75,11 +76,26 @@ function serve(says: Uint8Array<ArrayBuffer> | "goodbye"): {
   };
 }
 
-async function errorOf(url: string): Promise<ConveyorError> {
+/**
+ * Keeps the deadline of `connect` from passing during the first dial. On a busy machine, it would pass before
+ * the client has read the peer's bytes.
+ */
+function deadlineAfterDial(): Disposable {
+  const { prototype } = grpc.Channel;
+  const watch = prototype.watchConnectivityState;
+  prototype.watchConnectivityState = function (state, deadline, onChange) {
+    const hasFailed = state === grpc.connectivityState.TRANSIENT_FAILURE;
+    watch.call(this, state, hasFailed ? deadline : Infinity, onChange);
+  };
+  return { [Symbol.dispose]: () => prototype.watchConnectivityState = watch };
+}
+
+/** The call gets a short timeout only if `expected` is that timeout. */
+async function errorOf(url: string, expected?: Code): Promise<ConveyorError> {
   try {
     await using client = await TransformClient.connect(url, "t", {
       connectTimeoutMs: timeoutMs,
-      timeoutMs,
+      ...expected === Code.DeadlineExceeded && { timeoutMs },
     });
     await client.getCapabilities();
   } catch (error) {
@@ -94,10 +110,11 @@ for (const { name, says, error, code = Code.Unavailable } of peers) {
     `a peer that sends ${name} is reported as no service`,
     unchecked,
     async () => {
+      using _ = says.length > 0 ? deadlineAfterDial() : undefined;
       const peer = serve(says);
       try {
         const [plain, tls] = await Promise.all([
-          errorOf(`http://127.0.0.1:${peer.port}`),
+          errorOf(`http://127.0.0.1:${peer.port}`, code),
           errorOf(`https://localhost:${peer.port}`),
         ]);
         assertEquals(Code[plain.code], Code[code], plain.message);
@@ -119,6 +136,7 @@ Deno.test(
   "a call that fails in TLS has the kind of that failure",
   unchecked,
   async () => {
+    using _ = deadlineAfterDial();
     const peer = serve(
       new TextEncoder().encode("HTTP/1.1 400 Bad Request\r\n\r\n"),
     );
@@ -152,6 +170,8 @@ Deno.test(
         /within 300 ms(: Name resolution failed.*)?$/,
     };
     for (const [url, reason] of Object.entries(reasons)) {
+      // A name server may be silent, so that error needs no reason.
+      using _ = url.includes(".invalid") ? undefined : deadlineAfterDial();
       const { message } = await errorOf(url);
       assert(reason.test(message), message);
     }
