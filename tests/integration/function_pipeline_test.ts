@@ -31,7 +31,11 @@ async function push(
   ...args: string[]
 ) {
   await Deno.writeTextFile(`${router.folder}/in.txt`, lines.join("\n"));
-  return await router.ctl("push", "in", "-f", "in.txt", ...args);
+  return await ctl(["push", "in", "-f", "in.txt", ...args], {
+    deno: ["-A", `--preload=${root}tests/fixtures/time/no_stall_notice.ts`],
+    cwd: router.folder,
+    env: { CONVEYOR_ROUTER: router.url },
+  });
 }
 
 Deno.test("the example of the manual works as written", async () => {
