@@ -37,11 +37,11 @@ const warned = new Set<string>();
 /** The record with the payload that its `json` or `text` stands for. Later checks report what is no record. */
 export function withPayload(record: RecordInit): RecordInit {
   if (typeof record !== "object" || record === null) return record;
-  if (record.payload !== undefined) return withChange(record);
-  if (!("json" in record || "text" in record)) return record;
+  if ((record.payload ?? undefined) !== undefined) return withChange(record);
   const { json, text, ...rest } = record;
   if (text === undefined) {
-    return json === undefined ? record : { ...rest, payload: jsonBytes(json) };
+    const payload = json === undefined ? bytesOf(record) : jsonBytes(json);
+    return payload ? { ...rest, payload } : record;
   }
   if (json !== undefined) {
     throw notAccepted("record", 'it has both "json" and "text". Keep one');
@@ -77,8 +77,7 @@ function withChange(given: RecordInit): RecordInit {
     throw notAccepted("record", messageOf(error));
   }
   if (record !== given) return record;
-  const ignored = ("json" in record || "text" in record) &&
-    Object.keys(record).find((name) => name === "json" || name === "text");
+  const ignored = ignoredView(record);
   const warning = ignored
     ? `Ignoring "${ignored}" of a record that has a payload. To send it, set "payload" to undefined`
     : isChangedInput(record) &&
@@ -88,6 +87,18 @@ function withChange(given: RecordInit): RecordInit {
     log.warn(warning);
   }
   return record;
+}
+
+function ignoredView(record: RecordInit): string | undefined {
+  if ((bytesOf(record) ?? record.payload) !== record.payload) return "bytes";
+  if (!("json" in record || "text" in record)) return;
+  return Object.keys(record).find((name) => name === "json" || name === "text");
+}
+
+/** A function can return `bytes`, so programs give it to clients too. A field of another type has another purpose. */
+function bytesOf(record: RecordInit): Uint8Array | undefined {
+  const { bytes } = record as Partial<PayloadViews>;
+  return bytes instanceof Uint8Array ? bytes : undefined;
 }
 
 function jsonBytes(json: unknown): Uint8Array {

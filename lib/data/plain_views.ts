@@ -43,8 +43,7 @@ class ReadViews extends Extension {
 
   static add(viewed: ViewedRecord): void {
     const { payload } = viewed;
-    // All empty payloads can be one object.
-    if (!(payload instanceof Uint8Array) || payload.length === 0) return;
+    if (!(payload instanceof Uint8Array)) return;
     (#viewed in payload ? payload : new ReadViews(payload)).#viewed = viewed;
   }
 
@@ -55,33 +54,46 @@ class ReadViews extends Extension {
   }
 }
 
-/** Released programs pass the input of a stage to a client, and get the payload sent as it has arrived. */
-class StageInput extends ViewedRecord {}
+/** A client sends the changes of only these views. Released programs pass it the input of a stage, and expect the old payload. */
+class SentViews extends ViewedRecord {}
 
 /** A copy of `given` with views. They are not enumerable, so a spread or a comparison does not see them. */
 export function withViews(given: Record): PlainRecord {
-  return viewedBy(ViewedRecord, given);
+  return viewedBy(SentViews, given);
 }
 
 /** As `withViews`, for a transform or a callback. A change counts only for the record that it returns. */
 export function asStageInput(given: Record): PlainRecord {
-  return viewedBy(StageInput, given);
+  return viewedBy(ViewedRecord, given);
+}
+
+/** Lets `isChangedInput` recognize the copies of a closure's input. */
+export function noteInput(record: ViewedRecord): void {
+  // Their empty payloads are one object.
+  if (record.payload.length > 0) ReadViews.add(record);
 }
 
 function viewedBy(Views: typeof ViewedRecord, given: Record): PlainRecord {
   const record = { ...given };
+  // A shared empty payload could not lead to the views of this record.
+  if (record.payload?.length === 0) record.payload = new Uint8Array();
   Object.defineProperty(record, views, { value: new Views(record) });
   Object.defineProperty(record, "bytes", bytes);
   Object.defineProperty(record, "text", text);
   return Object.defineProperty(record, "json", json) as PlainRecord;
 }
 
-/** Makes the changed view of an output its payload. */
-export function withoutViews(given: Output, origin: PlainRecord): Output {
+/** Makes the changed view of an output its payload. The output of a batch can be a copy of any of its inputs. */
+export function withoutViews(
+  given: Output,
+  origin: PlainRecord,
+  isOfBatch: boolean,
+): Output {
   const output = settled(given);
   const own = (output as Partial<PlainRecord>)[views];
   const viewed = own ? Object.assign(own, output) : output;
-  const payload = encoded(ViewedRecord.payloadOf(viewed, origin[views]));
+  const input = isOfBatch && ReadViews.of(output) || origin[views];
+  const payload = encoded(ViewedRecord.payloadOf(viewed, input));
   const key = encoded(output.key);
   const isSame = payload === output.payload && key === output.key;
   return isSame ? output : { ...output, payload, key };
@@ -90,7 +102,7 @@ export function withoutViews(given: Output, origin: PlainRecord): Output {
 /** A record of `withViews`, or a copy of one, with its changed view as its payload. Throws a TypeError for a bad change. */
 export function settled<Given extends Output>(record: Given): Given {
   const viewed = ReadViews.of(record);
-  if (!viewed || viewed instanceof StageInput) return record;
+  if (!(viewed instanceof SentViews)) return record;
   const copy = { ...record };
   const payload = encoded(ViewedRecord.payloadOf(copy, viewed)) as Uint8Array;
   const { json: _json, text: _text, bytes: _bytes, ...fields } = copy;
@@ -106,7 +118,7 @@ export function asFunctionOutput(output: Output): Output {
 
 /** True if `record` is the input of a stage, or a copy of it, and has a changed view. */
 export function isChangedInput(record: Output): boolean {
-  const viewed = record instanceof ViewedRecord ? record : ReadViews.of(record);
+  const viewed = ReadViews.of(record);
   if (!viewed) return false;
   try {
     return ViewedRecord.payloadOf({ ...record }, viewed) !== record.payload;

@@ -6,7 +6,7 @@ import { ByteWriter } from "../data/byte_writer.ts";
 import { endAnswer, type Exception } from "../data/function_answer.ts";
 import { functionBatchBytesMax, functionBatchMsMax } from "./sandbox/limits.ts";
 import { outputsOf, type ViewedRecord } from "../data/payload_views.ts";
-import { asFunctionOutput } from "../data/plain_views.ts";
+import { asFunctionOutput, noteInput } from "../data/plain_views.ts";
 import { configOf, RecordCodec } from "./sandbox/record_codec.ts";
 
 type Closure = (
@@ -27,6 +27,7 @@ export async function callClosure(
   let tried = 0;
   while (tried < batch.count && !signal.aborted) {
     const record = codec.read(tried), start = out.length;
+    noteInput(record);
     try {
       let returned = codec.isNotice ? record : closure(record, context);
       if (returned instanceof Promise) returned = await returned;

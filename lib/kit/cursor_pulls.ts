@@ -1,5 +1,4 @@
 /** Makes a source with cursors look like a source with sequence numbers. */
-import { withPayload } from "../../clients/records.ts";
 import { AckStatus, type RecordAck } from "../../proto/messages/source.ts";
 import { invalidArgument } from "../base/errors.ts";
 import { requiredString } from "../base/options.ts";
@@ -119,11 +118,10 @@ function numbering(
       const idempotencyKey = id?.idempotencyKey?.length
         ? id.idempotencyKey
         : encoder.encode(`${sourceId}/${partition}${repeat}/${cursor}`);
-      const fields = withPayload(record);
       const sequenceNumber = read.ledger.add(1, () => cursor);
       return {
         id: { sourceId, partition, sequenceNumber, idempotencyKey },
-        ...fields,
+        ...record,
       };
     });
 }

@@ -206,7 +206,12 @@ function oneByOne(
       async (record) => {
         try {
           const viewed = asStageInput(record);
-          return resultOf(record, await transform(viewed, context), viewed);
+          return resultOf(
+            record,
+            await transform(viewed, context),
+            viewed,
+            false,
+          );
         } catch (error) {
           // The record is not to blame, so the router must wait instead of making it a dead letter.
           if (isOutage(error)) throw error;
@@ -234,7 +239,9 @@ function together(
       }
       return viewed.map((record, i) => {
         const output = outputs[i];
-        if (output !== notTried) return resultOf(record, output, record);
+        if (output !== notTried) {
+          return resultOf(records[i]!, output, record, true);
+        }
         return acceptsNotTried ? leftOut(record) : errorOf(record, heldBack);
       });
     } catch (error) {
@@ -308,6 +315,7 @@ function resultOf(
   record: ConveyorRecord,
   output: unknown,
   viewed: PlainRecord,
+  isOfBatch: boolean,
 ): Result {
   try {
     const outputs = outputsOf(output);
@@ -315,7 +323,7 @@ function resultOf(
       originalId: record.id,
       status: statusOf(outputs.length),
       outputRecords: outputs.map((each) =>
-        withOrigin(withoutViews(each, viewed), record)
+        withOrigin(withoutViews(each, viewed, isOfBatch), record)
       ),
     };
   } catch (error) {

@@ -178,7 +178,7 @@ async function* wanted(
 ): AsyncGenerator<Yielded, void, void> {
   for await (const item of source) {
     if (!Array.isArray(item)) requireSourceId(item);
-    if (Array.isArray(item)) yield item;
+    if (Array.isArray(item)) yield item.map(withPayload);
     else if (isWanted(partitions, item)) yield withPayload(item);
   }
 }

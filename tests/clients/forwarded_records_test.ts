@@ -3,7 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { deepStrictEqual } from "node:assert";
 import { withPayload } from "../../clients/records.ts";
 import { noNulls, onlyNulls } from "../../lib/data/cell_marks.ts";
-import { withViews } from "../../lib/data/plain_views.ts";
+import { isChangedInput, withViews } from "../../lib/data/plain_views.ts";
 import {
   serveSink,
   serveSource,
@@ -110,6 +110,47 @@ Deno.test("the input of a stage is sent as it has arrived, with a warning whose 
   await runOnce(chain("a", [{ total: 3 }]).through(audit).into(audit));
   assertEquals(texts.map((each) => JSON.parse(each).total), [3, 4, 3, 4, 4, 5]);
   assertEquals(lines.map((line) => line.includes("Ignoring a change")), [true]);
+});
+
+Deno.test("a change of an empty payload is sent, and only for its own record", () => {
+  const plain = { ...received("") };
+  const [changed, same] = [withViews(plain), withViews(plain)];
+  const sent = [{ ...changed, text: `${changed.text}1` }, { ...same }];
+  assertEquals(sent.map((it) => [...withPayload(it).payload!]), [[49], []]);
+});
+
+Deno.test("a client sends bytes, and json beside a null payload", () => {
+  const payload = Uint8Array.of(49);
+  for (const record of [{ bytes: payload }, { payload: null, json: 1 }]) {
+    assertEquals(withPayload(record as RecordInit).payload, payload);
+  }
+});
+
+Deno.test("a batch transform can return a copy of another input that it has changed", async () => {
+  await using server = await serveTransform({
+    transformBatch([first, second]) {
+      first!.json.total += second!.json.total;
+      return Promise.resolve([null, { ...first! }]);
+    },
+  }, at);
+  await using client = await TransformClient.connect(server.url, "t");
+  const { results } = await client.processBatch({
+    records: [{ id, text }, { id: { ...id, sequenceNumber: 2n }, text }],
+  });
+  assertEquals(results[1]!.outputRecords[0]!.text, '{"total":6}');
+});
+
+Deno.test("a client notices an ignored change in a copy of a closure's input", async () => {
+  const seen: boolean[] = [];
+  await runOnce(
+    chain("a", [{ total: 3 }]).through((record) => {
+      seen.push(isChangedInput({ ...record }));
+      record.json.total++;
+      seen.push(isChangedInput({ ...record }));
+      return record;
+    }).into(() => {}),
+  );
+  assertEquals(seen, [false, true]);
 });
 
 Deno.test("a forwarded row keeps the meaning of its empty cells", () => {
