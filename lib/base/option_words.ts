@@ -39,6 +39,15 @@ export function waitOption(): string {
   return optionStyle() === "call" ? "waitMs" : "--wait";
 }
 
+/** The advice to keep the state of a run. `copy` keeps none. */
+export function dataDirAdvice(): string {
+  const style = optionStyle();
+  if (style === "call") return 'Use runOnce with "dataDir"';
+  return style
+    ? "Give the file of --print to once, with --data-dir FOLDER"
+    : "Add --data-dir FOLDER";
+}
+
 /** Without `value`, the user must choose one. */
 export function optionText(
   of: keyof typeof sides,

@@ -1,5 +1,6 @@
 /** Finds the stages that `conveyor once` must not run. */
 import { type FieldViolation, quote } from "../base/errors.ts";
+import { dataDirAdvice } from "../base/option_words.ts";
 import type { Plan } from "./plan.ts";
 
 const wayOut = 'Use "conveyor serve" for this pipeline';
@@ -49,6 +50,6 @@ export function removalFaults({ stages }: Plan): readonly FieldViolation[] {
     field: `stages[${stage.index}]`,
     description: `(${
       quote(stage.id)
-    }) has "${stage.facts.removesFilesBy}", so a kill would lose the dead letters of removed files. Add --data-dir FOLDER`,
+    }) has "${stage.facts.removesFilesBy}", so a kill would lose the dead letters of removed files. ${dataDirAdvice()}`,
   }));
 }

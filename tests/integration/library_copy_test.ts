@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import { log } from "../../lib/base/log.ts";
+import { letterFileName } from "../../lib/command/letters/letter_file.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import {
   configureLog,
@@ -46,6 +47,7 @@ Deno.test("copy() loads a table, changes it only if asked, and its advice names 
   }));
 
 Deno.test("copy() refuses wrong arguments by their names", async () => {
+  const removing = { append: true, read: { when_done: { delete: true } } };
   const cases: readonly [string, string, unknown, string][] = [
     ["a.csv", "b.csv", { key: "id" }, '"key": "to" is no database'],
     [
@@ -63,6 +65,8 @@ Deno.test("copy() refuses wrong arguments by their names", async () => {
     ["a.csv", "a.db", { write: { nope: 1 } }, '"to": nope'],
     ["a.csv", "a.db", { signal: AbortSignal.abort() }, "has aborted"],
     ["a.csv", "a.db", { replace: true, replay: "x" }, 'without "replay"'],
+    ["a.csv", "a.db", "secret", "plain object, found a string"],
+    ["a.csv", "a.db", removing, 'Use runOnce with "dataDir"'],
     ["a.csv", "-", {}, "prints nothing"],
     ["", "a.db", {}, '"from": must be a non-empty string'],
   ];
@@ -136,6 +140,27 @@ Deno.test("copy() rejects with the counts when its signal stops it", () =>
     assertEquals([result.finished, result.written], [false, 0]);
   }));
 
+Deno.test("copy() rejects with the error that a callback throws", () =>
+  inFolder(async (folder) => {
+    Deno.writeTextFileSync(`${folder}/a.csv`, "id\n1\n1\n");
+    for (const name of ["onWarning", "onProgress"]) {
+      const error = new Error(name);
+      const options = {
+        key: "id",
+        [name]() {
+          throw error;
+        },
+      };
+      const call = () => copy(`${folder}/a.csv`, `${folder}/a.db`, options);
+      assert(await assertRejects(call) === error);
+    }
+  }));
+
+Deno.test("files of refused rows that are named at once have different names", () => {
+  const names = Array.from({ length: 9 }, () => letterFileName("copy"));
+  assertEquals(new Set(names).size, 9);
+});
+
 Deno.test("copy() names waitMs if a server stays away, and no password", () =>
   inFolder(async (folder) => {
     Deno.writeTextFileSync(`${folder}/a.csv`, "id\n1\n");
@@ -174,4 +199,18 @@ Deno.test("copy() prints nothing, rejects for a refused row, and the advised rep
       },
     );
     assertEquals(rowsOf(`${folder}/shop.db`, "t"), [[1], [2]]);
+  }));
+
+Deno.test("the command sends a copy that removes files to once, which runs it", () =>
+  inFolder(async (folder) => {
+    Deno.writeTextFileSync(`${folder}/a.csv`, "id\n1\n");
+    const conveyor = `deno run -A ${checkout}/clients/ctl/conveyor.ts`;
+    const command =
+      `${conveyor} copy a.csv a.db --append --read 'when_done: { delete: true, after: 0s }'`;
+    const shell = new Shell(folder), { stderr } = await shell.run(command);
+    assert(stderr.includes("--print to once, with --data-dir"), stderr);
+    await shell.output(
+      `${command} --print > a.yaml && ${conveyor} once a.yaml --data-dir state`,
+    );
+    assertEquals(rowsOf(`${folder}/a.db`, "a"), [[1]]);
   }));

@@ -1,7 +1,7 @@
 /** Checks the arguments of the function `copy`. The connectors check the values that they get. */
 import { notAccepted, quote } from "../../base/errors.ts";
 import { nearest } from "../../base/nearest.ts";
-import { integerOption, requiredObject } from "../../base/options.ts";
+import { integerOption } from "../../base/options.ts";
 import { copyConnectionsMax } from "../../../clients/limits.ts";
 import { checkOptions } from "../once/run_once.ts";
 import type { CopyOptions } from "./copy.ts";
@@ -55,8 +55,8 @@ export function checkCall(from: string, to: string, given: CopyOptions): void {
       'copy() prints nothing. Use runOnce with a "stdout" sink',
     );
   }
-  const { replay, waitMs, signal, onProgress, onWarning, ...own } =
-    requiredObject("options", given);
+  check("options", given, object);
+  const { replay, waitMs, signal, onProgress, onWarning, ...own } = given;
   checkOptions({ replay, waitMs, signal, onProgress, onWarning });
   const { connections, skipLines, ...rest } = own;
   integerOption("connections", connections, 1, 1, copyConnectionsMax);

@@ -48,7 +48,7 @@ export interface CopyOptions
   readonly write?: { readonly [option: string]: unknown } | undefined;
   /** How long a server may stay away. @default 60_000, but no time before the first write */
   readonly waitMs?: number | undefined;
-  /** Called at once with each entry of the result's `warnings`. */
+  /** Called at once with each entry of the result's `warnings`. If it throws, the copy stops, and rejects with that error. */
   readonly onWarning?: ((warning: string) => void) | undefined;
 }
 

@@ -20,12 +20,22 @@ export function copyCall(
   given: CopyOptions,
 ): Promise<CopyResult> {
   checkCall(from, to, given);
-  const { replay, waitMs, signal, onProgress, onWarning } = given;
+  const { replay, waitMs, onProgress, onWarning } = given;
+  const thrown = new AbortController();
+  const signal = AbortSignal.any([thrown.signal, given.signal ?? []].flat());
+  /** The run would take the error of a callback for its own, and could go on. */
+  const callBack = (callback: () => void): void => {
+    try {
+      outsideScope(callback);
+    } catch (error) {
+      thrown.abort(error);
+    }
+  };
   const warnings: string[] = [], notes: string[] = [];
   const tell = ([text, label]: Note): void => {
     const list = label === "Warning" ? warnings : notes;
     if (list.length < runWarningsMax) list.push(text);
-    if (list === warnings) outsideScope(() => onWarning?.(text));
+    if (list === warnings) callBack(() => onWarning?.(text));
   };
   return inScope("call", async () => {
     const plan = await planCopy([from, to], given, tell);
@@ -38,7 +48,7 @@ export function copyCall(
           replay,
           waitMs,
           signal,
-          onProgress: (now) => outsideScope(() => onProgress?.(now)),
+          onProgress: (now) => callBack(() => onProgress?.(now)),
         }, {
           variables: manner.variables,
           needsServers: waitMs === undefined,
@@ -61,5 +71,5 @@ export function copyCall(
       ...result.dead_letters > 0 ? [letterStep(result, given)] : [],
     ];
     throw new CopyError(Code.Aborted, lines.join("\n"), result);
-  });
+  }).finally(() => thrown.signal.throwIfAborted());
 }

@@ -10,6 +10,7 @@ import { systemClock } from "../../base/clock.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { flushed } from "../../base/flush.ts";
+import { optionStyle } from "../../base/option_words.ts";
 import type { Makers } from "../../plan/replay_start.ts";
 import type { DataType } from "../../table/data_type.ts";
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
@@ -30,9 +31,13 @@ export interface FiledLetter {
   readonly type?: DataType | undefined;
 }
 
+/** Runs of one process can end in the same millisecond. */
+let namedMs = 0;
+
 /** A new name in the current folder. A shell and a flag take it as it is. */
 export function letterFileName(pipelineId: string): string {
-  const time = new Date(systemClock.nowMs()).toJSON().replace(/[-:.]/g, "");
+  namedMs = Math.max(namedMs + 1, systemClock.nowMs());
+  const time = new Date(namedMs).toJSON().replace(/[-:.]/g, "");
   const name = pipelineId.replace(/^[-.]|[^\w.-]/g, "_").slice(0, 200);
   return `${name}-refused-${time}.jsonl`;
 }
@@ -57,7 +62,10 @@ export async function saveLetters(
     if (wanted !== undefined) throw failed(error, "Name a new file");
     path = join(tmpdir(), path);
     return create().catch((cause) => {
-      throw failed(cause, "Add --data-dir FOLDER");
+      throw failed(
+        cause,
+        optionStyle() ? "Set TMPDIR" : "Add --data-dir FOLDER",
+      );
     });
   });
   try {

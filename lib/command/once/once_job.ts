@@ -2,6 +2,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import type { Warn } from "../../base/log.ts";
+import { optionStyle } from "../../base/option_words.ts";
 import { removeTemporary } from "../../base/folders.ts";
 import type { CallOptions } from "../../net/transport.ts";
 import { removalFaults } from "../../plan/once_checks.ts";
@@ -189,7 +190,7 @@ async function temporaryFolder(
     (cause) => {
       const message = `Cannot make a temporary folder: ${
         messageOf(cause)
-      }. Set TMPDIR, or add --data-dir FOLDER`;
+      }. Set TMPDIR${optionStyle() ? "" : ", or add --data-dir FOLDER"}`;
       throw new ConveyorError(Code.FailedPrecondition, message, { cause });
     },
   );
