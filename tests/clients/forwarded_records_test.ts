@@ -3,7 +3,11 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { deepStrictEqual } from "node:assert";
 import { withPayload } from "../../clients/records.ts";
 import { noNulls, onlyNulls } from "../../lib/data/cell_marks.ts";
-import { isChangedInput, withViews } from "../../lib/data/plain_views.ts";
+import {
+  asStageInput,
+  isChangedInput,
+  withViews,
+} from "../../lib/data/plain_views.ts";
 import {
   serveSink,
   serveSource,
@@ -114,8 +118,9 @@ Deno.test("the input of a stage is sent as it has arrived, with a warning whose 
 
 Deno.test("a change of an empty payload is sent, and only for its own record", () => {
   const plain = { ...received("") };
-  const [changed, same] = [withViews(plain), withViews(plain)];
+  const [changed, same] = [withViews(plain), asStageInput(plain)];
   const sent = [{ ...changed, text: `${changed.text}1` }, { ...same }];
+  assertEquals(same.text, "");
   assertEquals(sent.map((it) => [...withPayload(it).payload!]), [[49], []]);
 });
 

@@ -21,6 +21,24 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "client drops the change of an empty payload",
+  job: "clients/forwarded_records",
+  filter: "an empty payload",
+  edits: [{
+    file: "lib/data/plain_views.ts",
+    from: "record.payload = new Uint8Array();",
+    to: "void 0;",
+  }],
+}, {
+  name: "batch transform drops the change of another input",
+  job: "clients/forwarded_records",
+  filter: "a copy of another input",
+  edits: [{
+    file: "lib/data/plain_views.ts",
+    from: "isOfBatch && ReadViews.of(output) || ",
+    to: "",
+  }],
+}, {
   name: "copy replaces the folder that has its input",
   job: "lib/command/copy/copy_pipeline",
   edits: [{
