@@ -30,7 +30,7 @@ testOrSkip(
       tutorial.replace(/^python3 -m venv .*/m.exec(page)![0], "");
       // As in a terminal, `kill` then reaches all processes of a job.
       await tutorial.shell("set -m");
-      await tutorial.run();
+      assertEquals((await tutorial.run()).match(/Traceback.*/s), null);
     }),
 );
 
