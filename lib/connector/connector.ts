@@ -19,7 +19,11 @@
  *
  * @module
  */
-export type { Connector, ConnectorOptions } from "../kit/serve.ts";
+export type {
+  Connector,
+  ConnectorOptions,
+  RunningService,
+} from "../kit/serve.ts";
 export { notTried } from "../kit/record_order.ts";
 export type { RecordOrder } from "../kit/record_order.ts";
 export type { RegisterOptions } from "../kit/register_options.ts";

@@ -76,12 +76,10 @@ export interface ConnectorOptions extends RpcServerOptions {
   readonly register?: RegisterOptions;
 }
 
-/** A running service. */
+/** A service that can be closed. A program can implement it, so new fields go to {@link RunningService}. */
 export interface Connector extends AsyncDisposable {
   /** The address to dial, with the actual port. */
   readonly address: string;
-  /** The URL for a client on this machine, such as `http://127.0.0.1:50051`. With TLS it has `https`. */
-  readonly url: string;
   /**
    * Resolves when the server has closed and the last call of its functions has ended. A function that
    * ignores its signal gets 5 s beyond `drainTimeoutMs`.
@@ -89,6 +87,12 @@ export interface Connector extends AsyncDisposable {
   readonly finished: Promise<void>;
   /** Refuses new calls, and waits up to `drainTimeoutMs` for those in flight. Idempotent. */
   close(): Promise<void>;
+}
+
+/** A service that `serveTransform`, `serveSink`, `serveLookup` or `serveSource` has started. */
+export interface RunningService extends Connector {
+  /** The URL for a client on this machine, such as `http://127.0.0.1:50051`. With TLS it has `https`. */
+  readonly url: string;
 }
 
 /** Options with defaults filled in, before the server exists. */
@@ -152,7 +156,7 @@ export async function serveHandlers<
   handlers: Handlers<M>,
   options: ConnectorOptions = {},
   { running = new RunningWork(), leave, finish, closed }: DrainSteps = {},
-): Promise<Connector> {
+): Promise<RunningService> {
   const { address, drainTimeoutMs, signals, report } = resolveConnectorOptions(
     options,
   );
@@ -221,7 +225,7 @@ function connectorOf(
   stop: () => Promise<void>,
   running: RunningWork,
   signals: boolean,
-): Connector {
+): RunningService {
   const { promise: finished, resolve } = Promise.withResolvers<void>();
   const lastCall = async (): Promise<void> => {
     if (await running.idle(finishGraceMs)) return;

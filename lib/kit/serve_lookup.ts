@@ -18,10 +18,10 @@ import type { Handlers } from "../net/rpc/handler.ts";
 import { isOutage, workInOrder } from "./record_order.ts";
 import { requireId } from "./require_id.ts";
 import {
-  type Connector,
   type ConnectorOptions,
   resolveConnectorOptions,
   type ResolvedConnectorOptions,
+  type RunningService,
   serveHandlers,
 } from "./serve.ts";
 import type { FunctionRecord } from "./serve_transform.ts";
@@ -64,7 +64,7 @@ export type LookupFunction<R extends ConveyorRecord = ConveyorRecord> = (
 export async function serveLookup<Json = any>(
   lookup: LookupFunction<FunctionRecord<Json>>,
   options: ConnectorOptions = {},
-): Promise<Connector> {
+): Promise<RunningService> {
   requiredFunction("lookup", lookup);
   const resolved = resolveConnectorOptions({
     ...options,

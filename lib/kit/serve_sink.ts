@@ -10,9 +10,9 @@ import { invalidArgument } from "../base/errors.ts";
 import { optionalFunctions, requiredObject } from "../base/options.ts";
 import type { notTried } from "./record_order.ts";
 import {
-  type Connector,
   type ConnectorOptions,
   resolveConnectorOptions,
+  type RunningService,
   serveHandlers,
 } from "./serve.ts";
 import type { FunctionRecord } from "./serve_transform.ts";
@@ -86,7 +86,7 @@ export interface SinkHandlers<R extends ConveyorRecord = ConveyorRecord> {
 export async function serveSink<Json = any>(
   sink: SinkFunction<FunctionRecord<Json>> | SinkHandlers<FunctionRecord<Json>>,
   options: ConnectorOptions = {},
-): Promise<Connector> {
+): Promise<RunningService> {
   const resolved = resolveConnectorOptions(options);
   const handlers = typeof sink === "function"
     ? { write: sink }

@@ -25,9 +25,9 @@ import type { RegisterOptions } from "./register_options.ts";
 import { RouterCursors } from "./router_cursors.ts";
 import { RunningWork } from "./running_work.ts";
 import {
-  type Connector,
   type ConnectorOptions,
   resolveConnectorOptions,
+  type RunningService,
   serveHandlers,
 } from "./serve.ts";
 import { type NumberedSource, sourceHandlers } from "./source_service.ts";
@@ -107,7 +107,7 @@ export interface SourceOptions extends ConnectorOptions {
 export async function serveSource(
   source: SourceFunction | SourceHandlers | CursorSource,
   options: SourceOptions = {},
-): Promise<Connector> {
+): Promise<RunningService> {
   const resolved = resolveConnectorOptions(options);
   const handlers: SourceHandlers | CursorSource = typeof source === "function"
     ? { pull: source }
@@ -127,7 +127,7 @@ export async function serveSource(
     source: NumberedSource,
     capabilities: readonly string[],
     closed?: () => Promise<void>,
-  ): Promise<Connector> =>
+  ): Promise<RunningService> =>
     serveHandlers(
       sourceService,
       sourceHandlers({

@@ -45,10 +45,10 @@ import {
 import { requireId } from "./require_id.ts";
 import { RunningWork } from "./running_work.ts";
 import {
-  type Connector,
   type ConnectorOptions,
   resolveConnectorOptions,
   type ResolvedConnectorOptions,
+  type RunningService,
   serveHandlers,
 } from "./serve.ts";
 
@@ -163,7 +163,7 @@ export async function serveTransform<In = any, Out = In>(
       ReturnedRecord<NoInfer<Out>>
     >,
   options: TransformOptions = {},
-): Promise<Connector> {
+): Promise<RunningService> {
   const resolved = resolveConnectorOptions(options);
   const { recordTypes = [] } = options;
   if (!Array.isArray(recordTypes)) {
