@@ -15,10 +15,13 @@ import { Shell } from "../fixtures/process/shell.ts";
 const [, table, load, sum, clients] = blocksOf("docs/tasks/library.md", "ts");
 const [router] = blocksOf("docs/reference/library.md", "ts");
 
+/** V8 doubles its young generation at a moment that differs from run to run, which would move the peak of memory. */
+const fixedYoungHeap = "--v8-flags=--max-semi-space-size=16";
+
 function outputOf(folder: string, program: string): Promise<string> {
   Deno.writeTextFileSync(`${folder}/main.ts`, program);
   return new Shell(folder).output(
-    `deno run --config ${checkout}/deno.json --allow-read --allow-write --allow-env --allow-net=127.0.0.1 --allow-sys main.ts`,
+    `deno run ${fixedYoungHeap} --config ${checkout}/deno.json --allow-read --allow-write --allow-env --allow-net=127.0.0.1 --allow-sys main.ts`,
   );
 }
 
