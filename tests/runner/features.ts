@@ -1,6 +1,6 @@
 /** What the README names, and the job that runs it from end to end. Each gate has these jobs. */
 export const jobOfFeature: Readonly<Record<string, string>> = {
-  "the demo": "integration/demo",
+  "the demo": "connectors/recipes/recipes+readme",
   "the installed package": "integration/npm_package",
   "the first pipeline, a function, serve and push":
     "connectors/recipes/recipes+readme",
