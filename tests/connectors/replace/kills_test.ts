@@ -107,8 +107,9 @@ for (const { name, missing, start } of [...databases, mysql]) {
 /** Each transfer moves two rows to new places of the heap, so ranges of two snapshots would show. */
 async function killCopies(server: PostgresServer): Promise<void> {
   const random = seededRandom(seed), rows = 100_000, { sql } = server;
+  // Four connections request 24 ranges of 1 MiB ahead. The table has over 70, so some are left for the last login.
   await sql.unsafe(`create table accounts as
-    select id, 100 as balance, 0 as moves, repeat(md5(id::text), 6) as note from generate_series(1, ${rows}) id;
+    select id, 100 as balance, 0 as moves, repeat(md5(id::text), 22) as note from generate_series(1, ${rows}) id;
     alter table accounts add primary key (id); analyze accounts`);
   await sql`create database copied`;
   const target = server.clientOf("copied");
