@@ -75,7 +75,7 @@ export interface Move {
   /** Lets the target note each write to the tables of the ledger, until `unguard`. It can be repeated. */
   guard(): Promise<void>;
   guarded(): Promise<Guard>;
-  /** Returns a warning if the guard stays, or if one `isExpected` and the target has not answered within `answerMs`. */
+  /** Returns a warning if the guard stays. With `isExpected`, it also warns if the target has not answered within `answerMs`. */
   unguard(isExpected: boolean, answerMs?: number): Promise<readonly string[]>;
   /** The mirrored tables that lack statistics, or have got an index since `analyze`. */
   unanalyzed(): Promise<readonly string[]>;

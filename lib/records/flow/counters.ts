@@ -27,7 +27,7 @@ export class FlowCounters {
 
 /** The counters of one stage. */
 export class StageCounters {
-  /** Records that the stage has finished. Those that it has left to another router do not count. */
+  /** Records that the stage has finished. Records that it has left to another router do not count. */
   processed = 0;
   /** Failed attempts of a record, and failed calls. */
   errors = 0;

@@ -58,7 +58,7 @@ testOrSkip(postgresMissing, "keys of a trial, from PostgreSQL", async (t) => {
     return moving;
   };
 
-  await t.step("the cutover names those that the source lacks", async () => {
+  await t.step("the cutover names the keys that the source lacks", async () => {
     await using moving = await tried("shop");
     const advice = async (...flags: string[]) =>
       (await moving.cutover(0, ...flags)).warnings.flatMap((it) =>

@@ -75,7 +75,7 @@ async function lift(
   return rows;
 }
 
-/** The keys that are still away. Those of an earlier pipeline count if this one has their table or their parent. */
+/** The keys that are still away. An earlier pipeline's keys count if this mirror has their table or their parent. */
 export async function liftedKeys(
   sql: Queries,
   mirror: string,
