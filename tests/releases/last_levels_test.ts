@@ -32,7 +32,7 @@ const missing = await releaseMissing(lastRelease);
 const released = async (path: string) =>
   await import(await packageOf(lastRelease) + path);
 
-await testSettingLevels(lastRelease, level, "lib/connector");
+await testSettingLevels(lastRelease, level, "lib/builtin");
 
 /** Each kind of command and each of its fields, with its number and type. */
 function partsOf(root: Root): Map<CommandPart, string> {

@@ -1,5 +1,6 @@
 /** The levels of the settings of earlier releases. The newest release has its own file. */
 import {
+  fifthRelease,
   fourthRelease,
   secondRelease,
   thirdRelease,
@@ -9,3 +10,4 @@ import { testSettingLevels } from "./setting_levels.ts";
 await testSettingLevels(secondRelease, 2, "lib/connector/hosted");
 await testSettingLevels(thirdRelease, 3, "lib/connector/host");
 await testSettingLevels(fourthRelease, 4, "lib/connector");
+await testSettingLevels(fifthRelease, 5, "lib/connector");

@@ -84,6 +84,7 @@ if (Deno.args.includes("long")) {
         ]),
       );
       assertNoted(fourthRelease, fourth!, own!);
+      assertNoted(fifthRelease, fifth!, own!);
     },
   );
 }

@@ -15,6 +15,7 @@ import {
   fourthRelease,
   packageOf,
   secondRelease,
+  sixthRelease,
   thirdRelease,
 } from "../../fixtures/releases/released_source.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
@@ -40,6 +41,7 @@ const checksOf: Record<
   [thirdRelease]: thirdChecks,
   [fourthRelease]: fourthChecks,
   [fifthRelease]: fifthChecks,
+  [sixthRelease]: fifthChecks,
 };
 
 /** The numbers that are sent at a time. */
