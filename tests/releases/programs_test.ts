@@ -13,6 +13,7 @@ import {
   packageOf,
   releaseMissing,
   secondRelease,
+  sixthRelease,
   thirdRelease,
 } from "../fixtures/releases/released_source.ts";
 
@@ -38,6 +39,7 @@ for (
     [thirdRelease, "third_program.ts"],
     [fourthRelease, "fourth_program.ts"],
     [fifthRelease, "fifth_program.ts"],
+    [sixthRelease, "sixth_program.ts"],
   ] as const
 ) {
   const path = `${root}tests/releases/${program}`;

@@ -30,6 +30,7 @@ import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { fifthChecks } from "./fifth_update.ts";
 import { fourthChecks } from "./fourth_update.ts";
 import { secondChecks } from "./second_update.ts";
+import { sixthChecks } from "./sixth_update.ts";
 import { thirdChecks } from "./third_update.ts";
 import type { Update, UpdateChecks } from "./update_checks.ts";
 
@@ -41,7 +42,7 @@ const checksOf: Record<
   [thirdRelease]: thirdChecks,
   [fourthRelease]: fourthChecks,
   [fifthRelease]: fifthChecks,
-  [sixthRelease]: fifthChecks,
+  [sixthRelease]: sixthChecks,
 };
 
 /** The numbers that are sent at a time. */
