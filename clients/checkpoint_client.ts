@@ -1,4 +1,5 @@
 /** Reads and commits the progress of sources, groups and services. */
+import { Code, ConveyorError, hasCode } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
@@ -178,9 +179,7 @@ export class CheckpointClient extends Client {
       { sourceId: requiredString("sourceId", sourceId), includeCursors: true },
       options,
     );
-    return new Map(
-      Object.entries(cursors).map(([at, words]) => [Number(at), words]),
-    );
+    return wordsByPartition(cursors);
   }
 
   /**
@@ -200,6 +199,33 @@ export class CheckpointClient extends Client {
       next,
     }, options);
     return partitions;
+  }
+
+  /**
+   * Moves a connector to its first record at or after `time`, such as "2026-01-31T08:00:00Z". It skips
+   * unread records from before that time. Resolves with the place of each partition, in words. Rejects
+   * with `FailedPrecondition` if the source knows no times, and until every router can do this.
+   */
+  async resetToTime(
+    sourceId: string,
+    time: string,
+    { partition, ...options }: PartitionOptions = {},
+  ): Promise<
+    { cursors: ReadonlyMap<number, string>; warnings: readonly string[] }
+  > {
+    const { cursors, warnings } = await this.call(methods.resetSourceToTime, {
+      sourceId: requiredString("sourceId", sourceId),
+      partition,
+      time: requiredString("time", time),
+    }, options).catch((cause) => {
+      if (!hasCode(cause, Code.Unimplemented)) throw cause;
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `Cannot reset source "${sourceId}" to a time: the router must be updated first`,
+        { cause },
+      );
+    });
+    return { cursors: wordsByPartition(cursors), warnings };
   }
 
   /**
@@ -319,5 +345,13 @@ function positionsOf(
     Object.entries(offsets).map((
       [partition, position],
     ) => [Number(partition), position]),
+  );
+}
+
+function wordsByPartition(
+  cursors: Record<number, string>,
+): Map<number, string> {
+  return new Map(
+    Object.entries(cursors).map(([at, words]) => [Number(at), words]),
   );
 }

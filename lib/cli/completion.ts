@@ -52,11 +52,11 @@ function flagWithValue(
   );
 }
 
-/** The values that a placeholder names: "FILE", or "json|yaml". The N in "N|earliest" is not a value. */
+/** The values that a placeholder names: "FILE", or "json|yaml". N and TIME are not values. */
 function valuesOf(placeholder: string): Completion {
   if (placeholder.includes("FILE")) return "files";
   if (!placeholder.includes("|")) return [];
-  return placeholder.split("|").filter(({ length }) => length > 1).map((
+  return placeholder.split("|").filter((word) => !/^(.|TIME)$/.test(word)).map((
     word,
   ) => [word, ""]);
 }

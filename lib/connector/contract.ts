@@ -25,6 +25,7 @@ import type { Pulse } from "./connection/pulse.ts";
 import type { SinksBehind } from "./facts.ts";
 import type { Listener } from "./listener_contract.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
+import type { TimeAnswer, TimeQuestion } from "./source/start_time.ts";
 import type { LagMeter } from "./lag.ts";
 import type { InputShare } from "./source/input_share.ts";
 import type { TargetKeys } from "./target_keys.ts";
@@ -197,6 +198,12 @@ export interface Lifecycle<Options> {
     stage: StageContext,
     wanted: Recopy,
   ): Promise<readonly string[]>;
+  /** Finds a time in a source, for `offsets reset`. Undefined if a source with these options knows no times. */
+  findTime?(
+    options: Options,
+    stage: StageContext,
+    question: TimeQuestion,
+  ): Promise<TimeAnswer | undefined>;
   /** Opens what `verify` needs of a mirror, its source or its buffer. The host closes it. */
   inspect?(
     options: Options,

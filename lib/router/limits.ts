@@ -125,3 +125,5 @@ export const closedPortWaitMs = 30_000;
 export const leaderlessTimeoutsMax = 2;
 /** Pause after which a stopping router asks its new clients to connect elsewhere. */
 export const dismissAgainMs = 250;
+/** Start cursors that a reset stores at the same time. Those of further partitions wait. */
+export const startSavesAtOnce = 256;

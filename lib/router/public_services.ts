@@ -63,6 +63,7 @@ import { RaftHandler } from "./handlers/raft_handler.ts";
 import { RegistryHandler } from "./handlers/registry_handler.ts";
 import { SidecarCoordinatorImpl } from "./handlers/sidecar_handler.ts";
 import { SourceAdminHandler } from "./handlers/source_admin_handler.ts";
+import type { SourceResets } from "./handlers/source_resets.ts";
 import {
   pushServices,
   type RecordIntakePort,
@@ -104,6 +105,7 @@ export interface PublicServicesParts extends LetterMoverParts {
   readonly lags: SourceLags;
   readonly admin: AdminHandler;
   readonly hosted: HostedLifecycle;
+  readonly resets: SourceResets;
   /** Absent for a router without ports. */
   readonly placement: Pick<RouterPlacement, "handlers"> | undefined;
   readonly traces: ClusterTraces;
@@ -166,6 +168,7 @@ export class PublicServices {
       backups,
       caughtUp,
       sidecars,
+      resets,
       producers,
     } = this.#parts;
     const source = new SourceHandler(flow, caughtUp);
@@ -180,7 +183,7 @@ export class PublicServices {
       .add(registryService, new RegistryHandler(replicated, leases, activity))
       .add(
         checkpointService,
-        new CheckpointHandler(replicated, flow, systemClock, sidecars),
+        new CheckpointHandler(replicated, flow, systemClock, sidecars, resets),
       )
       .add(sidecarService, this.coordinator)
       .add(

@@ -31,6 +31,7 @@ import { clusterLags } from "./cluster_lags.ts";
 import { DistantProducers } from "./distant_producers.ts";
 import { FlowActivity } from "./flow_activity.ts";
 import { AdminHandler } from "./handlers/admin_handler.ts";
+import { SourceResets } from "./handlers/source_resets.ts";
 import { TroubleLog } from "./handlers/trouble_log.ts";
 import { ConnectorWorkers } from "../hosting/stages/connector_workers.ts";
 import { DedupeFiles } from "../hosting/stages/dedupe_files.ts";
@@ -75,6 +76,7 @@ export interface StartedRecords {
   readonly counts: LetterCounts;
   readonly producers: DistantProducers;
   readonly hosted: HostedLifecycle;
+  readonly resets: SourceResets;
   readonly peers: Peers;
   /** Absent for a router without ports. */
   readonly placement: RouterPlacement | undefined;
@@ -210,6 +212,7 @@ export async function startRecords(
     producers,
     lags,
     hosted: targets.lifecycle,
+    resets: new SourceResets(replicated, targets.host),
     placement,
     sources: () => targets.hosted.sources(),
     dismissSenders: () => {

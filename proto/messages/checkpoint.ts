@@ -40,6 +40,16 @@ export interface CheckpointServiceMethods {
     kind: "unary";
   };
   /**
+   * Moves a connector to its first record at or after a time, backwards or
+   * forwards. FAILED_PRECONDITION if the source knows no times, and until every
+   * router supports this method.
+   */
+  resetSourceToTime: {
+    request: ResetSourceToTimeRequest;
+    response: ResetSourceToTimeResponse;
+    kind: "unary";
+  };
+  /**
    * Lets the offsets of a source pass refused records that nobody sends again.
    * FAILED_PRECONDITION until every router of the cluster supports this method.
    * The router calls it on all sidecars too.
@@ -209,6 +219,24 @@ export interface ResetSourceOffsetRequest {
 export interface ResetSourceOffsetResponse {
   /** The partitions. */
   partitions: number[];
+}
+
+/** The time at which a connector resumes. */
+export interface ResetSourceToTimeRequest {
+  /** Id of the source: "PIPELINE/STAGE". Never empty. */
+  sourceId: string;
+  /** Only this partition; absent: all. */
+  partition?: number | undefined;
+  /** A time with its zone, such as "2026-01-31T08:00:00Z". */
+  time: string;
+}
+
+/** The source was moved. */
+export interface ResetSourceToTimeResponse {
+  /** Where the source resumes, in words for people, by partition. */
+  cursors: { [key: number]: string };
+  /** What the operator must know about this reset. */
+  warnings: string[];
 }
 
 /** Offsets that may pass refused records. */

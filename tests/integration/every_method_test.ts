@@ -105,6 +105,8 @@ Deno.test("every method of every service answers through a follower and through 
     const unanswered = paths.filter((path) => !called.get(path));
     assertEquals(paths.filter((path) => !called.has(path)), []);
     assertEquals(unanswered, [
+      // It answers only for a connector that knows times.
+      "/conveyor.checkpoint.CheckpointService/ResetSourceToTime",
       ...Object.values(raft.methods).map(({ path }) => path),
       // These answer only for a mirror, which needs the servers of the connector tests.
       "/conveyor.router.SourceAdmin/Verify",

@@ -1,6 +1,4 @@
 /** Defines `kafka`. */
-import { readTimestamp } from "../../../proto/time_text.ts";
-import { msOf } from "../../base/wire_time.ts";
 import { plainFieldNames } from "../../data/field.ts";
 import { mirrorConflict, mirrorFields } from "../../mirror/options.ts";
 import type { Breach } from "../../records/pipeline/faults.ts";
@@ -56,6 +54,7 @@ import {
   subjectConflict,
   withSchemaUses,
 } from "../../connector/schemas/options.ts";
+import { startMsOf, startTimeRule } from "../../connector/source/start_time.ts";
 import { deleteRule, messageTime } from "./message_options.ts";
 import type { Throttle } from "./throttle.ts";
 import { isTopic, readsTopic, topicNaming, topicRule } from "./topic_names.ts";
@@ -149,11 +148,7 @@ const sourceOptions = group({
     { since: 3 },
   ),
   since: optional(
-    parsed(
-      'must be a time such as "2026-01-31T08:00:00Z"',
-      (value) =>
-        typeof value === "string" ? msOf(readTimestamp(value)) : undefined,
-    ),
+    parsed(startTimeRule, startMsOf),
     'A partition without a cursor starts at this time: `"2026-01-31T08:00:00Z"`.',
     { unset: "the oldest message" },
   ),

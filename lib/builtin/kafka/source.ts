@@ -13,6 +13,7 @@ import { ByteBudget } from "./byte_budget.ts";
 import { ConsumerGroup } from "./consumer_group.ts";
 import type { SourceOptions } from "./definition.ts";
 import { EpochEnds } from "./epoch_ends.ts";
+import { findTime } from "./find_time.ts";
 import { topicLag } from "./lag.ts";
 import {
   kafkaDecodedBytesMax,
@@ -25,12 +26,14 @@ import { PatternRead } from "./pattern_read.ts";
 import { Throttle } from "./throttle.ts";
 import { checkTopic, checkTopics } from "./topic_checks.ts";
 import { TopicClient, topicIn } from "./topic_client.ts";
-import { matchesIn, TopicLookups } from "./topic_lookups.ts";
+import { matchesIn, partitionsOf, TopicLookups } from "./topic_lookups.ts";
 import { readsTopic } from "./topic_names.ts";
 import { withTokens } from "./with_tokens.ts";
 
 export const driver: SourceDriver<SourceOptions> = withTokens({
   check: (options, stage) => check(labelled(options), stage),
+  findTime: (options, _stage, question) =>
+    findTime(labelled(options), question),
   open: (given, stage) => {
     const options = { ...labelled(given), throttle: new Throttle(stage.log) };
     return open(options, stage);
@@ -91,7 +94,7 @@ function open(options: SourceOptions, stage: StageContext): Reader {
     partitions: async () => {
       const topics = await lookups.all();
       for (const read of patternReads()) read.add(topics);
-      return Math.max(1, ...topics.map(({ leaders }) => leaders.length));
+      return partitionsOf(topics);
     },
     read: (start) => {
       const Read = options.topics ? PatternRead : PartitionRead;

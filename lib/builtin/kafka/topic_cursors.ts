@@ -21,6 +21,13 @@ export function cursorFor(
 
 type Change = readonly [name: string, cursor: string | undefined];
 
+/** Leaves out the topics without a cursor. */
+export function cursorsText(cursors: Iterable<Change>): string {
+  return [...cursors].filter(([, cursor]) => cursor).map((entry) =>
+    entry.join("=")
+  ).join(" ") || "kafka:";
+}
+
 /** Each event in flight needs the cursors of all topics at its time. The events share a list of changes. */
 export class TopicCursors {
   readonly #now: Map<string, string>;
@@ -49,8 +56,6 @@ export class TopicCursors {
   textWith(name: string): (cursor: string | undefined) => string {
     const changes = this.#changes, { length } = changes;
     return (cursor) =>
-      [...new Map(changes.slice(0, length)).set(name, cursor)]
-        .filter(([, cursor]) => cursor).map((entry) => entry.join("="))
-        .join(" ") || "kafka:";
+      cursorsText(new Map(changes.slice(0, length)).set(name, cursor));
   }
 }

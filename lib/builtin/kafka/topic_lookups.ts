@@ -181,6 +181,11 @@ export class TopicLookups {
   }
 }
 
+/** The number of partitions of a source with these topics. */
+export function partitionsOf(topics: readonly Topic[]): number {
+  return Math.max(1, ...topics.map(({ leaders }) => leaders.length));
+}
+
 /** The names that the option `topics` matches. Throws FailedPrecondition if they are too many. */
 export function matchesIn(all: Topics, options: SourceOptions): string[] {
   const names = [...all].filter(([name, topic]) =>

@@ -14,14 +14,8 @@ export function withTokens<
 >(driver: Driver<Options, Open>): Driver<Options, Open> {
   return {
     ...driver,
-    check: async (options, stage, ...rest) => {
-      const tokens = await tokensOf(options, stage);
-      try {
-        return await driver.check!({ ...options, tokens }, stage, ...rest);
-      } finally {
-        await tokens?.close?.();
-      }
-    },
+    check: stepWithTokens(driver.check!),
+    ...driver.findTime && { findTime: stepWithTokens(driver.findTime) },
     clusterId: async (options, stage) => {
       const tokens = await tokensOf(options, stage);
       using client = new TopicClient({ ...options, tokens });
@@ -31,6 +25,27 @@ export function withTokens<
       options.oauth || options.msk_iam
         ? openWithTokens(driver, options, stage)
         : driver.open(options, stage),
+  };
+}
+
+function stepWithTokens<
+  Options extends TopicOptions,
+  Rest extends unknown[],
+  Result,
+>(
+  step: (
+    options: Options,
+    stage: StageContext,
+    ...rest: Rest
+  ) => Promise<Result>,
+): typeof step {
+  return async (options, stage, ...rest) => {
+    const tokens = await tokensOf(options, stage);
+    try {
+      return await step({ ...options, tokens }, stage, ...rest);
+    } finally {
+      await tokens?.close?.();
+    }
   };
 }
 

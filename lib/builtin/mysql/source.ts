@@ -15,6 +15,10 @@ export const driver: SourceDriver<SourceOptions> = {
     "query" in options
       ? selecting.check(options, stage)
       : changes.check!(options, stage, ...others),
+  findTime: async (options, stage, question) =>
+    "query" in options
+      ? await selecting.findTime(options, stage, question)
+      : undefined,
   open: (options, stage) =>
     "query" in options
       ? selecting.open(options, stage)

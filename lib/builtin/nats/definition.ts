@@ -168,9 +168,9 @@ export const natsSource: Spec<NatsSourceOptions> = {
     ...isSubject(options.subject) && { subjectStart: options.subject },
   }),
   words: wordsBy(
-    [/^nats (\S+) \d+ \S+ start$/, (name) => `at the start of stream ${name}`],
+    [/^nats (\S+) \d+ \S+ start\b/, (name) => `at the start of stream ${name}`],
     [
-      /^nats (\S+) \d+ \S+ (\d+) (\d+)$/,
+      /^nats (\S+) \d+ \S+ (\d+) (\d+)\b/,
       (name, number, ns) =>
         `after message ${number} of stream ${name}${storedAt(ns)}`,
     ],

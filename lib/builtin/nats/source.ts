@@ -9,6 +9,7 @@ import {
   type NatsSinkOptions,
   type NatsSourceOptions,
 } from "./definition.ts";
+import { findTime } from "./find_time.ts";
 import { natsCounterIdleMs } from "./limits.ts";
 import { addConsumer, type Selection } from "./ordered_consumer.ts";
 import { requireReadRights } from "./rights.ts";
@@ -32,6 +33,8 @@ export const driver: SourceDriver<NatsSourceOptions> = {
       return [subjectWarning(info, subject), consumerWarning(info)]
         .filter((warning) => warning !== undefined);
     }),
+  findTime: (options, _stage, question) =>
+    withNats(options, (nats) => findTime(nats, options, question)),
   open: (options, stage) => {
     const connection = natsConnection(options);
     return {

@@ -28,6 +28,8 @@ interface Cursor extends Position {
   readonly stream: string;
   readonly createdNs: bigint;
   readonly subject: string;
+  /** The end of the stream at a reset to a time, if messages were missing then. Otherwise 0. */
+  readonly holesUpTo: number;
 }
 
 interface Start {
@@ -47,6 +49,8 @@ export class StreamRead {
   #end: Position | undefined;
   /** Messages up to this number are older than the source. Their deletion is a gap only by retention. */
   #oldUpTo = 0;
+  /** As in the cursor at which the read began. */
+  #holesUpTo = 0;
 
   constructor(connection: Redialer<Nats>, options: NatsSourceOptions) {
     this.#connection = connection;
@@ -81,7 +85,7 @@ export class StreamRead {
         const { sequence, timeNs } = fresh.at(-1)!;
         this.#position = { sequence, timeNs };
         this.#end = undefined;
-        yield recordsOf(fresh, this.#identity, keyStart, recordType);
+        yield recordsOf(fresh, this.#cursorAt, keyStart, recordType);
         if (until && sequence >= state.last_seq) return yield { kind: "end" };
         continue;
       }
@@ -122,7 +126,7 @@ export class StreamRead {
     }
     const { created, state } = readable(stream, found);
     const createdNs = isSame ? saved!.createdNs : nanosOf(created);
-    this.#identity = `nats ${stream} ${createdNs} ${subject}`;
+    this.#identity = identityOf(this.#options, createdNs);
     if (!isSame || saved?.subject !== subject) {
       this.#oldUpTo = state.last_seq;
       const sequence = Math.max(0, state.first_seq - 1);
@@ -131,6 +135,7 @@ export class StreamRead {
       return { firstSequence: 1, state };
     }
     this.#position = saved;
+    this.#oldUpTo = this.#holesUpTo = saved.holesUpTo;
     if (!continues && (timeNs || state.last_seq < saved.sequence)) {
       yield {
         kind: "gap",
@@ -197,11 +202,12 @@ export class StreamRead {
   }
 
   #moveTo(position: Position): ReadEvent {
-    const { sequence, timeNs } = this.#position = position;
-    // Earlier releases ignore the word. They would ask the server for message 0, which it refuses.
-    const place = sequence === 0 ? "start" : `${sequence} ${timeNs}`;
-    return { kind: "progress", cursor: `${this.#identity} ${place}` };
+    this.#position = position;
+    return { kind: "progress", cursor: this.#cursorAt(position) };
   }
+
+  readonly #cursorAt = (position: Position): string =>
+    cursorText(this.#identity, position, this.#holesUpTo);
 
   #info(): Promise<StreamInfo | undefined> {
     return this.#connection.use((nats) =>
@@ -231,23 +237,46 @@ export function readable(stream: string, info?: StreamInfo): StreamInfo {
   );
 }
 
+/** The start of each cursor. */
+export function identityOf(
+  { stream, subject }: NatsSourceOptions,
+  createdNs: bigint,
+): string {
+  return `nats ${stream} ${createdNs} ${subject}`;
+}
+
+export function cursorText(
+  identity: string,
+  { sequence, timeNs }: Position,
+  holesUpTo: number,
+): string {
+  // Earlier releases ignore the word. They would ask the server for message 0, which it refuses.
+  const place = sequence === 0 ? "start" : `${sequence} ${timeNs}`;
+  const holes = sequence < holesUpTo ? ` holes ${holesUpTo}` : "";
+  return `${identity} ${place}${holes}`;
+}
+
 export function parseCursor(text = ""): Cursor | undefined {
-  const parts = /^nats (\S+) (\d+) (\S+) (?:start|(\d+) (\d+))$/.exec(text);
+  const parts =
+    /^nats (\S+) (\d+) (\S+) (?:start|(\d+) (\d+))(?: holes (\d+))?$/.exec(
+      text,
+    );
   return parts === null ? undefined : {
     stream: parts[1]!,
     createdNs: BigInt(parts[2]!),
     subject: parts[3]!,
     sequence: Number(parts[4] ?? 0),
     timeNs: BigInt(parts[5] ?? 0),
+    holesUpTo: Number(parts[6] ?? 0),
   };
 }
 
 const nanosPerSecond = 1_000_000_000n;
 
-/** Turns the messages of a stream into records. `identity` is the start of each cursor. */
+/** Turns the messages of a stream into records. */
 function recordsOf(
   messages: readonly StreamMessage[],
-  identity: string,
+  cursorAt: (position: Position) => string,
   keyStart: Uint8Array,
   recordType: string | undefined,
 ): ReadRecords {
@@ -268,7 +297,8 @@ function recordsOf(
   return {
     kind: "records",
     batch,
-    cursorAfter: (i) => `${identity} ${sequences[i]} ${timesNs[i]}`,
+    cursorAfter: (i) =>
+      cursorAt({ sequence: sequences[i]!, timeNs: timesNs[i]! }),
   };
 }
 

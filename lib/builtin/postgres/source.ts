@@ -104,6 +104,7 @@ export const driver: SourceDriver<SourceOptions> = {
     selects(options)
       ? selecting.open(options, stage)
       : new SlotReader(options, stage),
+  findTime: selecting.findTime,
   update: publishNewTables,
   kept: awaitKept,
   recopy: requestCopy,

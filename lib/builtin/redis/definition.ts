@@ -134,6 +134,10 @@ export const redisSource: Spec<RedisSourceOptions> = {
   }),
   words: wordsBy(
     [/^redis \S+ 0-0\b/, () => "at the start of the stream"],
+    [
+      /^redis \S+ (\d+)-18446744073709551615/,
+      (ms) => `at id ${BigInt(ms) + 1n}-0`,
+    ],
     [/^redis \S+ (\d+-\d+)/, (id) => `after entry ${id}`],
   ),
 };

@@ -22,3 +22,5 @@ export const redisLargeBatchBytes = 256 * 1024;
 export const redisRememberedKeys = 200_000;
 /** Estimated memory of one such key. If all need more than half of Redis's memory, `apply` warns. */
 export const redisKeyBytes = 160;
+/** Time for a reset to count the entries after its time. Then it warns, and goes on without the count. */
+export const redisCountMs = 5_000;

@@ -4,7 +4,6 @@
  * with the stream, and each cursor names it. A cursor also counts the entries that were read or
  * deleted, so that the source notices lost entries.
  */
-import type { Buffer } from "node:buffer";
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { warningOnce } from "../../base/log.ts";
@@ -27,19 +26,20 @@ import {
   type RedisSourceOptions,
 } from "./definition.ts";
 import { recordOf } from "./entry.ts";
-import { redisBlockMs, redisReadBytes, redisReadEntries } from "./limits.ts";
+import { placeAt, uncounted } from "./find_time.ts";
+import { redisBlockMs } from "./limits.ts";
 import { type Connection, redisConnection, Route } from "./route.ts";
 import {
   beginning,
   cannotCount,
   countsOf,
   entriesAfter,
+  type Entry,
+  nextCount,
   orderOf,
   passedBefore,
   setBackTo,
 } from "./stream_counts.ts";
-
-type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
 
 interface Cursor {
   readonly mark: string;
@@ -68,6 +68,21 @@ export const driver: SourceDriver<RedisSourceOptions> = {
       read: (start) => read(route, options, stage, start),
       lag: streamLag(options, route),
     };
+  },
+  findTime: async (options, stage, { ms, stored }) => {
+    const { stream } = options;
+    await using connection = redisConnection(options);
+    const marks = await connection.use((redis) =>
+      markStream(redis, stream, stage)
+    );
+    if (marks.length === 0) {
+      throw new ConveyorError(Code.FailedPrecondition, missing(stream));
+    }
+    const saved = parseCursor(stored[0]);
+    const mark = marks.find((each) => each === saved?.mark) ?? marks[0]!;
+    const { after, passed } = await placeAt(connection, stream, ms);
+    const warning = passed === undefined ? uncounted : undefined;
+    return { cursors: [cursorOf(mark, after, passed)], warning };
   },
   exists: async (options, stage) => {
     const { stream } = options;
@@ -248,18 +263,6 @@ function cursorsOf(
 ): (i: number) => string {
   return (i) =>
     cursorOf(mark, ids[i]!, passed === undefined ? undefined : passed + i + 1);
-}
-
-/** XREAD has no limit in bytes, so the size of the last entries decides how many to ask for. */
-function nextCount(entries: readonly Entry[]): number {
-  let bytes = 1;
-  for (const [, fields] of entries) {
-    for (const { length } of fields) bytes += length;
-  }
-  return Math.min(
-    redisReadEntries,
-    Math.ceil(entries.length * redisReadBytes / bytes),
-  );
 }
 
 /** A mark ends with this tag of its stream, except for those of earlier releases. */

@@ -2,8 +2,12 @@
  * Finds out how many entries of a stream lie behind its reader. Ids have gaps, so only a count shows
  * whether Redis deleted entries before they were read.
  */
+import type { Buffer } from "node:buffer";
 import type { Redis } from "ioredis";
 import { messageOf } from "../../base/errors.ts";
+import { redisReadBytes, redisReadEntries } from "./limits.ts";
+
+export type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
 
 /** The id before all entries. */
 export const beginning = "0-0";
@@ -12,7 +16,7 @@ export const cannotCount =
   "Cannot detect lost entries: the source needs Redis 7 or later, and a login that may run XINFO STREAM";
 
 /** Ids from a clock are larger than this. */
-const ownIdMax = 10n ** 12n << 64n;
+export const ownIdMax = 10n ** 12n << 64n;
 
 export interface StreamCounts {
   /** All entries that the stream ever had. Undefined before Redis 7. */
@@ -76,7 +80,7 @@ export function setBackTo(
   return isShorter ? lastId : after;
 }
 
-/** The number of entries after the id `after`, which `passed` entries precede. Undefined if it is unknown. */
+/** The number of entries after the id `after`, which `passed` entries precede. Without `passed`, all count. Undefined if it is unknown. */
 export function entriesAfter(
   { added, length, firstId, lastId }: StreamCounts,
   after: string,
@@ -86,11 +90,23 @@ export function entriesAfter(
   if (orderOf(after) < orderOf(firstId) || orderOf(lastId) < orderOf(after)) {
     return length;
   }
-  if (added === undefined || passed === undefined) return undefined;
-  return Math.max(0, Math.min(length, added - passed));
+  if (added === undefined) return undefined;
+  return Math.max(0, Math.min(length, added - (passed ?? 0)));
 }
 
 export function orderOf(id: string): bigint {
   const [ms, sequence] = id.split("-");
   return BigInt(ms!) << 64n | BigInt(sequence!);
+}
+
+/** XREAD has no limit in bytes, so the size of the last entries decides how many to ask for. */
+export function nextCount(entries: readonly Entry[]): number {
+  let bytes = 1;
+  for (const [, fields] of entries) {
+    for (const { length } of fields) bytes += length;
+  }
+  return Math.min(
+    redisReadEntries,
+    Math.ceil(entries.length * redisReadBytes / bytes),
+  );
 }

@@ -30,3 +30,5 @@ export const mergedObjectBytesMax = 256 * 1024 * 1024;
 export const mergePartBytes = 8 * 1024 * 1024;
 /** Bytes of a prefix with the values of a record, so that a key has at most 1,024. A longer prefix makes a dead letter. */
 export const prefixBytesMax = 940;
+/** Time for a reset to a time to list the objects. Then the reset fails. */
+export const resetListingMs = 12_000;

@@ -15,11 +15,17 @@ import {
   ReadSpans,
 } from "../../connector/files/read_spans.ts";
 import type { ListedObject } from "./bucket.ts";
+import { bucketUrl, type S3SourceOptions } from "./definition.ts";
 import {
   objectsRemembered,
   objectsRememberedMax,
   objectsSkippedMax,
 } from "./limits.ts";
+
+export function scopeOf(options: S3SourceOptions): string[] {
+  const { path, prefix, suffix } = options;
+  return [bucketUrl(options), prefix, suffix, ...path ? [path] : []];
+}
 
 /** Names one content of one key. It begins with the object's time. */
 export function versionOf({ key, etag, modifiedMs }: ListedObject): string {

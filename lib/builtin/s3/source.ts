@@ -32,8 +32,9 @@ import {
   s3Error,
   WrongRange,
 } from "./bucket.ts";
-import { bucketUrl, fitsUrl, type S3SourceOptions } from "./definition.ts";
+import { fitsUrl, type S3SourceOptions } from "./definition.ts";
 import { type Fetched, fetchedAhead } from "./fetched_ahead.ts";
+import { findTime } from "./find_time.ts";
 import { selectionOf } from "./key_selection.ts";
 import {
   objectFailuresMax,
@@ -46,7 +47,7 @@ import {
   listing,
   logsIn,
 } from "./object_choice.ts";
-import { ObjectCursor, timeOf, versionOf } from "./object_cursor.ts";
+import { ObjectCursor, scopeOf, timeOf, versionOf } from "./object_cursor.ts";
 import { foundInBucket } from "./table_store.ts";
 
 interface Reading {
@@ -68,6 +69,7 @@ export const driver: SourceDriver<S3SourceOptions> = {
     await listing(bucket, selection, new AbortController().signal).next();
     return [];
   },
+  findTime,
   open: (options, stage) =>
     options.tables
       ? setReader(options, stage)
@@ -262,11 +264,6 @@ async function unreadObjects(
       .slice(0, objectsListedMax);
   }
   return { objects: oldest, hasMatch };
-}
-
-function scopeOf(options: S3SourceOptions): string[] {
-  const { path, prefix, suffix } = options;
-  return [bucketUrl(options), prefix, suffix, ...path ? [path] : []];
 }
 
 function allowNoMatch(options: S3SourceOptions): void {

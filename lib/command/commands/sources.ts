@@ -91,9 +91,10 @@ export const sourceCommands: readonly Command[] = [
     help: "reset the offsets of a source: its records are processed again",
     flags: [partition, {
       name: "to",
-      value: "N|earliest",
+      value: "N|TIME|earliest",
       required: true,
-      help: "sequence number of the next record, or the beginning",
+      help:
+        "number of the next record, a time such as 2026-01-31T08:00:00Z, or the beginning",
     }, { name: "yes", help: "confirm that records will be delivered again" }],
     run: late("./sources/offsets", "reset"),
   },

@@ -1,7 +1,7 @@
 /** The commands for offsets: show, reset, and skip refused records. */
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import type { Flags } from "../../cli/flags.ts";
-import { writeTimestamp } from "../../../proto/time_text.ts";
+import { readTimestamp, writeTimestamp } from "../../../proto/time_text.ts";
 import type { RefusedRange } from "../../../clients/checkpoint_client.ts";
 import type { Call } from "../command.ts";
 import { type Column, rowsOf } from "../output.ts";
@@ -49,22 +49,42 @@ export async function offsets({ session, show, words }: Call): Promise<void> {
 }
 
 /** Resets a source, so that its records are processed again. */
-export async function reset(
-  { session, say, words, flags }: Call,
+export async function reset(call: Call): Promise<void> {
+  const to = call.flags.text("to")!;
+  if (readTimestamp(to)) await resetToTime(call, to);
+  else await resetToNumber(call, to === "earliest" ? 0n : sequenceOf(to));
+}
+
+async function resetToTime(
+  { session, say, note, words, flags }: Call,
+  time: string,
 ): Promise<void> {
   const sourceId = words[0]!;
-  const to = flags.text("to")!;
-  const next = to === "earliest" ? 0n : sequenceOf(to);
   const partition = partitionOf(flags);
-  if (!flags.isSet("yes")) {
-    const description =
-      `delivered records of "${sourceId}" will be delivered again; confirm with --yes`;
-    throw new ConveyorError(
-      Code.InvalidArgument,
-      `Cannot reset offsets: ${description}`,
-      { details: [{ field: "--yes", description }] },
-    );
+  requireYes(
+    flags,
+    `records of "${sourceId}" from ${time} on will be delivered again, and unread earlier ones will be skipped`,
+  );
+  await using checkpoints = await session.checkpoints();
+  const { cursors, warnings } = await checkpoints.resetToTime(sourceId, time, {
+    ...partition !== undefined && { partition },
+  });
+  for (const [each, place] of cursors) {
+    say(`partition ${each} of ${sourceId} resumes ${place}`);
   }
+  for (const warning of warnings) note(`Warning: ${warning}`);
+}
+
+async function resetToNumber(
+  { session, say, words, flags }: Call,
+  next: bigint,
+): Promise<void> {
+  const sourceId = words[0]!;
+  const partition = partitionOf(flags);
+  requireYes(
+    flags,
+    `delivered records of "${sourceId}" will be delivered again`,
+  );
   await using checkpoints = await session.checkpoints();
   const partitions = await checkpoints.resetOffset(sourceId, next, {
     ...partition !== undefined && { partition },
@@ -73,6 +93,16 @@ export async function reset(
   for (const each of partitions) {
     say(`partition ${each} of ${sourceId} resumes at ${place}`);
   }
+}
+
+function requireYes(flags: Flags, effect: string): void {
+  if (flags.isSet("yes")) return;
+  const description = `${effect}; confirm with --yes`;
+  throw new ConveyorError(
+    Code.InvalidArgument,
+    `Cannot reset offsets: ${description}`,
+    { details: [{ field: "--yes", description }] },
+  );
 }
 
 /** Lets offsets pass refused records that nobody sends again. */
@@ -106,7 +136,7 @@ function sequenceOf(text: string): bigint {
   if (number >= 0n && number < 2n ** 64n) return number;
   throw invalidArgument(
     "--to",
-    'must be "earliest" or the sequence number of the next record, from 0 to 2^64 - 1',
+    'must be "earliest", a time such as "2026-01-31T08:00:00Z", or the sequence number of the next record, from 0 to 2^64 - 1',
     text,
   );
 }

@@ -190,7 +190,8 @@ export class CursorRead {
     const latest = await store.load(sourceId, partition), before = this.#before;
     // A cursor must not go back: the source may have deleted what the later one covers.
     if (
-      latest?.reserved !== before?.reserved || latest?.cursor !== before?.cursor
+      latest?.reserved !== before?.reserved ||
+      latest?.cursor !== before?.cursor || latest?.epoch !== before?.epoch
     ) {
       return this.#ending.abort();
     }

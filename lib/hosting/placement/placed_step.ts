@@ -17,6 +17,7 @@ export const placedSteps = [
   "holds",
   "remove",
   "recopy",
+  "findTime",
 ] as const;
 
 export async function placedStep<Name extends typeof placedSteps[number]>(

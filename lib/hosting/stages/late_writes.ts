@@ -1,5 +1,4 @@
 /** What the repair of late writes needs from the replicated state: cursors, the keys of targets, and gaps. */
-import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
 import type { Facts } from "../../connector/facts.ts";
 import { notedParts, targetKeyName } from "../../connector/sink/target_key.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
@@ -16,6 +15,7 @@ import type { Share } from "../../records/pull/stored_share.ts";
 import type { OnLateWrite } from "./on_late_write.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { noteIn } from "./gap_checkpoints.ts";
+import { storedCursor } from "./start_cursors.ts";
 
 type State = ReplicatedState["state"];
 
@@ -50,7 +50,7 @@ export function targetKeyOf(
 }
 
 function placeOf(state: State, { sourceId, partition }: Share): Place {
-  const saved = cursorIn(state.checkpoints.get(cursorKey(sourceId, partition)));
+  const saved = storedCursor(state, sourceId, partition);
   const { epoch = 0 } = state.position(sourceId, partition) ?? {};
   const isUsable = saved?.epoch === epoch && canReread(state, sourceId) &&
     new TextEncoder().encode(JSON.stringify(saved.cursor)).length <=

@@ -3,8 +3,6 @@ import { withTimeout } from "../../base/pause.ts";
 import { wordsOf } from "../../builtin/connectors.ts";
 import {
   checkpointOf,
-  cursorIn,
-  cursorKey,
   type CursorStore,
 } from "../../connector/cursor/cursor_store.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
@@ -13,15 +11,14 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { cursorSources } from "../../plan/cursor_checks.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { cursorPartitions, storedCursor } from "./start_cursors.ts";
 
 export function replicatedCursors(replicated: ReplicatedState): CursorStore {
   const current = () =>
     withTimeout(cursorTimeoutMs, (signal) => replicated.upToDate(signal));
   return {
     load: async (sourceId, partition) =>
-      cursorIn(
-        (await current()).checkpoints.get(cursorKey(sourceId, partition)),
-      ),
+      storedCursor(await current(), sourceId, partition),
     epoch: async (sourceId, partition) =>
       (await current()).position(sourceId, partition)?.epoch ?? 0,
     save: async (sourceId, partition, saved) => {
@@ -51,18 +48,14 @@ export async function resumedSources(
   return ids;
 }
 
-/** Where each partition of a source resumes, in words. A partition that was reset has none. */
+/** Where each partition of a source resumes, in words. A partition that was reset to its beginning has none. */
 export function cursorsInWords(
   state: Pick<State, "checkpoints" | "position">,
   sourceId: string,
 ): Map<number, string> {
-  const later = state.checkpoints.under(`${sourceId}/`)
-    .map(({ serviceId }) => parseInt(serviceId.slice(sourceId.length + 1)));
   const found = new Map<number, string>();
-  for (const partition of [0, ...later.filter((each) => each > 0)]) {
-    const saved = cursorIn(
-      state.checkpoints.get(cursorKey(sourceId, partition)),
-    );
+  for (const partition of cursorPartitions(state, sourceId)) {
+    const saved = storedCursor(state, sourceId, partition);
     const { epoch = 0 } = state.position(sourceId, partition) ?? {};
     const words = saved?.epoch === epoch && wordsOf(saved.cursor ?? "");
     if (words) found.set(partition, words);

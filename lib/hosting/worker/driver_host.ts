@@ -27,6 +27,10 @@ import type {
   WriteCall,
   Writer,
 } from "../../connector/contract.ts";
+import type {
+  TimeAnswer,
+  TimeQuestion,
+} from "../../connector/source/start_time.ts";
 import type { Listener } from "../../connector/listener_contract.ts";
 import type { Finder } from "../../connector/lookup/lookup_contract.ts";
 import { resolveDefined } from "../../connector/defined_options.ts";
@@ -191,6 +195,11 @@ export class DriverHost implements DriverCalls {
   async recopy(wanted: Recopy): Promise<readonly string[]> {
     const { driver, options, stage, hide } = this.#loaded;
     return (await driver.recopy?.(options, stage, wanted) ?? []).map(hide);
+  }
+
+  async findTime(question: TimeQuestion): Promise<TimeAnswer | undefined> {
+    const { driver, options, stage } = this.#loaded;
+    return await driver.findTime?.(options, stage, question);
   }
 
   async inspect({ name, request }: InspectRequest): Promise<unknown> {

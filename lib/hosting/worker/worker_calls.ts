@@ -36,6 +36,10 @@ import type {
 import type { SinksBehind } from "../../connector/facts.ts";
 import type { TableRows } from "../../connector/snapshot.ts";
 import type { Lag } from "../../connector/lag.ts";
+import type {
+  TimeAnswer,
+  TimeQuestion,
+} from "../../connector/source/start_time.ts";
 import type { Move, MoveSettings } from "../../cutover/move.ts";
 import type { Secrets } from "../../connector/references/secret_references.ts";
 
@@ -159,6 +163,7 @@ export interface DriverCalls {
   update(before: string): Promise<void>;
   kept(waitMs: number): Promise<string | undefined>;
   recopy(wanted: Recopy): Promise<readonly string[]>;
+  findTime(question: TimeQuestion): Promise<TimeAnswer | undefined>;
   inspect(request: InspectRequest): Promise<unknown>;
   /** For the mirror of a source that is in `moves`. It comes before the calls of `move`. */
   openMove(setup: MoveSetup): Promise<void>;

@@ -56,6 +56,7 @@ export const methodRoles: Readonly<
     HoldOffset: nodes,
     SkipRefusedRecords: nodes,
     ResetSourceOffset: operators,
+    ResetSourceToTime: operators,
   },
   "conveyor.router.RouterAdmin": {
     GetPipeline: viewers,

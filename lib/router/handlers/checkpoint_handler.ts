@@ -19,7 +19,6 @@ import {
 } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import { timestampOf } from "../../base/wire_time.ts";
-import { cursorIn, cursorKey } from "../../connector/cursor/cursor_store.ts";
 import { CommandBatcher } from "../../metadata/consensus/command_batcher.ts";
 import {
   commitOffsets,
@@ -29,10 +28,7 @@ import {
 } from "../../metadata/consensus/offset_changes.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { checkpointBytesMax } from "../../metadata/limits.ts";
-import type { State } from "../../metadata/state/state.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
-import { resetRefusal } from "../../plan/replay_checks.ts";
-import { hostedPlans } from "../../plan/stored_plan.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
 import { shareKeysPrefix } from "../../records/pull/stored_share.ts";
@@ -46,6 +42,7 @@ import {
   answerForSource,
   type OffsetQuestion,
 } from "./source_offsets_answer.ts";
+import { SourceResets } from "./source_resets.ts";
 
 /** The flow that has the offsets. */
 export type OffsetsPort = Pick<Flow, "commitOffsets" | "resumesAt">;
@@ -65,6 +62,7 @@ export class CheckpointHandler implements CheckpointHandlers {
   readonly #global: GlobalWatermark;
   readonly #flow: OffsetsPort;
   readonly #sidecars: HoldingSidecars | undefined;
+  readonly #resets: SourceResets;
 
   /** `flow` is the flow of this node. */
   constructor(
@@ -72,7 +70,9 @@ export class CheckpointHandler implements CheckpointHandlers {
     flow: OffsetsPort,
     clock: Clock = systemClock,
     sidecars?: HoldingSidecars,
+    resets: SourceResets = new SourceResets(replicated),
   ) {
+    this.#resets = resets;
     this.#replicated = replicated;
     this.#flow = flow;
     this.#sidecars = sidecars;
@@ -131,40 +131,21 @@ export class CheckpointHandler implements CheckpointHandlers {
   };
 
   resetSourceOffset: CheckpointHandlers["resetSourceOffset"] = async (
-    { sourceId, partition, next },
+    request,
     context,
   ) => {
-    requiredString("source_id", sourceId);
-    const partitions = partition === undefined ? [] : [partition];
-    const state = await this.#stateWithAcks(sourceId, context.signal);
-    requireWayBack(state, sourceId);
-    const cursor = cursorIn(
-      state.checkpoints.get(cursorKey(sourceId, partition ?? 0)),
-    );
-    if (cursor !== undefined && next > 0n) {
-      const rule =
-        "must be 0, because a source with cursors can only start again at its beginning";
-      throw invalidArgument("next", rule, next);
-    }
-    const { holds } = holdsIn(state, sourceId, partition);
-    await this.#replicated.change(
-      `reset the offsets of source "${sourceId}"`,
-      { resetOffsets: { sourceId, partitions, next } },
-      context.signal,
-      requestIdOf(context),
-    );
-    audit(context, "offsets reset", { source: sourceId });
-    const { epochs } = holdsIn(this.#replicated.state, sourceId, partition);
-    // The reset has removed the holds, but its source may continue without a restart.
-    const held = Object.entries(holds).map(([partition, hold]) => ({
-      sourceId,
-      partition: Number(partition),
-      offset: undefined,
-      hold,
-      epoch: Number(epochs[Number(partition)]),
-    }));
-    if (held.length > 0) await commitOffsets(this.#replicated, held);
-    return { partitions: Object.keys(epochs).map(Number) };
+    const sourceId = requiredString("source_id", request.sourceId);
+    await this.#stateWithAcks(sourceId, context.signal);
+    return { partitions: await this.#resets.toNumber(request, context) };
+  };
+
+  resetSourceToTime: CheckpointHandlers["resetSourceToTime"] = async (
+    request,
+    context,
+  ) => {
+    const sourceId = requiredString("source_id", request.sourceId);
+    await this.#stateWithAcks(sourceId, context.signal);
+    return await this.#resets.toTime(request, context);
   };
 
   skipRefusedRecords: CheckpointHandlers["skipRefusedRecords"] = async (
@@ -352,19 +333,5 @@ export class CheckpointHandler implements CheckpointHandlers {
   ): Promise<ReplicatedState["state"]> {
     await abortable(this.#flow.commitOffsets(source), signal);
     return await this.#replicated.upToDate(signal);
-  }
-}
-
-function requireWayBack(
-  { pipelines }: Pick<State, "pipelines">,
-  sourceId: string,
-): void {
-  for (const plan of hostedPlans(pipelines.list())) {
-    const reason = resetRefusal(plan, sourceId);
-    if (!reason) continue;
-    throw new ConveyorError(
-      Code.FailedPrecondition,
-      `Cannot reset source "${sourceId}", which cannot go back: ${reason}`,
-    );
   }
 }

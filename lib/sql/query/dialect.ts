@@ -70,6 +70,8 @@ export interface QuerySession {
    * count. Undefined unless that time is after `floor`.
    */
   timeFloor(ms: number, floor: string | undefined): Promise<string | undefined>;
+  /** For a database that compares times as texts: the lowest value of the cursor column that is not before `time`. */
+  lowestSince?(time: string): Promise<string | undefined>;
   /** Absent if the server cannot tell. */
   readonly writers?: Writers;
   /** Absent if a session holds nothing that others need. */

@@ -15,9 +15,11 @@ import {
   numbers,
   openReader,
   payloadsOf,
+  placeAt,
   readAfter,
 } from "../../fixtures/drivers/open_reader.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { passingTime } from "../../fixtures/time/passing_time.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 
 class Orders {
@@ -58,6 +60,35 @@ function test(name: string, body: (orders: Orders) => Promise<void>): void {
 }
 
 for (const subject of [">", "orders.paid"]) {
+  test(`of "${subject}" reports only the messages that are deleted after a reset to a time`, async (orders) => {
+    const { server } = orders, servers = [server.address];
+    const options = optionsOf(natsSource, {
+      servers,
+      stream: "orders",
+      subject,
+    });
+    await orders.create();
+    const early = await passingTime();
+    const ofEmpty = await placeAt(driver, options, early);
+    await orders.publish(["1", "2", "3"]);
+    const time = await passingTime();
+    await orders.publish(["4", "5", "6", "7"]);
+    await using reader = await orders.reader(subject);
+    await assertRead(reader, ofEmpty, "no gap", ["1"]);
+    for (const n of [1, 3, 4, 6]) {
+      await server.use(({ manager }) =>
+        manager.streams.deleteMessage("orders", n)
+      );
+    }
+    const oldest = await placeAt(driver, options, early);
+    await assertRead(reader, oldest, "no gap", ["2", "5", "7"]);
+    const place = await placeAt(driver, options, time);
+    const [fifth] = await assertRead(reader, place, "no gap", ["5", "7"]);
+    await assertRead(reader, fifth, "no gap", ["7"]);
+    await orders.keep(1);
+    await assertRead(reader, place, /NATS deleted/, ["7"]);
+  });
+
   test(`of "${subject}" reports a stream that is deleted, created again or restored`, async (orders) => {
     const { server } = orders;
     await orders.create();

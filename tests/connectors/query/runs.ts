@@ -47,6 +47,13 @@ export class Runs implements AsyncDisposable {
     return await driver.check!(options, this.stage);
   }
 
+  async resetTo(time: string): Promise<void> {
+    const { driver, options } = await this.#load();
+    const question = { time, ms: Date.parse(time), stored: {} };
+    const found = await driver.findTime!(options, this.stage, question);
+    this.cursor = found!.cursors[0];
+  }
+
   /** Returns the payloads. The run dies after `limit` records. `onRecords` is called while the read waits. */
   async run(limit = Infinity, onRecords?: () => unknown): Promise<string[]> {
     const { driver, options } = await this.#load();

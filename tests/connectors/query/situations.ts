@@ -27,6 +27,26 @@ function fill(from: number, to: number): string {
 }
 
 const situations: Record<string, (place: Place) => Promise<void>> = {
+  async "a reset to a time sends the rows from then on, with their keys"(
+    place,
+  ) {
+    await place.run(insert({ 1: "07:59:59", 2: "08:00:00", 3: "09:00:00" }));
+    await using runs = new Runs(place, byTime);
+    await runs.run();
+    const { keys } = runs;
+    await runs.resetTo("2020-01-31T08:00:00Z");
+    assertEquals([await runs.ids(), runs.keys], [[2, 3], keys.slice(1)]);
+    assertEquals(await runs.ids(), []);
+    await runs.resetTo("2999-01-01T00:00:00Z");
+    await place.run(insert({ 4: "10:00:00" }));
+    assertEquals(await runs.ids(), [3, 4]);
+    await using numbered = new Runs(place, byId);
+    await rejection(
+      numbered.resetTo("2020-01-31T08:00:00Z"),
+      Code.FailedPrecondition,
+    );
+  },
+
   async "each run without a cursor sends all rows, with new keys"(place) {
     await place.run(fill(1, 3));
     await using runs = new Runs(place, {

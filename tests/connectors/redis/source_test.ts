@@ -11,6 +11,7 @@ import {
   assertRead,
   openReader,
   payloadsOf,
+  placeAt,
   readAfter,
 } from "../../fixtures/drivers/open_reader.ts";
 import { sourceOptions, test } from "./trial.ts";
@@ -153,4 +154,24 @@ test("redis source warns once and reads on if its login may not count entries", 
   assertEquals(payloadsOf(await readAfter(reader, undefined, 2)), ["1", "2"]);
   assertEquals(stage.logged.length, 1);
   assertMatch(stage.logged[0]!, /XINFO STREAM/);
+});
+
+test("redis source reports only the entries that are deleted after a reset to a time", async (server) => {
+  const options = sourceOptions(server), first = 1_700_000_000_000;
+  const at = (ms: number) =>
+    placeAt(sourceDriver, options, new Date(first + ms).toISOString());
+  await server.use((redis) => redis.xadd("orders", "7", "payload", "own"));
+  await assertRejects(() => at(0), Error, 'ids must be times, found "7-0"');
+  await server.use(async (redis) => {
+    for (const n of [0, 1, 2, 3, 4, 5]) {
+      await redis.xadd("orders", `${first + n}`, "payload", `${n}`);
+    }
+    await redis.xdel("orders", "7", `${first}`, `${first + 4}`);
+  });
+  await using reader = await openReader(sourceDriver, options);
+  await assertRead(reader, await at(0), "no gap", ["1", "2", "3", "5"]);
+  const place = await at(2);
+  await assertRead(reader, place, "no gap", ["2", "3", "5"]);
+  await server.use((redis) => redis.xtrim("orders", "MAXLEN", 1));
+  await assertRead(reader, place, /deleted 2 entries/, ["5"]);
 });

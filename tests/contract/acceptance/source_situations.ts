@@ -13,6 +13,7 @@ import {
 import { assertEnds } from "./end_of_input.ts";
 import { assertGapsReported } from "./gaps.ts";
 import { assertLag, lagRows } from "./lag.ts";
+import { assertResetToTime } from "./reset_to_time.ts";
 import { assertRows, chunksOf, rowsTo } from "./rows.ts";
 import { assertQuotesHidden, assertSecretsHidden } from "./secrets.ts";
 import { needed, type Origin, type Plan } from "./subject.ts";
@@ -58,6 +59,8 @@ export const sourceSituations = {
       );
     }
   },
+
+  "reset to a time": assertResetToTime,
 
   /** The router dies with some records settled, some at the sink, and some in its memory. */
   async kill(trial, open): Promise<void> {

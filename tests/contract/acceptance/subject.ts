@@ -99,6 +99,8 @@ export interface Origin extends Place {
   readonly rowsIn?: (payload: Uint8Array) => readonly string[];
   /** The line and the error of a third row that is cut. @default line 3 of a file with JSON lines */
   readonly unreadable?: { readonly line: number; readonly reason: RegExp };
+  /** True if the source can be reset to the time of a `put`. */
+  readonly knowsTimes?: boolean;
   /** True if the source listens on a port. */
   readonly listens?: boolean;
   /** True if the server keeps rows for the source only after its first read. */

@@ -52,6 +52,7 @@ accept({
           name,
           hasPatterns ? { topic: undefined, topics: [name], group: name } : {},
         ),
+        knowsTimes: true,
         lag: {
           unit: "messages",
           async figure() {

@@ -45,6 +45,7 @@ accept({
     },
     open: async ({ name }, server) => ({
       ...await placeOf(server, name, { stream: name }),
+      knowsTimes: true,
       lag: {
         unit: "messages",
         figure: () =>

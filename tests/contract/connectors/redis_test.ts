@@ -40,6 +40,7 @@ const rolesOf = <Servers>(
       const [server, url] = await find(servers, name);
       return {
         ...placeOf(server, url, name),
+        knowsTimes: true,
         lag: {
           unit: "entries",
           figure: () => server.use((redis) => redis.xlen(name)),

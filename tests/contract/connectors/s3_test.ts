@@ -63,6 +63,7 @@ accept({
           { poll: "100ms" },
           await losingFront(trial, server),
         ),
+        knowsTimes: true,
         lag: {
           unit: "bytes",
           figure: async () =>

@@ -105,6 +105,9 @@ export const progressWalks: readonly Walk[] = [
       await here.refuses(Code.InvalidArgument, reset, { sourceId, next: 7n });
       await here.refuses(Code.NotFound, reset, { sourceId, partition: 1 });
       await here.refuses(Code.InvalidArgument, reset, {});
+      const toTime = progress.resetSourceToTime, time = "2026-01-31T08:00:00Z";
+      await here.refuses(Code.InvalidArgument, toTime, { sourceId, time: "8" });
+      await here.refuses(Code.FailedPrecondition, toTime, { sourceId, time });
       await here.answers(reset, { sourceId, next: 3n }, { partitions: [0] });
       await there.answers(progress.getSourceOffset, { sourceId }, {
         offsets: { 0: 3n },

@@ -190,6 +190,14 @@ class Session implements QuerySession {
     );
   }
 
+  lowestSince(time: string): Promise<string | undefined> {
+    const column = columnOf(this.#options.cursor!);
+    return this.value(
+      `min(${column})`,
+      `where julianday(${column}) >= julianday(${literalOf(time)})`,
+    );
+  }
+
   close(): Promise<void> {
     return this.#closed ??= this.#release();
   }

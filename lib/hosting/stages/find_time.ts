@@ -1,0 +1,109 @@
+/** Asks the connector of a source for its cursors at a time. */
+import { readTimestamp, writeTimestamp } from "../../../proto/time_text.ts";
+import { systemClock } from "../../base/clock.ts";
+import {
+  Code,
+  ConveyorError,
+  invalidArgument,
+  quote,
+} from "../../base/errors.ts";
+import { startMsOf, startTimeRule } from "../../connector/source/start_time.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { hostedStages } from "../../plan/hosted_stages.ts";
+import type { Plan } from "../../plan/plan.ts";
+import { hostedPlans } from "../../plan/stored_plan.ts";
+import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
+import { placedStep } from "../placement/placed_step.ts";
+import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
+import { cursorPartitions, storedCursor } from "./start_cursors.ts";
+
+export interface FoundTime {
+  /** By partition. */
+  readonly cursors: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** Throws unless the source is a connector that knows times. */
+export async function findTime(
+  host: ConnectorHost | undefined,
+  state: State,
+  sourceId: string,
+  time: string,
+): Promise<FoundTime> {
+  const ms = startMsOf(time);
+  if (ms === undefined) throw invalidArgument("time", startTimeRule, time);
+  const refusal = (code: Code, reason: string) =>
+    new ConveyorError(
+      code,
+      `Cannot reset source ${quote(sourceId)} to a time: ${reason}`,
+    );
+  const source = connectorOf(state, sourceId);
+  if (!source || !host) {
+    throw refusal(
+      state.offsets.list(sourceId).length > 0
+        ? Code.FailedPrecondition
+        : Code.NotFound,
+      'only a connector knows times, and no pipeline reads from one with this id. Its id is "PIPELINE/STAGE"',
+    );
+  }
+  const { plan, stage } = source;
+  if (stage.stageId.endsWith(readerSuffix)) {
+    throw refusal(
+      Code.FailedPrecondition,
+      "a buffer deletes the records that were delivered. Reset the source before it",
+    );
+  }
+  const stored = cursorPartitions(state, sourceId).map((
+    partition,
+  ) => [partition, storedCursor(state, sourceId, partition)?.cursor]);
+  const found = await placedStep(host, plan, stage, "findTime", {
+    time: writeTimestamp(readTimestamp(time)!),
+    ms: Math.ceil(ms),
+    stored: Object.fromEntries(stored),
+  });
+  if (!found) {
+    throw refusal(
+      Code.FailedPrecondition,
+      `this ${
+        quote(stage.name)
+      } source cannot find its records by time. To read all again, use --to earliest`,
+    );
+  }
+  const warnings = [
+    found.warning,
+    futureWarning(time, ms),
+    bufferWarning(plan),
+  ];
+  return {
+    cursors: found.cursors,
+    warnings: warnings.filter((each) => each !== undefined),
+  };
+}
+
+function connectorOf(
+  { pipelines }: State,
+  sourceId: string,
+): { plan: Plan; stage: ConnectorStage } | undefined {
+  for (const plan of hostedPlans(pipelines.list())) {
+    for (const stage of hostedStages(plan)) {
+      if (stage.kind !== "connector" || stage.role !== "source") continue;
+      if (hostedName(stage.pipelineId, stage.stageId) === sourceId) {
+        return { plan, stage };
+      }
+    }
+  }
+}
+
+function futureWarning(time: string, ms: number): string | undefined {
+  if (ms <= systemClock.nowMs()) return undefined;
+  return `${time} is in the future. The source skips its unread records, and reads each new one without waiting for that time`;
+}
+
+/** A buffer remembers keys only while its pipeline runs. */
+function bufferWarning(
+  { config: { id, buffer, enabled } }: Plan,
+): string | undefined {
+  if (!buffer || !enabled) return undefined;
+  return `The buffer drops the repeats of records that it got in the last two minutes. To deliver those too, run "conveyor disable ${id} --drain", this reset, and "conveyor enable ${id}"`;
+}

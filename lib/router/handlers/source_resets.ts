@@ -1,0 +1,165 @@
+/** Resets a source to a number, to its beginning, or to a time. */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type {
+  ResetSourceOffsetRequest,
+  ResetSourceToTimeRequest,
+  ResetSourceToTimeResponse,
+} from "../../../proto/messages/checkpoint.ts";
+import type {
+  ResetOffsets,
+  SaveCheckpoint,
+} from "../../../proto/messages/state.ts";
+import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
+import { wordsOf } from "../../builtin/connectors.ts";
+import { firstNumber } from "../../connector/cursor/cursor_store.ts";
+import { findTime } from "../../hosting/stages/find_time.ts";
+import type { ConnectorHost } from "../../hosting/stages/remote_driver.ts";
+import {
+  cursorPartitions,
+  startCheckpoint,
+  storedCursor,
+} from "../../hosting/stages/start_cursors.ts";
+import { commitOffsets } from "../../metadata/consensus/offset_changes.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { decodeAnswer, refusalError } from "../../metadata/state/answer.ts";
+import { encodeCommand } from "../../metadata/state/command.ts";
+import type { CallContext } from "../../net/rpc/handler.ts";
+import { resetRefusal } from "../../plan/replay_checks.ts";
+import { hostedPlans } from "../../plan/stored_plan.ts";
+import { startSavesAtOnce } from "../limits.ts";
+import { audit } from "./audit.ts";
+import { holdsIn } from "./offset_maps.ts";
+import { requestIdOf } from "./request_id.ts";
+
+/** An earlier router would ignore a start cursor, and read its partition from the beginning. */
+const startLevels = { least: 7, full: 7 };
+
+/** Each method needs a state that is up to date. */
+export class SourceResets {
+  readonly #replicated: ReplicatedState;
+  readonly #host: ConnectorHost | undefined;
+
+  constructor(replicated: ReplicatedState, host?: ConnectorHost) {
+    this.#replicated = replicated;
+    this.#host = host;
+  }
+
+  /** Resolves with the partitions. */
+  async toNumber(
+    { sourceId, partition, next }: ResetSourceOffsetRequest,
+    context: CallContext,
+  ): Promise<number[]> {
+    const { state } = this.#replicated;
+    this.#requireWayBack(sourceId);
+    if (next > 0n && storedCursor(state, sourceId, partition ?? 0)) {
+      const rule =
+        "must be 0, because a source with cursors can only start again at its beginning, or at a time";
+      throw invalidArgument("next", rule, next);
+    }
+    const partitions = partition === undefined ? [] : [partition];
+    const started = partition === undefined
+      ? cursorPartitions(state, sourceId)
+      : partitions;
+    await this.#saveStarts(sourceId, started, [], context.signal);
+    const { holds } = holdsIn(state, sourceId, partition);
+    await this.#reset({ sourceId, partitions, next }, context);
+    audit(context, "offsets reset", { source: sourceId });
+    const { epochs } = holdsIn(state, sourceId, partition);
+    // The reset has removed the holds, but its source may continue without a restart.
+    const held = Object.entries(holds).map(([partition, hold]) => ({
+      sourceId,
+      partition: Number(partition),
+      offset: undefined,
+      hold,
+      epoch: Number(epochs[Number(partition)]),
+    }));
+    if (held.length > 0) await commitOffsets(this.#replicated, held);
+    return Object.keys(epochs).map(Number);
+  }
+
+  async toTime(
+    { sourceId, partition, time }: ResetSourceToTimeRequest,
+    context: CallContext,
+  ): Promise<MessageInit<ResetSourceToTimeResponse>> {
+    const { state } = this.#replicated;
+    this.#requireWayBack(sourceId);
+    const { cursors, warnings } = await findTime(
+      this.#host,
+      state,
+      sourceId,
+      time,
+    );
+    if (partition !== undefined && partition >= cursors.length) {
+      const rule = `must be a partition of "${sourceId}", from 0 to ${
+        cursors.length - 1
+      }`;
+      throw invalidArgument("partition", rule, partition);
+    }
+    const partitions = partition === undefined
+      ? [...cursors.keys()]
+      : [partition];
+    await this.#saveStarts(sourceId, partitions, cursors, context.signal);
+    // A reset needs an offset, which a partition without delivered records lacks.
+    const unread = partitions.filter((each) => !state.position(sourceId, each))
+      .map((partition) => ({ sourceId, partition, offset: firstNumber - 1n }));
+    if (unread.length > 0) await commitOffsets(this.#replicated, unread);
+    await this.#reset({ sourceId, partitions, next: 0n }, context);
+    audit(context, "offsets reset", { source: sourceId, to: time });
+    const places = partitions.map((
+      each,
+    ) => [each, wordsOf(cursors[each]!) ?? `at ${time}`]);
+    return { cursors: Object.fromEntries(places), warnings };
+  }
+
+  #requireWayBack(sourceId: string): void {
+    for (const plan of hostedPlans(this.#replicated.state.pipelines.list())) {
+      const reason = resetRefusal(plan, sourceId);
+      if (!reason) continue;
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `Cannot reset source "${sourceId}", which cannot go back: ${reason}`,
+      );
+    }
+  }
+
+  /** Comes before every reset, which would otherwise lead to the cursors of an earlier one. */
+  async #saveStarts(
+    sourceId: string,
+    partitions: readonly number[],
+    cursors: readonly string[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { state } = this.#replicated;
+    const starts = partitions.flatMap((each) =>
+      startCheckpoint(state, sourceId, each, cursors[each]) ?? []
+    );
+    while (starts.length > 0) {
+      const some = starts.splice(0, startSavesAtOnce);
+      await Promise.all(some.map((each) => this.#saveStart(each, signal)));
+    }
+  }
+
+  async #saveStart(
+    saveCheckpoint: MessageInit<SaveCheckpoint>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { answer } = await this.#replicated.metadata.propose(
+      encodeCommand({ saveCheckpoint }),
+      { levels: startLevels, signal },
+    );
+    const { refusal } = decodeAnswer(answer);
+    if (refusal) throw refusalError("store where a source starts", refusal);
+  }
+
+  async #reset(
+    resetOffsets: ResetOffsets,
+    context: CallContext,
+  ): Promise<void> {
+    await this.#replicated.change(
+      `reset the offsets of source "${resetOffsets.sourceId}"`,
+      { resetOffsets },
+      context.signal,
+      requestIdOf(context),
+    );
+  }
+}
