@@ -2,10 +2,15 @@
 import { invalidArgument, messageOf, notAccepted } from "../lib/base/errors.ts";
 import { log } from "../lib/base/log.ts";
 import { ByteWriter } from "../lib/data/byte_writer.ts";
+import { unwatched } from "../lib/data/copy_watch.ts";
 import { UnwritableValue } from "../lib/data/json_digits.ts";
 import { writeJson } from "../lib/data/json_writer.ts";
 import type { PayloadViews } from "../lib/data/payload_views.ts";
-import { isChangedInput, settled } from "../lib/data/plain_views.ts";
+import {
+  isChangedInput,
+  mayLackChange,
+  settled,
+} from "../lib/data/plain_views.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordBatch } from "../proto/messages/common.ts";
 
@@ -37,7 +42,14 @@ const warned = new Set<string>();
 /** The record with the payload that its `json` or `text` stands for. Later checks report what is no record. */
 export function withPayload(record: RecordInit): RecordInit {
   if (typeof record !== "object" || record === null) return record;
-  if ((record.payload ?? undefined) !== undefined) return withChange(record);
+  return unwatched(() =>
+    (record.payload ?? undefined) === undefined
+      ? fromView(record)
+      : withChange(record)
+  );
+}
+
+function fromView(record: RecordInit): RecordInit {
   const { json, text, ...rest } = record;
   if (text === undefined) {
     const payload = json === undefined ? bytesOf(record) : jsonBytes(json);
@@ -77,16 +89,25 @@ function withChange(given: RecordInit): RecordInit {
     throw notAccepted("record", messageOf(error));
   }
   if (record !== given) return record;
-  const ignored = ignoredView(record);
-  const warning = ignored
-    ? `Ignoring "${ignored}" of a record that has a payload. To send it, set "payload" to undefined`
-    : isChangedInput(record) &&
-      'Ignoring a change inside "json" of the input of a stage. To send it, write { ...record, payload: undefined, json: record.json }';
+  const warning = warningFor(record);
   if (warning && !warned.has(warning)) {
     warned.add(warning);
     log.warn(warning);
   }
   return record;
+}
+
+function warningFor(record: RecordInit): string | undefined {
+  const ignored = ignoredView(record);
+  if (ignored) {
+    return `Ignoring "${ignored}" of a record that has a payload. To send it, set "payload" to undefined`;
+  }
+  if (isChangedInput(record)) {
+    return 'Ignoring a change inside "json" of the input of a stage. To send it, write { ...record, payload: undefined, json: record.json }';
+  }
+  if (mayLackChange(record)) {
+    return "Sending the old payload for a deep copy of a changed record. To send the change, copy with { ...record }";
+  }
 }
 
 function ignoredView(record: RecordInit): string | undefined {

@@ -17,3 +17,7 @@ export const layoutDocumentBytesMax = 16 * 1024;
 export const slicedDocumentCharsMax = 2_048;
 /** A buffer for output that has grown beyond this size is freed after its use. */
 export const spareOutputBytesMax = 2 * 1024 * 1024;
+/** A watch for copies looks for a change at this many reads of a payload, and at further reads up to `watchedBytesMax`. */
+export const watchedReadsMin = 16;
+/** The sum of the payloads of those further reads. After it, a stage fails at a deep copy of a changed record. */
+export const watchedBytesMax = 1024 * 1024;

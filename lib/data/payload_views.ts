@@ -5,7 +5,15 @@
 import type { Record, RecordId } from "../../proto/messages/common.ts";
 import { decodeUtf8 } from "../../proto/utf8.ts";
 import { quote } from "../base/errors.ts";
+import { sameBytes } from "../base/same_bytes.ts";
 import { ByteWriter, viewOf } from "./byte_writer.ts";
+import {
+  CopyWatch,
+  lostChange,
+  markOf,
+  unwatched,
+  type Watched,
+} from "./copy_watch.ts";
 import { UnwritableValue } from "./json_digits.ts";
 import { JsonDocument } from "./json_document.ts";
 import { syntaxFault } from "./json_reader.ts";
@@ -46,6 +54,7 @@ export class ViewedRecord implements Record, PayloadViews {
   readonly #bytes: Uint8Array;
   #text: string | undefined;
   #document: JsonDocument | undefined;
+  #watch: CopyWatch | undefined;
   readonly #source: JsonSource | undefined;
   readonly #start: number;
 
@@ -86,13 +95,40 @@ export class ViewedRecord implements Record, PayloadViews {
     defineField(this, "json", value);
   }
 
+  /** Notices the deep copies of `record`, which shows the views of `viewed`. Idempotent. */
+  static watch(
+    viewed: ViewedRecord,
+    record: Record = viewed,
+    isSent = false,
+    marked?: Watched["marked"],
+  ): void {
+    viewed.#watch ??= new CopyWatch(record, viewed.#bytes, {
+      isSent,
+      marked,
+      isChanged: () =>
+        isAssigned(record, "json") || isAssigned(record, "text") ||
+        Boolean(viewed.#document?.isChanged),
+    });
+  }
+
   /** The payload of an output of `origin`. Undefined if it has neither a payload nor a view. */
   static payloadOf(
     output: Output,
     origin: ViewedRecord,
   ): Payload | undefined {
     // A function can keep a record and return it later.
-    return (#bytes in output ? output : origin).#payloadOf(output);
+    if (#bytes in output) {
+      return output.#watch
+        ? output.#watchedPayload()
+        : output.#payloadOf(output);
+    }
+    return origin.#payloadOf(
+      output instanceof ViewedRecord ? fieldsOf(output) : output,
+    );
+  }
+
+  #watchedPayload(): Payload | undefined {
+    return unwatched(() => this.#payloadOf(this));
   }
 
   #payloadOf(output: Output): Payload | undefined {
@@ -103,10 +139,13 @@ export class ViewedRecord implements Record, PayloadViews {
     if (payload === undefined && !hasBytes && !hasText && !hasJson) return;
     let view: string | undefined;
     let made: Payload = this.#bytes;
-    if (payload !== undefined && payload !== this.#bytes) {
+    if (
+      payload !== undefined && !this.#isOwn(payload) &&
+      !this.#isStaleCopy(output, hasJson || hasText)
+    ) {
       made = requireBytes(view = "payload", payload);
     }
-    if (hasBytes && output.bytes !== this.#bytes && output.bytes !== payload) {
+    if (hasBytes && !this.#isOwn(output.bytes) && output.bytes !== payload) {
       made = requireBytes(view = onlyChange(view, "bytes"), output.bytes);
     }
     if (hasText && requireText("text", output.text) !== this.#text) {
@@ -120,6 +159,31 @@ export class ViewedRecord implements Record, PayloadViews {
     if (document && json === document.value && !document.isChanged) return made;
     onlyChange(view, "json");
     return jsonPayload(json, document);
+  }
+
+  #isOwn(payload: unknown): boolean {
+    return payload === this.#bytes ||
+      payload !== undefined && payload === this.#watch?.marked;
+  }
+
+  /** True if the output has a copy of the old payload, which a changed view must replace. Throws if that is unknown. */
+  #isStaleCopy(output: Output, hasView: boolean): boolean {
+    const payload = requireBytes("payload", output.payload);
+    // Otherwise the program has chosen the payload.
+    const isDeep = "metadata" in output && output.key !== this.key &&
+      output.id !== this.id;
+    const mark = markOf(payload);
+    if (!isDeep && mark === 0) return false;
+    if (mark !== 0 && mark !== markOf(this.#watch?.marked)) {
+      if (isDeep) throw lostChange();
+      return false;
+    }
+    if (!sameBytes(payload, this.#bytes)) return false;
+    if (hasView) return true;
+    if (!this.#document?.isChanged) return false;
+    const age = this.#watch?.ageOf(payload);
+    if (age === undefined) throw lostChange();
+    return age === "late";
   }
 
   #parse(): JsonDocument {
@@ -152,6 +216,14 @@ export function outputsOf(returned: unknown): readonly Output[] {
   return outputs;
 }
 
+/** Like `{ ...record }`, but also for `Object.create(record)`. */
+export function fieldsOf<Given extends Output>(record: Given): Given {
+  const parent = Object.getPrototypeOf(record);
+  return parent && "payload" in parent
+    ? { ...fieldsOf(parent), ...record }
+    : { ...record };
+}
+
 export function isPlainObject(
   value: unknown,
 ): value is { readonly [name: string]: unknown } {
@@ -172,6 +244,10 @@ export function defineField(
     writable: true,
     configurable: true,
   });
+}
+
+function isAssigned(record: Record, view: keyof PayloadViews): boolean {
+  return Object.prototype.propertyIsEnumerable.call(record, view);
 }
 
 function payloadText(bytes: Uint8Array): string {

@@ -8,12 +8,17 @@
  *   record.json.total = 4       notes the views under the payload {"total":3}
  *   copy = { ...record, key }   has the same payload
  *   settled(copy)               finds the views, and gives the payload {"total":4}
+ *
+ * A deep copy has another payload. copy_watch.ts recognizes it.
  */
 import type { Record } from "../../proto/messages/common.ts";
+import { sameBytes } from "../base/same_bytes.ts";
 import { ByteWriter } from "./byte_writer.ts";
 import { markAfter } from "./cell_marks.ts";
+import { lostChange, markOf, unwatched } from "./copy_watch.ts";
 import {
   defineField,
+  fieldsOf,
   type Output,
   type PayloadViews,
   ViewedRecord,
@@ -41,8 +46,7 @@ class Extension {
 class ReadViews extends Extension {
   #viewed: ViewedRecord | undefined;
 
-  static add(viewed: ViewedRecord): void {
-    const { payload } = viewed;
+  static add(viewed: ViewedRecord, payload = viewed.payload): void {
     if (!(payload instanceof Uint8Array)) return;
     (#viewed in payload ? payload : new ReadViews(payload)).#viewed = viewed;
   }
@@ -56,6 +60,9 @@ class ReadViews extends Extension {
 
 /** A client sends the changes of only these views. Released programs pass it the input of a stage, and expect the old payload. */
 class SentViews extends ViewedRecord {}
+
+/** The last SentViews whose record was copied after a change. */
+let lastCopied: ViewedRecord | undefined;
 
 /** A copy of `given` with views. They are not enumerable, so a spread or a comparison does not see them. */
 export function withViews(given: Record): PlainRecord {
@@ -87,23 +94,48 @@ function viewedBy(Views: typeof ViewedRecord, given: Record): PlainRecord {
 export function withoutViews(
   given: Output,
   origin: PlainRecord,
-  isOfBatch: boolean,
+  batch?: readonly PlainRecord[],
 ): Output {
-  const output = settled(given);
-  const own = (output as Partial<PlainRecord>)[views];
+  return unwatched(() => withChangedView(given, origin, batch));
+}
+
+function withChangedView(
+  given: Output,
+  origin: PlainRecord,
+  batch: readonly PlainRecord[] | undefined,
+): Output {
+  const record = settled(given);
+  const own = (record as Partial<PlainRecord>)[views];
+  // A watched record is slow to copy, so it is copied only once.
+  const output = own && ReadViews.of(record) ? { ...record } : record;
   const viewed = own ? Object.assign(own, output) : output;
-  const input = isOfBatch && ReadViews.of(output) || origin[views];
+  const input = batch && inputOf(output, origin, batch) || origin[views];
   const payload = encoded(ViewedRecord.payloadOf(viewed, input));
   const key = encoded(output.key);
   const isSame = payload === output.payload && key === output.key;
   return isSame ? output : { ...output, payload, key };
 }
 
+function inputOf(
+  output: Output,
+  origin: PlainRecord,
+  batch: readonly PlainRecord[],
+): ViewedRecord | undefined {
+  const viewed = ReadViews.of(output);
+  const { id, key } = output as Partial<Record>;
+  const mayBeOfOther = !viewed && id && key && key !== origin.key &&
+    !isSameId(id, origin.id);
+  return mayBeOfOther
+    ? batch.find((each) => isDeepCopy(output, each[views]))?.[views]
+    : viewed;
+}
+
 /** A record of `withViews`, or a copy of one, with its changed view as its payload. Throws a TypeError for a bad change. */
 export function settled<Given extends Output>(record: Given): Given {
   const viewed = ReadViews.of(record);
+  if (!viewed && markOf(record.payload) > 0) throw lostChange();
   if (!(viewed instanceof SentViews)) return record;
-  const copy = { ...record };
+  const copy = fieldsOf(record);
   const payload = encoded(ViewedRecord.payloadOf(copy, viewed)) as Uint8Array;
   const { json: _json, text: _text, bytes: _bytes, ...fields } = copy;
   const cells = typeof fields.cells === "string" &&
@@ -113,18 +145,24 @@ export function settled<Given extends Output>(record: Given): Given {
 
 /** As `settled`, and with plain fields only, because a function stage takes each own view for a change. */
 export function asFunctionOutput(output: Output): Output {
-  return settled(views in output ? { ...output } : output);
+  return unwatched(() => settled(views in output ? { ...output } : output));
 }
 
 /** True if `record` is the input of a stage, or a copy of it, and has a changed view. */
 export function isChangedInput(record: Output): boolean {
   const viewed = ReadViews.of(record);
-  if (!viewed) return false;
+  if (!viewed) return markOf(record.payload) < 0;
   try {
-    return ViewedRecord.payloadOf({ ...record }, viewed) !== record.payload;
+    return ViewedRecord.payloadOf(fieldsOf(record), viewed) !== record.payload;
   } catch {
     return true;
   }
+}
+
+/** True for a deep copy of the last changed record that lacks the buffer, and so cannot have a mark. */
+export function mayLackChange(record: Output): boolean {
+  return lastCopied !== undefined && isDeepCopy(record, lastCopied) &&
+    (record.payload as Uint8Array).byteOffset !== lastCopied.payload.byteOffset;
 }
 
 function accessorOf(name: "text" | "json"): PropertyDescriptor {
@@ -133,12 +171,35 @@ function accessorOf(name: "text" | "json"): PropertyDescriptor {
     get(this: PlainRecord): unknown {
       const viewed = this[views];
       ReadViews.add(viewed);
+      // A stage sees a changed text in the copy itself.
+      if (name === "json" || viewed instanceof SentViews) watch(viewed, this);
       return viewed[name];
     },
     set(value: unknown): void {
       defineField(this, name, value);
     },
   };
+}
+
+function watch(viewed: ViewedRecord, record: Record): void {
+  const isSent = viewed instanceof SentViews;
+  ViewedRecord.watch(viewed, record, isSent, (marked) => {
+    ReadViews.add(viewed, marked);
+    if (isSent) lastCopied = viewed;
+  });
+}
+
+/** True if `output` has the id and the old bytes of `viewed`, and shares no object with it. */
+function isDeepCopy(output: Output, viewed: ViewedRecord): boolean {
+  const { id, key, payload } = output as Partial<Record>;
+  return isSameId(id, viewed.id) &&
+    id !== viewed.id && key !== undefined && key !== viewed.key &&
+    payload instanceof Uint8Array && sameBytes(payload, viewed.payload);
+}
+
+function isSameId(a: Record["id"], b: Record["id"]): boolean {
+  return a?.sequenceNumber === b?.sequenceNumber &&
+    a?.partition === b?.partition && a?.sourceId === b?.sourceId;
 }
 
 function encoded(value: unknown): unknown {

@@ -210,7 +210,6 @@ function oneByOne(
             record,
             await transform(viewed, context),
             viewed,
-            false,
           );
         } catch (error) {
           // The record is not to blame, so the router must wait instead of making it a dead letter.
@@ -240,7 +239,7 @@ function together(
       return viewed.map((record, i) => {
         const output = outputs[i];
         if (output !== notTried) {
-          return resultOf(records[i]!, output, record, true);
+          return resultOf(records[i]!, output, record, viewed);
         }
         return acceptsNotTried ? leftOut(record) : errorOf(record, heldBack);
       });
@@ -315,7 +314,7 @@ function resultOf(
   record: ConveyorRecord,
   output: unknown,
   viewed: PlainRecord,
-  isOfBatch: boolean,
+  batch?: readonly PlainRecord[],
 ): Result {
   try {
     const outputs = outputsOf(output);
@@ -323,7 +322,7 @@ function resultOf(
       originalId: record.id,
       status: statusOf(outputs.length),
       outputRecords: outputs.map((each) =>
-        withOrigin(withoutViews(each, viewed, isOfBatch), record)
+        withOrigin(withoutViews(each, viewed, batch), record)
       ),
     };
   } catch (error) {

@@ -30,12 +30,66 @@ export const recordMutants: readonly Mutant[] = [{
     to: "void 0;",
   }],
 }, {
+  name: "deep copy drops the change in a stage",
+  job: "clients/record_copies",
+  filter: "change in a function",
+  edits: [{
+    file: "lib/data/payload_views.ts",
+    from: 'return age === "late";',
+    to: "return false;",
+  }],
+}, {
+  name: "deep copy of unknown age passes",
+  job: "clients/record_copies",
+  filter: "change in a function",
+  edits: [{
+    file: "lib/data/payload_views.ts",
+    from: "if (age === undefined) throw lostChange();",
+    to: "",
+  }],
+}, {
+  name: "deep copy drops the change in a client",
+  job: "clients/record_copies",
+  filter: "to a client",
+  edits: [{
+    file: "lib/data/plain_views.ts",
+    from: "markOf(record.payload) > 0",
+    to: "false",
+  }],
+}, {
+  name: "reset to a time hides what Redis deletes afterwards",
+  job: "connectors/redis/source",
+  filter: "reset to a time",
+  edits: [{
+    file: "lib/builtin/redis/find_time.ts",
+    from: "added - later",
+    to: "undefined",
+  }],
+}, {
+  name: "reset to a time reports the old holes of NATS",
+  job: "connectors/nats/gaps",
+  filter: "reset to a time",
+  edits: [{
+    file: "lib/builtin/nats/find_time.ts",
+    from: "hasHoles ? state.last_seq : 0",
+    to: "0",
+  }],
+}, {
+  name: "reset to a time moves a source before it is committed",
+  job: "lib/hosting/stages/start_cursors",
+  filter: "start cursor",
+  edits: [{
+    file: "lib/hosting/stages/start_cursors.ts",
+    from: "start.present :",
+    to: "start.next :",
+  }],
+}, {
   name: "batch transform drops the change of another input",
   job: "clients/forwarded_records",
   filter: "a copy of another input",
   edits: [{
     file: "lib/data/plain_views.ts",
-    from: "isOfBatch && ReadViews.of(output) || ",
+    from: "batch && inputOf(output, origin, batch) || ",
     to: "",
   }],
 }, {

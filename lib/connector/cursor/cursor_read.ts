@@ -188,10 +188,11 @@ export class CursorRead {
     const { store, sourceId, partition } = this.#parts;
     // The source can be idle for days before its first record.
     const latest = await store.load(sourceId, partition), before = this.#before;
+    // A reset to a time can come between the two questions of `start`.
+    if (latest?.epoch !== before?.epoch) return this.#ending.abort();
     // A cursor must not go back: the source may have deleted what the later one covers.
     if (
-      latest?.reserved !== before?.reserved ||
-      latest?.cursor !== before?.cursor || latest?.epoch !== before?.epoch
+      latest?.reserved !== before?.reserved || latest?.cursor !== before?.cursor
     ) {
       return this.#ending.abort();
     }
