@@ -153,7 +153,7 @@ export class CheckpointClient extends Client {
   ): Promise<ReadonlyMap<number, CommittedPosition>> {
     const { offsets, holds, epochs } = await this.call(
       methods.getSourceOffset,
-      { sourceId: requiredString("sourceId", sourceId) },
+      { sourceId: requiredString("sourceId", sourceId), untracked: true },
       options,
     );
     const partitions = Object.keys({ ...offsets, ...holds, ...epochs });
@@ -176,7 +176,11 @@ export class CheckpointClient extends Client {
   ): Promise<ReadonlyMap<number, string>> {
     const { cursors } = await this.call(
       methods.getSourceOffset,
-      { sourceId: requiredString("sourceId", sourceId), includeCursors: true },
+      {
+        sourceId: requiredString("sourceId", sourceId),
+        includeCursors: true,
+        untracked: true,
+      },
       options,
     );
     return wordsByPartition(cursors);

@@ -123,3 +123,8 @@ export const watchRetryLooks = 30;
 
 /** Connections that `copy` may use for one table, at each end. */
 export const copyConnectionsMax = 16;
+
+/** `SourceClient.close` waits this long for the router to store the offset. */
+export const pushCloseMs = 4_000;
+/** A producer of fresh events waits this long to hear whether it is alone. It then tries. */
+export const heldAskMs = 1_000;

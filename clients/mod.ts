@@ -38,10 +38,12 @@ export type { WriteStreamOptions } from "./sink_client.ts";
 export { LookupClient } from "./lookup_client.ts";
 export { SourceClient } from "./source_client.ts";
 export type {
+  ProducerOptions,
   PushAllOptions,
   PushSummary,
   SidecarConnectOptions,
   SidecarPushOptions,
+  SourceConnectOptions,
 } from "./source_client.ts";
 export type { RecordOutcome } from "./push_ledger.ts";
 export { AckStatus } from "../proto/messages/source.ts";

@@ -368,7 +368,7 @@ export class PushLedger {
     if (typeof id?.sequenceNumber !== "bigint") {
       throw invalidArgument(
         `${field}[${at}].id.sequenceNumber`,
-        "must be a bigint, unless no record of a push to a router has a number",
+        "must be a bigint, unless no record of the push has a number",
         id?.sequenceNumber,
       );
     }

@@ -33,6 +33,7 @@ export class PushStream {
   #batchRecords = pushBatchRecords;
   #wake: (() => void) | undefined;
   #over = false;
+  #isEnding = false;
   #answered = false;
   #acked = false;
   #isUsedUp = false;
@@ -97,6 +98,12 @@ export class PushStream {
     }
   }
 
+  /** Ends the requests. The router ends the stream when it has stored the offset. */
+  end(): void {
+    this.#isEnding = true;
+    this.wake();
+  }
+
   /** Checks again what can be sent. */
   wake(): void {
     this.#wake?.();
@@ -130,6 +137,7 @@ export class PushStream {
         yield batch;
         continue;
       }
+      if (this.#isEnding) return;
       if (
         quota.wantsReceipts && !this.#acked && this.#unanswered > 0 &&
         this.#asked < this.#records
@@ -186,6 +194,7 @@ export class PushStream {
         return;
       case "trouble":
         return this.#ledger.wait(answer.reason);
+      case "used numbers":
       case undefined:
         return;
       default:

@@ -1,5 +1,5 @@
 /**
- * Pushes records that have no sequence number. The router says where free numbers begin. A record
+ * Numbers records in a partition with an offset. The router says where free numbers begin. A record
  * gets its number before it is first sent, so a resend after a lost connection is a duplicate.
  *
  * Another client can use the same numbers while this one is not connected. So "duplicate" counts
@@ -16,13 +16,13 @@ import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import { checkpointService, pushService } from "../proto/services.ts";
+import { heldAskMs } from "./limits.ts";
 import type { RecordOutcome } from "./push_ledger.ts";
 import type { RouterNotice } from "./wait_for_router.ts";
 
 const { getSourceOffset } = checkpointService.methods;
 const { requestCredits } = pushService.methods;
 const retries = resolveRetryPolicy();
-const keyBytes = 16;
 
 type Batch = readonly MessageInit<Record>[];
 
@@ -51,11 +51,12 @@ export class RecordNumbers {
     this.#client = client;
   }
 
-  /** Pushes records, and numbers them if none has a number. */
+  get used(): ReadonlyMap<number, bigint> {
+    return this.#last;
+  }
+
+  /** Pushes records that have numbers. */
   push(records: Batch): Promise<readonly RecordOutcome[]> {
-    if (records.length > 0 && records.every(lacksNumber)) {
-      return this.#settle(withKeys(records));
-    }
     const outcomes = this.#client.push(records);
     for (const { id } of records) {
       this.#use(id!.partition ?? 0, id!.sequenceNumber!);
@@ -63,7 +64,24 @@ export class RecordNumbers {
     return outcomes;
   }
 
-  async #settle(records: Batch): Promise<readonly RecordOutcome[]> {
+  /** True if a router says that another producer pushes to the partition. Otherwise a rejection may still show that. */
+  async isHeld(partition: number): Promise<boolean> {
+    const { transport, sourceId, producerId, signal } = this.#client;
+    const answer = await transport.unary(
+      requestCredits,
+      {
+        sourceId,
+        producerId,
+        partitions: [partition],
+        numberedPartition: partition,
+      },
+      { signal, timeoutMs: heldAskMs, retry: { maxAttempts: 1 } },
+    ).catch(() => undefined);
+    return answer?.message.heldPartitions.includes(partition) ?? false;
+  }
+
+  /** Numbers records that have keys, and pushes them. */
+  async settle(records: Batch): Promise<readonly RecordOutcome[]> {
     const sending = this.#turn.then(() => this.#send(records));
     this.#turn = sending.then(() => {}, () => {});
     const outcomes = [...await (await sending).outcomes];
@@ -80,7 +98,7 @@ export class RecordNumbers {
     }
     const doubtful = await this.#doubtful(outcomes);
     if (doubtful.length === 0) return outcomes;
-    const again = await this.#settle(doubtful.map((at) => records[at]!));
+    const again = await this.settle(doubtful.map((at) => records[at]!));
     doubtful.forEach((at, n) => outcomes[at] = again[n]!);
     return outcomes;
   }
@@ -152,7 +170,7 @@ export class RecordNumbers {
     if (resumes) {
       const { message: { offsets, holds } } = await transport.unary(
         getSourceOffset,
-        { sourceId, partition },
+        { sourceId, partition, untracked: true },
         { signal },
       );
       this.#use(partition, (offsets[partition] ?? 0n) - 1n);
@@ -170,31 +188,12 @@ export class RecordNumbers {
   }
 
   #use(partition: number, number: bigint): void {
-    if (number > (this.#last.get(partition) ?? 0n)) {
+    if (number > (this.#last.get(partition) ?? -1n)) {
       this.#last.set(partition, number);
     }
   }
 }
 
-function lacksNumber(record: MessageInit<Record>): boolean {
-  // A string or bytes in the place of a record must be refused, not sent as an empty record.
-  return Object.prototype.toString.call(record) === "[object Object]" &&
-    record.id?.sequenceNumber === undefined;
-}
-
 function partitionsOf(records: Batch): number[] {
   return [...new Set(records.map(({ id }) => id?.partition ?? 0))];
-}
-
-/** Gives each record without an idempotency key 12 random bytes, followed by its index. */
-function withKeys(records: Batch): Batch {
-  const random = crypto.getRandomValues(new Uint8Array(keyBytes - 4));
-  const keys = new DataView(new ArrayBuffer(keyBytes * records.length));
-  return records.map((record, at) => {
-    if (record.id?.idempotencyKey?.length) return record;
-    const idempotencyKey = new Uint8Array(keys.buffer, at * keyBytes, keyBytes);
-    idempotencyKey.set(random);
-    keys.setUint32(at * keyBytes + random.length, at);
-    return { ...record, id: { ...record.id, idempotencyKey } };
-  });
 }

@@ -4,6 +4,7 @@ import type { Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { PushRequest, PushResponse } from "../proto/messages/source.ts";
 import { pushService } from "../proto/services.ts";
+import type { OwnTraits } from "./own_traits.ts";
 import type { PushBatch } from "./push_ledger.ts";
 import type { PushAnswer, PushCredit, PushWire } from "./push_wire.ts";
 
@@ -12,10 +13,12 @@ const { methods } = pushService;
 export class RouterPush implements PushWire {
   readonly #sourceId: string;
   readonly #producerId: string;
+  readonly #traits: OwnTraits;
 
-  constructor(sourceId: string, producerId: string) {
+  constructor(sourceId: string, producerId: string, traits: OwnTraits) {
     this.#sourceId = sourceId;
     this.#producerId = producerId;
+    this.#traits = traits;
   }
 
   async *open(
@@ -35,8 +38,9 @@ export class RouterPush implements PushWire {
   ): AsyncGenerator<MessageInit<PushRequest>, void, void> {
     // Sent in the first message of a stream only.
     let producerId = this.#producerId;
+    const changedTraits = this.#traits.changes();
     for await (const { givenUp = [], ...batch } of batches) {
-      yield { batch, givenUp, producerId };
+      yield { batch, givenUp, producerId, traits: changedTraits() };
       producerId = "";
     }
   }
@@ -60,11 +64,14 @@ export class RouterPush implements PushWire {
   }
 }
 
-function answerIn({ ack, backpressure, credits }: PushResponse): PushAnswer {
+function answerIn(
+  { ack, backpressure, credits, usedNumbers }: PushResponse,
+): PushAnswer {
   if (ack) {
     return { kind: "acks", batchId: ack.batchId, acks: ack.recordAcks };
   }
   if (credits) return { kind: "credit", ...credits };
+  if (usedNumbers) return { kind: "used numbers", reason: usedNumbers };
   if (!backpressure) return undefined;
   const { pause, recommendedBatchSize, resumeAfterMs } = backpressure;
   return {

@@ -12,6 +12,7 @@ import {
 } from "../proto/messages/sidecar.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import { sidecarDataService } from "../proto/services.ts";
+import type { OwnTraits } from "./own_traits.ts";
 import type { PushBatch } from "./push_ledger.ts";
 import type { PushAck, PushAnswer, PushWire } from "./push_wire.ts";
 
@@ -21,12 +22,19 @@ export class SidecarPush implements PushWire {
   readonly #sourceId: string;
   readonly #pipelineId: string;
   readonly #producerId: string;
+  readonly #traits: OwnTraits;
 
   /** An empty `pipelineId` selects every pipeline that takes the source. */
-  constructor(sourceId: string, pipelineId: string, producerId: string) {
+  constructor(
+    sourceId: string,
+    pipelineId: string,
+    producerId: string,
+    traits: OwnTraits,
+  ) {
     this.#sourceId = sourceId;
     this.#pipelineId = pipelineId;
     this.#producerId = producerId;
+    this.#traits = traits;
   }
 
   async *open(
@@ -51,23 +59,24 @@ export class SidecarPush implements PushWire {
         producerId: this.#producerId,
       },
     };
+    const changedTraits = this.#traits.changes();
     for await (const { givenUp = [], ...batch } of batches) {
-      yield { batch, givenUp };
+      yield { batch, givenUp, traits: changedTraits() };
     }
   }
 }
 
 function answerIn(
-  { ack, backpressure, credits, trouble }: PushRecordsResponse,
+  { ack, backpressure, credits, trouble, usedNumbers }: PushRecordsResponse,
 ): PushAnswer {
   if (ack) {
     const { batchId, recordAcks } = ack;
     return {
       kind: "acks",
       batchId,
-      acks: recordAcks.map(({ recordId, status, error }) => ({
+      acks: recordAcks.map(({ recordId, status, error, duplicate }) => ({
         recordId,
-        status: statuses[status],
+        status: duplicate ? AckStatus.Duplicate : statuses[status],
         errorMessage: error,
       })),
     };
@@ -76,6 +85,7 @@ function answerIn(
     return { kind: "credit", credits: credits.granted, expiresAtMs: 0n };
   }
   if (trouble) return { kind: "trouble", reason: trouble.reason };
+  if (usedNumbers) return { kind: "used numbers", reason: usedNumbers };
   if (!backpressure) return undefined;
   const { pause, waitMs } = backpressure;
   return {

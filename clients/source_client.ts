@@ -6,23 +6,30 @@ import {
   hasCode,
 } from "../lib/base/errors.ts";
 import { log } from "../lib/base/log.ts";
-import { requiredObject, requiredString } from "../lib/base/options.ts";
-import { pause } from "../lib/base/pause.ts";
+import {
+  booleanOption,
+  requiredObject,
+  requiredString,
+} from "../lib/base/options.ts";
+import { inTime, pause } from "../lib/base/pause.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import { isReset, mayReopen, Reopening } from "../lib/net/reopening.ts";
 import { asOversized } from "../lib/net/runtime/oversized.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
+import { usedNumbersWarning } from "../lib/records/flow/admission/offers.ts";
 import { recordsInFlightMax } from "../lib/records/limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import { checkpointService } from "../proto/services.ts";
 import { batched } from "./batched.ts";
-import { pushBatchRecords, pushLingerMs } from "./limits.ts";
+import { areFresh, FreshEvents } from "./fresh_events.ts";
+import { pushBatchRecords, pushCloseMs, pushLingerMs } from "./limits.ts";
+import { OwnTraits } from "./own_traits.ts";
 import { PushLedger, type RecordOutcome } from "./push_ledger.ts";
 import { PushStream } from "./push_stream.ts";
 import type { PushAnswer, PushWire } from "./push_wire.ts";
-import { RecordNumbers } from "./record_numbers.ts";
+import { type NumberedPush, RecordNumbers } from "./record_numbers.ts";
 import type { Records } from "./record_stream.ts";
 import { type RecordInit, withPayloads } from "./records.ts";
 import { RouterPush } from "./router_push.ts";
@@ -33,6 +40,19 @@ import { StallNotice } from "./stall_notice.ts";
 import { neverPasses, StreamQuota } from "./stream_quota.ts";
 import type { RouterNotice } from "./wait_for_router.ts";
 
+/** What a producer says about itself. */
+export interface ProducerOptions {
+  /**
+   * True if the producer reads a log, so that a sequence number always means the same record. The
+   * router then drops each settled number, and gives no warning about used numbers.
+   * @default false
+   */
+  readonly replays?: boolean;
+}
+
+/** Options of `SourceClient.connect`. */
+export interface SourceConnectOptions extends ConnectOptions, ProducerOptions {}
+
 /** Options of a push to a sidecar. */
 export interface SidecarPushOptions {
   /** Pipeline for the records. @default all pipelines with this source */
@@ -41,7 +61,7 @@ export interface SidecarPushOptions {
 
 /** Options of `SourceClient.connectToSidecar`. */
 export interface SidecarConnectOptions
-  extends ConnectOptions, SidecarPushOptions {}
+  extends SourceConnectOptions, SidecarPushOptions {}
 
 /** Options of `SourceClient.pushAll`. */
 export interface PushAllOptions {
@@ -78,10 +98,7 @@ export interface PushSummary {
  *
  * async function upload(url: string, lines: readonly string[]): Promise<number> {
  *   await using source = await SourceClient.connect(url, "orders");
- *   const outcomes = await source.push(lines.map((line, at) => ({
- *     id: { sequenceNumber: BigInt(at + 1) },
- *     text: line,
- *   })));
+ *   const outcomes = await source.push(lines.map((text) => ({ text })));
  *   return outcomes.filter(({ error }) => error === "").length;
  * }
  * ```
@@ -95,10 +112,7 @@ export interface PushSummary {
  *     "http://localhost:9091",
  *     "orders",
  *   );
- *   await source.push(lines.map((line, at) => ({
- *     id: { sequenceNumber: BigInt(at + 1) },
- *     text: line,
- *   })));
+ *   await source.push(lines.map((text) => ({ text })));
  * }
  * ```
  */
@@ -109,14 +123,17 @@ export class SourceClient implements AsyncDisposable {
   readonly #transport: Transport;
   readonly #wire: PushWire;
   readonly #ledger: PushLedger;
-  /** Undefined for a sidecar, whose acks do not tell a duplicate from a new record. */
-  readonly #numbers: RecordNumbers | undefined;
+  readonly #traits: OwnTraits;
+  readonly #numbers: RecordNumbers;
+  readonly #fresh: FreshEvents;
   readonly #notice: RouterNotice;
   readonly #stall: StallNotice;
   readonly #closing = new AbortController();
   #stream: PushStream | undefined;
   #pushing: Promise<void> | undefined;
   #failure: ConveyorError | undefined;
+  #closed: Promise<void> | undefined;
+  #hasWarned = false;
 
   /**
    * Uses an existing connection, to a sidecar if `sidecar` is given. `connect` and
@@ -126,17 +143,19 @@ export class SourceClient implements AsyncDisposable {
     transport: Transport,
     sourceId: string,
     sidecar?: SidecarPushOptions,
+    producer: ProducerOptions = {},
   ) {
     this.sourceId = requiredString("sourceId", sourceId);
     this.#transport = transport;
     this.#pipelineId = sidecar?.pipelineId ?? "";
     const producerId = crypto.randomUUID();
+    const traits = this.#traits = new OwnTraits(replaysOf(producer));
     this.#wire = sidecar
-      ? new SidecarPush(sourceId, this.#pipelineId, producerId)
-      : new RouterPush(sourceId, producerId);
+      ? new SidecarPush(sourceId, this.#pipelineId, producerId, traits)
+      : new RouterPush(sourceId, producerId, traits);
     this.#ledger = new PushLedger(sourceId);
     this.#notice = noticeOf(sidecar ? "sidecar" : "router");
-    this.#numbers = sidecar ? undefined : new RecordNumbers({
+    const client: NumberedPush = {
       transport,
       sourceId,
       producerId,
@@ -144,7 +163,10 @@ export class SourceClient implements AsyncDisposable {
       signal: this.#closing.signal,
       push: (records) => this.#add(records),
       giveUp: (ids) => this.giveUp(ids),
-    });
+    };
+    this.#numbers = new RecordNumbers(client);
+    const shared = sidecar ? undefined : this.#numbers;
+    this.#fresh = new FreshEvents(client, traits.freshPartition, shared);
     this.#stall = new StallNotice(() =>
       log.info("Waiting for acks", {
         source: sourceId,
@@ -161,11 +183,12 @@ export class SourceClient implements AsyncDisposable {
   static async connect(
     routers: string | readonly string[],
     sourceId: string,
-    options: ConnectOptions = {},
+    options: SourceConnectOptions = {},
   ): Promise<SourceClient> {
     requiredString("sourceId", sourceId);
+    const replays = replaysOf(options);
     const transport = await connected(routers, options, "router");
-    return new SourceClient(transport, sourceId);
+    return new SourceClient(transport, sourceId, undefined, { replays });
   }
 
   /**
@@ -179,10 +202,11 @@ export class SourceClient implements AsyncDisposable {
     options: SidecarConnectOptions = {},
   ): Promise<SourceClient> {
     requiredString("sourceId", sourceId);
-    const { pipelineId = "", ...connect } = requiredObject("options", options);
+    const replays = replaysOf(options);
+    const { pipelineId = "", ...connect } = options;
     const channel = await connected(sidecars, connect, "sidecar");
     const transport = new SidecarChannel(channel, connect);
-    return new SourceClient(transport, sourceId, { pipelineId });
+    return new SourceClient(transport, sourceId, { pipelineId }, { replays });
   }
 
   /**
@@ -195,15 +219,22 @@ export class SourceClient implements AsyncDisposable {
 
   /**
    * Pushes records. Resolves when each is settled or rejected, with one outcome per record in their
-   * order. An identity may leave out the name of the source. Sequence numbers must rise within a
-   * partition. If no record has one, they are numbered above the highest number that the router has
-   * seen in their partition. A sidecar needs numbers.
+   * order. An identity may leave out the name of the source.
+   *
+   * Fresh events need no `id`: each gets a random idempotency key, and several clients can push to
+   * one source at once. Only a producer that reads a log gives sequence numbers, which must rise
+   * within a partition.
    */
   async push(
     records: readonly RecordInit[],
   ): Promise<readonly RecordOutcome[]> {
     const sent = withPayloads(records);
-    return await (this.#numbers?.push(sent) ?? this.#add(sent));
+    if (areFresh(sent)) {
+      this.#traits.pushesFresh();
+      return await this.#fresh.push(sent);
+    }
+    this.#traits.pushes(sent, this.#numbers.used);
+    return await this.#numbers.push(sent);
   }
 
   #add(
@@ -223,7 +254,7 @@ export class SourceClient implements AsyncDisposable {
 
   #pushed<T>(add: () => Promise<T>): Promise<T> {
     if (this.#failure) throw this.#failure;
-    if (this.#closing.signal.aborted) throw closed();
+    if (this.#closed) throw closed();
     const pushed = add();
     if (!this.#ledger.isEmpty) this.#stall.pushed();
     this.#pushing ??= this.#pushOn();
@@ -264,13 +295,20 @@ export class SourceClient implements AsyncDisposable {
   /**
    * Where to resume in each partition: after the last record that is settled with all before it.
    * The map has only partitions that the cluster knows.
+   *
+   * This is for a producer that reads a log, and sets `replays`. After a crash, or while another
+   * producer pushes, the answer can be a number that was used. So push fresh events without numbers.
    */
   async resumePositions(
     options?: CallOptions,
   ): Promise<ReadonlyMap<number, bigint>> {
     const { message } = await this.#transport.unary(
       checkpointService.methods.getSourceOffset,
-      { sourceId: this.sourceId, pipelineId: this.#pipelineId },
+      {
+        sourceId: this.sourceId,
+        pipelineId: this.#pipelineId,
+        untracked: true,
+      },
       options,
     );
     const { offsets, holds } = message;
@@ -278,16 +316,29 @@ export class SourceClient implements AsyncDisposable {
       const next = offsets[Number(partition)] ?? 0n;
       this.#ledger.resumes(Number(partition), next, last);
     }
-    return new Map(
+    const positions = new Map(
       Object.entries(offsets).map(([partition, next]) => [
         Number(partition),
         next,
       ]),
     );
+    this.#traits.offered(new Map(positions));
+    return positions;
   }
 
-  /** Closes the connection. Unsettled pushes reject with Canceled. Idempotent. */
-  async close(): Promise<void> {
+  /**
+   * Closes the connection. If all pushes are settled, it first waits up to 4 s until their offset is
+   * stored. Unsettled pushes reject with Canceled. Idempotent.
+   */
+  close(): Promise<void> {
+    return this.#closed ??= this.#close();
+  }
+
+  async #close(): Promise<void> {
+    if (this.#ledger.isEmpty && this.#stream?.summary.acked) {
+      this.#stream.end();
+      await inTime(pushCloseMs, this.#pushing!);
+    }
     this.#closing.abort(closed());
     this.#fail(closed());
     await this.#pushing;
@@ -301,6 +352,10 @@ export class SourceClient implements AsyncDisposable {
 
   #answered(answer: PushAnswer): void {
     this.#notice.answered();
+    if (answer?.kind === "used numbers" && !this.#hasWarned) {
+      this.#hasWarned = true;
+      log.warn(usedNumbersWarning(this.sourceId), { reason: answer.reason });
+    }
     if (
       answer?.kind === "acks" &&
       answer.acks.some(({ status }) => status !== "again")
@@ -330,7 +385,8 @@ export class SourceClient implements AsyncDisposable {
         (thrown) =>
           asConveyorError(isReset(thrown) ? thrown : asOversized(thrown)),
       );
-      if (signal.aborted) return;
+      this.#stream = undefined;
+      if (this.#closed) return;
       const end = isReset(error) ? "reset" : error ? "error" : "ok";
       const verdict = quota.ended(stream.summary, end);
       const isRejected = verdict === "too large"
@@ -350,6 +406,11 @@ export class SourceClient implements AsyncDisposable {
       if (verdict !== "used up" || !acked) await pause(pauseMs, signal);
     }
   }
+}
+
+function replaysOf(options: ProducerOptions): boolean {
+  const { replays } = requiredObject("options", options);
+  return booleanOption("replays", replays, false);
 }
 
 function countOf(status: AckStatus): keyof PushSummary {

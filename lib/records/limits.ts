@@ -403,3 +403,19 @@ export const spanCloseMs = 2_000;
 export const recordPlacesMax = 100;
 /** Bytes of a record's key in the status of a stopped stage. A longer key is cut. */
 export const shownKeyBytesMax = 200;
+
+/** The lowest partition that a producer of fresh events may draw. */
+export const freshPartitionMin = 2 ** 30;
+/** A fresh partition is forgotten this long after its producer has left. A later repeat is delivered, with its key. */
+export const freshPartitionKeptMs = 300_000;
+/** Remembered answers of GetSourceOffset: in all, and for one source and connection. The oldest is forgotten. */
+export const offersMax = 4_096;
+export const offersOfPeerMax = 32;
+/** Remembered partitions of such an answer. The others count as partitions without an offset. */
+export const offeredPartitionsMax = 128;
+/** The cluster stores the turns of a stream in this many partitions. Only the process knows those of the others. */
+export const notedPartitionsMax = 64;
+/** Turns that wait for their end. The oldest gets none, so its next producer gets a warning. */
+export const openTurnsMax = 16_384;
+/** A process warns of the numbers of one source once in this time. */
+export const usedNumbersWarnMs = 3_600_000;

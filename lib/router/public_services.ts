@@ -171,7 +171,7 @@ export class PublicServices {
       resets,
       producers,
     } = this.#parts;
-    const source = new SourceHandler(flow, caughtUp);
+    const source = new SourceHandler(flow, caughtUp, producers);
     for (const service of pushServices) server.add(service, source);
     server.add(pullService, new PullHandler(this.#parts.supply, replicated))
       .add(adminService, this.#parts.admin)

@@ -58,6 +58,7 @@ import { PendingRecords } from "./pending_records.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { openWritesIn } from "./open_writes_file.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
+import { StoredTurns } from "./producers/stored_turns.ts";
 import { Peers } from "../hosting/placement/peers.ts";
 import { RouterPlacement } from "../hosting/placement/router_placement.ts";
 import { WrittenFiles } from "../hosting/placement/written_files.ts";
@@ -121,6 +122,7 @@ export async function startRecords(
     deadLetters: letters,
     keys,
     producers,
+    noteTurn: new StoredTurns(replicated, identity.clusterId).note,
     offsets: {
       committed: (...partition) => state.position(...partition),
       commit: (positions) => pulls.commit(positions),

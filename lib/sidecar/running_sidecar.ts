@@ -51,7 +51,7 @@ import {
   type SidecarState,
 } from "./cluster_assignments.ts";
 import { ClusterLetters } from "./cluster_letters.ts";
-import { clusterProducers } from "./cluster_producers.ts";
+import { clusterProducers, clusterTurns } from "./cluster_producers.ts";
 import { ClusterProgress } from "./cluster_progress.ts";
 import { replayHanded } from "./handed_letters.ts";
 import { farewellMs } from "./limits.ts";
@@ -158,6 +158,7 @@ export class RunningSidecar {
       deadLetters,
       offsets,
       producers: clusterProducers(cluster, sidecarId),
+      noteTurn: clusterTurns(cluster),
       clock: systemClock,
       scheduler: systemScheduler,
       random: systemRandom,

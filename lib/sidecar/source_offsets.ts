@@ -9,6 +9,7 @@ import { abortable } from "../base/abortable.ts";
 import { progressName } from "../records/flow/admission/progress_name.ts";
 import type { OffsetsPort } from "../router/handlers/checkpoint_handler.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
+import { offeredPartitionsMax } from "../records/limits.ts";
 import { requiredString } from "../base/options.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
 import type { SidecarOffsets } from "./sidecar_offsets.ts";
@@ -26,8 +27,8 @@ export function sourceOffsets(
       return {};
     },
     getSourceOffset: async (
-      { sourceId, partition, pipelineId },
-      { signal },
+      { sourceId, partition, pipelineId, untracked },
+      { signal, peer },
     ) => {
       requiredString("source_id", sourceId);
       const name = progressName(sourceId, pipelineId);
@@ -37,6 +38,10 @@ export function sourceOffsets(
         partition === undefined || each === partition
       );
       for (const [each, next] of wanted) flow.resumesAt(name, each, next);
+      if (!untracked) {
+        const offered = new Map(wanted.slice(0, offeredPartitionsMax));
+        flow.turns?.offers.add(name, peer, offered);
+      }
       return { offsets: Object.fromEntries(wanted) };
     },
   };

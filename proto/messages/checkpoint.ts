@@ -23,6 +23,14 @@ export interface CheckpointServiceMethods {
     response: HoldOffsetResponse;
     kind: "unary";
   };
+  /**
+   * For sidecars: notes that a stream begins or ends its pushes to a partition.
+   */
+  noteTurn: {
+    request: NoteTurnRequest;
+    response: NoteTurnResponse;
+    kind: "unary";
+  };
   /** Where a source resumes. */
   getSourceOffset: {
     request: GetOffsetRequest;
@@ -167,6 +175,105 @@ export interface HoldOffsetRequest {
 /** The hold is stored. */
 export type HoldOffsetResponse = object;
 
+/**
+ * A step of a turn. A turn is the time in which one stream pushes to one
+ * partition.
+ */
+export enum TurnStep {
+  /** Not specified; refused. */
+  Unspecified = 0,
+  /** The first record waits for the answer. */
+  Begin = 1,
+  /** Records were accepted while the cluster did not answer. */
+  BeginLate = 2,
+  /** The last offset is stored. */
+  End = 3,
+  /**
+   * A producer that replays or has its own keys begins. Its turn needs no end.
+   */
+  Pass = 4,
+}
+
+/** A note of a turn. */
+export interface NoteTurnRequest {
+  /** Name under which the progress of the source is stored. Never empty. */
+  sourceId: string;
+  /** Partition of the source, from 0. */
+  partition: number;
+  /** What happens. */
+  step: TurnStep;
+  /** Random id of the run of the router or sidecar. */
+  processId: string;
+  /** Counts the turns of that run. */
+  turn: bigint;
+  /** The same in all streams of a producer. */
+  producer: string;
+  /** The first sequence number of the turn. */
+  first: bigint;
+  /** All numbers that the process has accepted are below this one. */
+  usedBelow: bigint;
+  /**
+   * Whether the producer numbers its records from an answer of GetSourceOffset.
+   */
+  isOffered: boolean;
+  /** Whether this is its first stream after that answer. */
+  isNew: boolean;
+  /** Whether its records have their own idempotency keys. */
+  hasKeys: boolean;
+  /**
+   * Whether the producer may have asked another process, and cannot say so. It
+   * then counts as offered if the last producer did.
+   */
+  mayBeOffered: boolean;
+  /** As in ProducerTraits. */
+  replays: boolean;
+}
+
+/** Answers the beginning of a turn. */
+export interface NoteTurnResponse {
+  /** Numbers below this one were used before the producer began. */
+  ownFrom: bigint;
+  /** Whether the producer had the previous turn too. */
+  isReturning: boolean;
+  /** As in the request, or in that of the previous turn of the producer. */
+  isOffered: boolean;
+  /** Why its numbers may have been used; empty: there is no risk. */
+  doubt: string;
+}
+
+/** The last turn of a partition, as the data of a checkpoint. */
+export interface StoredTurn {
+  /** A digest of NoteTurnRequest.producer. */
+  producer: string;
+  /** As in NoteTurnRequest. */
+  processId: string;
+  /** As in NoteTurnRequest. */
+  turn: bigint;
+  /** The cluster that stored it. A recovery changes that id. */
+  clusterId: string;
+  /** Whether the turn has no end. */
+  isOpen: boolean;
+  /** Whether another producer has pushed since, with TURN_STEP_PASS. */
+  isPassed: boolean;
+  /**
+   * Numbers below this one were used. A reset or a restore does not lower it.
+   */
+  usedBelow: bigint;
+  /** As in NoteTurnResponse. */
+  ownFrom: bigint;
+  /** As in NoteTurnResponse. */
+  isReturning: boolean;
+  /** As in NoteTurnResponse. */
+  isOffered: boolean;
+  /** As in NoteTurnResponse. */
+  doubt: string;
+  /**
+   * Whether the last producer with numbers replays. Fresh events then avoid the
+   * partition.
+   */
+  replays: boolean;
+}
+
 /** Requests the offsets of a source. */
 export interface GetOffsetRequest {
   /** Id of the source. Never empty. */
@@ -180,6 +287,11 @@ export interface GetOffsetRequest {
   pipelineId: string;
   /** Whether to describe the cursors of all partitions too. */
   includeCursors: boolean;
+  /**
+   * The router need not remember its answer: the caller pushes nothing, or its
+   * streams have traits.
+   */
+  untracked?: boolean | undefined;
 }
 
 /** Where a source resumes. */

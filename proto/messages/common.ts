@@ -93,6 +93,34 @@ export interface RecordBatch {
   watermark?: Watermark | undefined;
 }
 
+/** What a producer says about its sequence numbers. */
+export interface ProducerTraits {
+  /**
+   * The producer reads a log, so a number always means the same record. The
+   * router then drops each settled number, and gives no warning.
+   */
+  replays: boolean;
+  /**
+   * For fresh events: a partition that the producer process has drawn at
+   * random, from 2^30 on. Each record in it needs a random idempotency_key. Its
+   * numbers only pair records with acks and repeats, and no offset is stored.
+   * It needs a producer_id.
+   */
+  freshPartition?: number | undefined;
+  /**
+   * The producer numbers its records from an answer of GetSourceOffset. Without
+   * this field, only the process that gave the answer knows that.
+   */
+  resumed: boolean;
+  /**
+   * How often such an answer has made the producer go back to a number that it
+   * had sent.
+   */
+  rewinds: number;
+  /** The producer finds free numbers with CreditRequest.numbered_partition. */
+  findsNumbers: boolean;
+}
+
 /** Consecutive records of one partition. */
 export interface RecordRange {
   /** Source of the records. */

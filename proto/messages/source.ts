@@ -2,6 +2,7 @@
 
 import type {
   Empty,
+  ProducerTraits,
   RecordBatch,
   RecordId,
   RecordRange,
@@ -14,13 +15,14 @@ export interface SourceRouterMethods {
   /**
    * Takes batches and heartbeats, and answers with acks, credit and pressure.
    * The router grants credit without a request, and rejects records beyond it.
-   * After its own restart, a producer reads its position with
+   * A producer of fresh events sets traits.fresh_partition. A producer that
+   * reads a log sets traits.replays, and reads its position with
    * CheckpointService.GetSourceOffset. If the stream breaks, open another one
    * and send the records without an ack again, in order. If the producer ends
-   * its requests, the stream ends after the last ack. A proxy can limit the
-   * bytes of a whole stream, as nginx does at 1 MiB, and its reset loses the
-   * pending acks. So end each stream below that limit. An empty batch is acked
-   * at once.
+   * its requests, the stream ends after the last ack, when the offset is
+   * stored. A proxy can limit the bytes of a whole stream, as nginx does at 1
+   * MiB, and its reset loses the pending acks. So end each stream below that
+   * limit. An empty batch is acked at once.
    */
   pushRecords: {
     request: PushRequest;
@@ -96,6 +98,11 @@ export interface PushRequest {
    * router does not know which numbers exist.
    */
   givenUp: RecordRange[];
+  /**
+   * What the producer says about its numbers: in the first message of a stream,
+   * and after a change.
+   */
+  traits?: ProducerTraits | undefined;
 }
 
 /** A message of the router. */
@@ -106,6 +113,11 @@ export interface PushResponse {
   backpressure?: BackpressureSignal | undefined;
   /** Credit for more records. */
   credits?: CreditGrant | undefined;
+  /**
+   * Why offered numbers may have been used before. Sent once, and only after
+   * `traits`.
+   */
+  usedNumbers?: string | undefined;
 }
 
 /** A heartbeat. */
@@ -208,7 +220,8 @@ export interface CreditRequest {
   partitions: number[];
   /**
    * Asks which sequence numbers of this partition are used, to number records
-   * that have none.
+   * that have none. `partitions` are then also looked for at the other routers
+   * and at sidecars.
    */
   numberedPartition?: number | undefined;
 }

@@ -127,6 +127,85 @@ export const recordMutants: readonly Mutant[] = [{
     to: "this.#pipelines.set(pipeline);",
   }],
 }, {
+  name:
+    "producers: flow drops an offered number that another producer has used",
+  job: "integration/producers",
+  filter: "overtaken producer at a router",
+  edits: [{
+    file: "lib/records/flow/acks/partition_window.ts",
+    from: " && !isNew",
+    to: "",
+  }],
+}, {
+  name: "producers: flow drops an offered number beside a connected producer",
+  job: "integration/producers",
+  filter: "is rejected",
+  edits: [{
+    file: "lib/records/flow/admission/admission.ts",
+    from: "turns!.isOffered(window) ||",
+    to: "",
+  }],
+}, {
+  name: "producers: router forgets its offer to a plain producer",
+  job: "integration/producers",
+  filter: "two plain",
+  edits: [{
+    file: "lib/router/handlers/checkpoint_handler.ts",
+    from: "if (!untracked)",
+    to: "if (false)",
+  }],
+}, {
+  name: "producers: sidecar accepts a record that it drops",
+  job: "integration/producers",
+  filter: "says so",
+  edits: [{
+    file: "lib/records/flow/acks/record_acks.ts",
+    from: "if (isFlagged)",
+    to: "if (false)",
+  }],
+}, {
+  name: "producers: flow stores the offset of each fresh partition",
+  job: "integration/producers",
+  filter: "several producers",
+  edits: [{
+    file: "lib/records/flow/acks/offset_committer.ts",
+    from: "if (window.isFresh)",
+    to: "if (false)",
+  }],
+}, {
+  name: "producers: restore forgets the numbers of producers",
+  job: "integration/producers",
+  filter: "after a restore",
+  edits: [{
+    file: "lib/router/handlers/backup_handler.ts",
+    from: ", turnKeysPrefix]",
+    to: "]",
+  }],
+}, {
+  name: "producers: client closes before its offset is stored",
+  job: "integration/producer_kills",
+  edits: [{
+    file: "clients/source_client.ts",
+    from: "await inTime(pushCloseMs, this.#pushing!);",
+    to: "",
+  }],
+}, {
+  name: "producers: router trusts the offset of a turn without an end",
+  job: "lib/router/producers/turn_decision",
+  edits: [{
+    file: "lib/router/producers/turn_decision.ts",
+    from: "last.isOpen ? doubts",
+    to: "false ? doubts",
+  }],
+}, {
+  name: "producers: router trusts a producer's offset after a recovery",
+  job: "lib/router/producers/turn_decision",
+  edits: [{
+    file: "lib/router/producers/turn_decision.ts",
+    from: "last.clusterId !== clusterId",
+    to: "false",
+  }],
+}, {
   name: "flow keeps a batch that arrives after the end of its stream",
   job: "lib/records/flow/flow",
   filter: "after its stream's end",

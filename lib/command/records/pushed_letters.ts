@@ -14,8 +14,9 @@ export class PushedLetters {
   readonly #newest = new Map<string, Timestamp | undefined>();
   /** Why the dead letters cannot be read. The role of a source may not read them. */
   #failure: unknown;
-  #first: RecordOutcome["id"] | undefined;
-  #lastNumber = 0n;
+  #sourceId: string | undefined;
+  /** The pushed numbers by partition. A push moves to another partition if it meets a second producer. */
+  readonly #ranges = new Map<number, { first: bigint; last: bigint }>();
 
   private constructor(session: Session) {
     this.#session = session;
@@ -41,32 +42,29 @@ export class PushedLetters {
 
   /** The numbers of a push only rise, but its acks can come in any order. */
   add(outcomes: readonly RecordOutcome[]): void {
-    const first = outcomes[0]!.id, last = numberOf(outcomes.at(-1)!.id);
-    if (!this.#first || numberOf(first) < numberOf(this.#first)) {
-      this.#first = first;
+    for (const { id } of outcomes) {
+      const { sourceId, partition = 0, sequenceNumber: number = 0n } = id;
+      const range = this.#ranges.get(partition);
+      this.#sourceId = sourceId;
+      if (!range) this.#ranges.set(partition, { first: number, last: number });
+      else if (number < range.first) range.first = number;
+      else if (number > range.last) range.last = number;
     }
-    if (last > this.#lastNumber) this.#lastNumber = last;
   }
 
   async *list(): AsyncGenerator<DeadLetter> {
-    const first = this.#first;
-    if (!first) return;
+    if (this.#ranges.size === 0) return;
     if (this.#failure) throw this.#failure;
     for (const [router, failedFrom] of this.#newest) {
       await using letters = await this.#session.letters(router);
       for await (const letter of letters.list({ failedFrom })) {
         const id = (letter.sourceRecord ?? letter.record)?.id;
+        const range = id && this.#ranges.get(id.partition);
         if (
-          id && id.sourceId === first.sourceId &&
-          id.partition === (first.partition ?? 0) &&
-          id.sequenceNumber >= numberOf(first) &&
-          id.sequenceNumber <= this.#lastNumber
+          range && id.sourceId === this.#sourceId &&
+          id.sequenceNumber >= range.first && id.sequenceNumber <= range.last
         ) yield letter;
       }
     }
   }
-}
-
-function numberOf({ sequenceNumber = 0n }: RecordOutcome["id"]): bigint {
-  return BigInt(sequenceNumber);
 }

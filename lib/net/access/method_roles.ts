@@ -54,6 +54,7 @@ export const methodRoles: Readonly<
     GetGroupOffsets: allRoles,
     GetPipelineCheckpoints: workers,
     HoldOffset: nodes,
+    NoteTurn: nodes,
     SkipRefusedRecords: nodes,
     ResetSourceOffset: operators,
     ResetSourceToTime: operators,

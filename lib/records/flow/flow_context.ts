@@ -1,5 +1,9 @@
 /** The state and the ports that all parts of a flow share. */
 import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
+import type {
+  NoteTurnRequest,
+  NoteTurnResponse,
+} from "../../../proto/messages/checkpoint.ts";
 import type { Goal } from "../pipeline/replay_routes.ts";
 import type { CompiledStage, Effect } from "../pipeline/types.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
@@ -82,6 +86,10 @@ export interface FlowPorts {
   readonly noteOpenWrites?: (stages: readonly string[]) => void;
   /** Undefined if there are no other routers and sidecars. */
   readonly producers?: ProducersPort;
+  /** Stores a step of a turn, or rejects within seconds. Resolves with undefined if the cluster stores no such turn. */
+  readonly noteTurn?: (
+    request: NoteTurnRequest,
+  ) => Promise<NoteTurnResponse | undefined>;
   /** Undefined if tracing is off. */
   readonly spans?: SpanPort | undefined;
   /** Writes a warning to the log. @default that of the process */

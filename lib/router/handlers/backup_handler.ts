@@ -38,6 +38,7 @@ import type { State } from "../../metadata/state/state.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { Plan } from "../../plan/plan.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
+import { turnKeysPrefix } from "../producers/stored_turns.ts";
 import { keptPrefixes } from "../members/kept.ts";
 import { audit } from "./audit.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
@@ -208,7 +209,9 @@ export class BackupHandler implements BackupHandlers {
             signal,
           ),
       );
-      const finishRestore = { restoreId, parts, keeps: keptPrefixes };
+      // Numbers that producers have used since the backup stay used.
+      const keeps = [...keptPrefixes, turnKeysPrefix];
+      const finishRestore = { restoreId, parts, keeps };
       await replicated.change(action, { finishRestore }, signal);
       log.info("State restored from a snapshot", { id });
     } catch (error) {

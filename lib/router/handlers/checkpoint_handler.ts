@@ -4,9 +4,10 @@
  * Reads are linearizable, so a source that asks any node where to resume misses no confirmed
  * commit.
  */
-import type {
-  CheckpointServiceMethods,
-  SkipRefusedRecordsRequest,
+import {
+  type CheckpointServiceMethods,
+  type SkipRefusedRecordsRequest,
+  TurnStep,
 } from "../../../proto/messages/checkpoint.ts";
 import type { Watermark } from "../../../proto/messages/common.ts";
 import { abortable } from "../../base/abortable.ts";
@@ -33,6 +34,8 @@ import { progressName } from "../../records/flow/admission/progress_name.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
 import { shareKeysPrefix } from "../../records/pull/stored_share.ts";
 import { gapKeysPrefix } from "../../hosting/stages/gap_checkpoints.ts";
+import { offeredPartitionsMax } from "../../records/limits.ts";
+import { turnKeysPrefix } from "../producers/stored_turns.ts";
 import { audit } from "./audit.ts";
 import { GlobalWatermark } from "./global_watermark.ts";
 import { bySource, holdsIn } from "./offset_maps.ts";
@@ -45,7 +48,9 @@ import {
 import { SourceResets } from "./source_resets.ts";
 
 /** The flow that has the offsets. */
-export type OffsetsPort = Pick<Flow, "commitOffsets" | "resumesAt">;
+export type OffsetsPort =
+  & Pick<Flow, "commitOffsets" | "resumesAt">
+  & Partial<Pick<Flow, "turns">>;
 
 /** The sidecars of the cluster, which can also hold offsets back. */
 export interface HoldingSidecars {
@@ -113,18 +118,31 @@ export class CheckpointHandler implements CheckpointHandlers {
     return {};
   };
 
+  noteTurn: CheckpointHandlers["noteTurn"] = (request) => {
+    requiredString("source_id", request.sourceId);
+    if (!request.step || !(request.step in TurnStep)) {
+      throw invalidArgument("step", "must be a step of a turn", request.step);
+    }
+    return this.#flow.turns?.relay(request) ?? {};
+  };
+
   getSourceOffset: CheckpointHandlers["getSourceOffset"] = async (
-    { sourceId, partition, pipelineId, includeCursors },
-    { signal },
+    { sourceId, partition, pipelineId, includeCursors, untracked },
+    { signal, peer },
   ) => {
     requiredString("source_id", sourceId);
     const name = progressName(sourceId, pipelineId);
+    const offered = new Map<number, bigint>();
     const question: OffsetQuestion = {
       state: await this.#stateWithAcks(name, signal),
       name,
       includeCursors,
-      resumesAt: (each, next) => this.#flow.resumesAt(name, each, next),
+      resumesAt: (each, next) => {
+        this.#flow.resumesAt(name, each, next);
+        if (offered.size < offeredPartitionsMax) offered.set(each, next);
+      },
     };
+    if (!untracked) this.#flow.turns?.offers.add(name, peer, offered);
     return partition === undefined
       ? answerForSource(question, signal)
       : answerForPartition(question, partition);
@@ -209,7 +227,7 @@ export class CheckpointHandler implements CheckpointHandlers {
     context,
   ) => {
     requiredString("service_id", serviceId);
-    for (const prefix of [gapKeysPrefix, shareKeysPrefix]) {
+    for (const prefix of [gapKeysPrefix, shareKeysPrefix, turnKeysPrefix]) {
       if (!serviceId.startsWith(prefix)) continue;
       const rule = `must not begin with "${prefix}", which routers use`;
       throw invalidArgument("service_id", rule, serviceId);

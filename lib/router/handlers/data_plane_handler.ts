@@ -12,6 +12,7 @@ import type {
   GetPendingRecordsRequest,
   GetPendingRecordsResponse,
   PushInit,
+  PushRecordsRequest,
   ReceiveRecordsResponse,
   ReplayedLetter,
   SidecarDataPlaneMethods,
@@ -33,6 +34,7 @@ import {
   pushCreditsMessage,
   pushPressureMessage,
   pushTroubleMessage,
+  pushWarningMessage,
   receivedMessage,
 } from "./data_plane_messages.ts";
 import {
@@ -64,6 +66,8 @@ export interface DataPlaneParts {
 
 /** Finds producers at other routers and at sidecars. */
 export interface ClusterProducers {
+  /** True if the partition belongs to a producer that reads a log, connected or not. */
+  isOfLog(source: string, partition: number): boolean;
   /** Like ProducersPort. The sidecar `asking` knows its own producers and is not asked. */
   heldElsewhere(
     source: string,
@@ -143,8 +147,8 @@ function wireOf(
   return {
     batchIn: pushedBatchIn,
     notesIn: (message) => {
-      const { givenUp } = readable(() => pushRequest.decode(message));
-      return { producerId: "", givenUp };
+      const { givenUp, traits } = readable(() => pushRequest.decode(message));
+      return { producerId: "", givenUp, traits };
     },
     acked: (intake) => {
       if (!isRefused(intake)) {
@@ -158,6 +162,7 @@ function wireOf(
     },
     granted: pushCreditsMessage,
     pressed: pushPressureMessage,
+    warned: pushWarningMessage,
   };
 }
 
@@ -193,7 +198,7 @@ export class DataPlaneHandler implements Required<Handlers<DataPlaneMethods>> {
     const messages = requests[Symbol.asyncIterator]();
     const first = await messages.next();
     if (first.done) return;
-    const init = initIn(first.value);
+    const { init, traits } = initIn(first.value);
     const { sourceId, pipelineId, producerId } = init;
     await expectSource(progressName(sourceId, pipelineId), call.signal);
     const last: LastReason = { reason: "" };
@@ -212,6 +217,7 @@ export class DataPlaneHandler implements Required<Handlers<DataPlaneMethods>> {
       stream.answers.put(pushTroubleMessage(reason));
     });
     try {
+      if (traits) stream.declare(traits);
       yield* stream.answers;
     } finally {
       stopWatching?.();
@@ -279,7 +285,7 @@ export class DataPlaneHandler implements Required<Handlers<DataPlaneMethods>> {
 }
 
 /** Reads the first message of a stream. Any other message is InvalidArgument. */
-function initIn(message: Uint8Array): PushInit {
+function initIn(message: Uint8Array): PushRecordsRequest & { init: PushInit } {
   const request = readable(() => pushRequest.decode(message));
   if (request.init === undefined) {
     throw invalidArgument(
@@ -289,7 +295,7 @@ function initIn(message: Uint8Array): PushInit {
     );
   }
   requiredString("init.source_id", request.init.sourceId);
-  return request.init;
+  return { ...request, init: request.init };
 }
 
 function stopping(): ConveyorError {

@@ -81,6 +81,11 @@ export function pushTroubleMessage(reason: string): Uint8Array {
   return codec.encode({ trouble: { reason } });
 }
 
+/** Writes why offered numbers may have been used. */
+export function pushWarningMessage(usedNumbers: string): Uint8Array {
+  return codec.encode({ usedNumbers });
+}
+
 /** Writes the answer to records from another process, once each has a result. */
 export function receivedMessage(intake: InboundBatch): Uint8Array {
   const { count, ids, outcomes, reasons } = intake;

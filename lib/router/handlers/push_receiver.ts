@@ -2,18 +2,24 @@
  * The server side of a push stream, for every service that accepts records. Messages stay bytes:
  * their records are indexed, not decoded. The stream is read only while there is room for its
  * records and the source reads its answers. If the source ends the stream, it stays open until all
- * records are settled, so that no ack is lost.
+ * records are settled, so that no ack is lost, and until their offset is stored.
  */
-import { Code, ConveyorError } from "../../base/errors.ts";
+import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { memoryBounds } from "../../base/memory_limit.ts";
+import { requiredString } from "../../base/options.ts";
+import { inTime } from "../../base/pause.ts";
+import { freshPartitionMin } from "../../records/limits.ts";
 import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import { tooManyWait } from "../../records/flow/failure.ts";
 import type { SourceListener } from "../../records/flow/admission/source_listener.ts";
 import type { SourceSession } from "../../records/flow/admission/source_session.ts";
-import { producerPingMs, pushAnswersBytesMax } from "../limits.ts";
+import { producerPingMs, pushAnswersBytesMax, pushEndMs } from "../limits.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { varintSize } from "../../../proto/field_reader.ts";
-import type { RecordRange } from "../../../proto/messages/common.ts";
+import type {
+  ProducerTraits,
+  RecordRange,
+} from "../../../proto/messages/common.ts";
 import { AnswerQueue } from "./answer_queue.ts";
 
 /** Position of the batch in a message. */
@@ -28,6 +34,7 @@ export interface PushNotes {
   readonly producerId: string;
   /** Refused records that are not sent again. */
   readonly givenUp: readonly RecordRange[];
+  readonly traits?: ProducerTraits | undefined;
 }
 
 /** Reads the messages of one kind of push stream. */
@@ -48,9 +55,12 @@ export interface PushWire {
   readonly pressed: (
     ...pressure: Parameters<SourceListener["pressed"]>
   ) => Uint8Array;
+  readonly warned: (reason: string) => Uint8Array;
 }
 
-export type PushCall = Pick<CallContext, "signal" | "answersPing">;
+export type PushCall =
+  & Pick<CallContext, "signal" | "answersPing">
+  & Partial<Pick<CallContext, "peer">>;
 
 /** The messages of all streams that wait for `caughtUp`. */
 let catchingUpBytes = 0;
@@ -65,6 +75,8 @@ export class PushReceiver implements SourceListener {
   readonly #answersPing: NonNullable<CallContext["answersPing"]>;
   readonly #onAbort = (): void => this.close();
   #closed = false;
+  /** A producer without traits may not know the message of a warning. */
+  #hasTraits = false;
   /** Bytes of answers that wait for a commit. */
   #lateBytes = 0;
   /** Wakes the loop that waits for room or for the last ack. */
@@ -79,11 +91,12 @@ export class PushReceiver implements SourceListener {
     wire: PushWire,
     open: (listener: SourceListener) => SourceSession,
     requests: AsyncIterable<Uint8Array>,
-    { signal, answersPing }: PushCall,
+    { signal, answersPing, peer = "" }: PushCall,
     caughtUp: () => Promise<void> = () => Promise.resolve(),
   ) {
     this.#wire = wire;
     this.#session = open(this);
+    this.#session.peer = peer;
     this.#signal = signal;
     this.#caughtUp = caughtUp;
     this.#answersPing = answersPing ?? (() => Promise.resolve(true));
@@ -125,6 +138,10 @@ export class PushReceiver implements SourceListener {
   pressed: SourceListener["pressed"] = (...pressure) =>
     this.answers.put(this.#wire.pressed(...pressure));
 
+  warned = (reason: string): void => {
+    if (this.#hasTraits) this.answers.put(this.#wire.warned(reason));
+  };
+
   readable: SourceListener["readable"] = () => this.#wake();
 
   answersPing = (): Promise<boolean> => this.#answersPing(producerPingMs);
@@ -159,6 +176,9 @@ export class PushReceiver implements SourceListener {
         await this.#woken();
       }
     }
+    if (this.#closed) return;
+    session.close();
+    await inTime(pushEndMs, session.stored!);
   }
 
   /** Many streams can begin at once, each with a large message. */
@@ -173,9 +193,24 @@ export class PushReceiver implements SourceListener {
   }
 
   #note(message: Uint8Array): void {
-    const { producerId, givenUp } = this.#wire.notesIn(message);
+    const { producerId, givenUp, traits } = this.#wire.notesIn(message);
     if (producerId !== "") this.#session.producerId = producerId;
+    if (traits) this.declare(traits);
     for (const records of givenUp) this.#session.giveUp(records);
+  }
+
+  /** Applies what the producer says of itself. Bad traits are InvalidArgument. */
+  declare(traits: ProducerTraits): void {
+    const { freshPartition } = traits;
+    if (freshPartition !== undefined) {
+      requiredString("producer_id", this.#session.producerId);
+      if (freshPartition < freshPartitionMin) {
+        const rule = `must be a random number of at least ${freshPartitionMin}`;
+        throw invalidArgument("traits.fresh_partition", rule, freshPartition);
+      }
+    }
+    this.#hasTraits = true;
+    this.#session.turns!.declare(traits);
   }
 
   /** Whether there is room for another batch and its answers. */

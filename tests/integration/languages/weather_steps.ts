@@ -11,6 +11,7 @@ import {
   HostedRouter,
   onLoopback,
 } from "../../fixtures/routers/hosted_router.ts";
+import { line, RouterSetup } from "../../fixtures/routers/router_setup.ts";
 import { checkService } from "../../fixtures/services/checked.ts";
 import type {
   LanguageProject,
@@ -136,6 +137,18 @@ export async function weatherSteps(
       assertEquals(written(project), days.flatMap(expected));
     },
   );
+
+  await t.step("two producers push fresh events at once", async () => {
+    await using setup = await RouterSetup.start();
+    const stored = await setup.store();
+    await (await setup.admin()).createPipeline(line("store"));
+    const { host } = new URL(setup.url);
+    const push = `${project.language.command("producer")} ${host} numbers`;
+    await project.shell.output(
+      `seq 0 19 | ${push} & seq 20 39 | ${push}; wait $!`,
+    );
+    assertEquals(stored.toSorted((a, b) => a - b), [...Array(40).keys()]);
+  });
 
   await t.step({
     name:

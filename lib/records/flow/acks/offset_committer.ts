@@ -37,7 +37,10 @@ export class OffsetCommitter {
 
   /** Adds partitions whose offset has increased. */
   add(windows: readonly PartitionWindow[]): void {
-    for (const window of windows) this.#waiting.push(window);
+    for (const window of windows) {
+      if (window.isFresh) window.raised = false;
+      else this.#waiting.push(window);
+    }
     const { settled } = this.#context.tracker;
     const { offsetCommitRecords, offsetCommitMs } = this.#context.options;
     if (settled - this.#committed >= offsetCommitRecords) {

@@ -13,6 +13,7 @@ import type { SourceAccount } from "./budget.ts";
 import type { Producer } from "../flow_context.ts";
 import type { PartitionPosition } from "../ports.ts";
 import { RefusedRecords, type SequenceRange } from "./refused_records.ts";
+import type { Turn } from "./turn.ts";
 
 /** A new record. It is in flight now. */
 export const newRecord = 0;
@@ -45,6 +46,11 @@ export class PartitionWindow {
   producer: Producer | undefined;
   /** From this number on, all records come from `producer`. */
   ownFrom = 0n;
+  /** The latest turn of a stream that pushes, and the mark by which that stream recognizes it. */
+  turn: Turn | undefined;
+  turnMark: object | undefined;
+  /** True if a producer of fresh events has drawn the partition. Its offset is not committed. */
+  isFresh = false;
   /** True while a commit of the offset is in flight. */
   committing = false;
   /** The sequence number at which the source resumes. All earlier records are settled, for every producer. */
@@ -93,6 +99,11 @@ export class PartitionWindow {
     }
   }
 
+  /** True if nothing is in flight, and nothing is to be committed. */
+  get isIdle(): boolean {
+    return !this.raised && !this.committing && !!this.inFlight().next().done;
+  }
+
   /** The range of refused records that hold the offset back. */
   get hold(): SequenceRange | undefined {
     return this.refused?.span;
@@ -117,6 +128,11 @@ export class PartitionWindow {
     this.#reserve();
     this.#put(this.#tail++, low, high, slot);
     return newRecord;
+  }
+
+  /** Adds a new record although its number is settled. Result as for `admit`. */
+  admitAgain(low: number, high: number, slot: number): number {
+    return this.#admitEarlier(low, high, slot, true);
   }
 
   /** Settles the record. Returns true if `raised` became true. */
@@ -199,12 +215,19 @@ export class PartitionWindow {
 
   /** The highest sequence number that is known, or -1. */
   get last(): bigint {
-    const last = this.#tail - 1 & this.#mask;
-    const taken = this.#head === this.#tail
-      ? this.offset ?? -1n
-      : sequenceOf(this.#lows[last]!, this.#highs[last]!);
     const refused = this.refused?.span?.last ?? -1n;
-    return [taken, refused, this.#givenUpAt].reduce((a, b) => a > b ? a : b);
+    return [this.lastTaken, refused, this.#givenUpAt].reduce((a, b) =>
+      a > b ? a : b
+    );
+  }
+
+  /** The highest number of a record that was accepted, or -1. */
+  get lastTaken(): bigint {
+    const last = this.#tail - 1 & this.#mask;
+    const low = this.#lows[last]!, high = this.#highs[last]!;
+    return this.#head === this.#tail || this.#isSettled(low, high)
+      ? this.offset ?? -1n
+      : sequenceOf(low, high);
   }
 
   #hold(low: number, high: number, wasTaken = false): void {
@@ -219,7 +242,12 @@ export class PartitionWindow {
       (high < this.high || high === this.high && low <= this.low);
   }
 
-  #admitEarlier(low: number, high: number, slot: number): number {
+  #admitEarlier(
+    low: number,
+    high: number,
+    slot: number,
+    isNew = false,
+  ): number {
     this.#reserve();
     const entry = this.#find(low, high);
     const found = entry !== this.#tail && this.#isAt(entry, low, high);
@@ -229,7 +257,7 @@ export class PartitionWindow {
     const isSettled = isInRun || found && state === settled ||
       this.#isSettled(low, high);
     const comesAgain = this.refused?.take(sequenceOf(low, high)) ?? false;
-    if (isSettled && !comesAgain) return settledRecord;
+    if (isSettled && !comesAgain && !isNew) return settledRecord;
     if (entry === this.#tail) this.#put(this.#tail++, low, high, slot);
     else {
       const target = isInRun ? this.#cutRun(entry, low, high) : entry;

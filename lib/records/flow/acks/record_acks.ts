@@ -4,7 +4,7 @@
  */
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { WireWriter } from "../../../../proto/wire_writer.ts";
-import type { InboundBatch, Outcome } from "./inbound_batch.ts";
+import { type InboundBatch, Outcome } from "./inbound_batch.ts";
 import { Rejection, rejectionMessage } from "./rejection.ts";
 
 /** Up to this size of the source id, each length in an ack without an error takes one byte. */
@@ -18,6 +18,8 @@ const pageView = new DataView(page.buffer);
 /** The source id of the acks that are being written, if it is short. */
 const shortName = new Uint8Array(shortNameBytesMax);
 const shortNameView = new DataView(shortName.buffer);
+/** conveyor.sidecar.RecordAck.duplicate */
+const duplicateTag = 20 << 3;
 const encoder = new TextEncoder();
 const noText = new Uint8Array(0);
 
@@ -54,7 +56,10 @@ export function writeRecordAcks(
     }
     const reason = reasons[i]!;
     const status = statusOf(outcomes[i]!, reason);
-    if (isShort && reason === Rejection.None) {
+    // The acks of sidecars have no status for a duplicate, but a field.
+    const isFlagged = outcomes[i] === Outcome.Duplicate &&
+      status !== Outcome.Duplicate;
+    if (isShort && reason === Rejection.None && !isFlagged) {
       if (at + shortAckBytesMax > pageBytes) at = flush(writer, at);
       at = putShortAck(at, tag, name.length, ids, i, status);
       continue;
@@ -64,6 +69,7 @@ export function writeRecordAcks(
     writeId(writer.uint32(tag).fork(), name, ids, i);
     writer.uint32(0x10).uint32(status);
     if (error.length > 0) writer.uint32(0x1a).bytes(error);
+    if (isFlagged) writer.uint32(duplicateTag).bool(true);
     writer.ldelim();
   }
   flush(writer, at);

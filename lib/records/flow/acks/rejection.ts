@@ -97,3 +97,9 @@ const sentences: Readonly<Record<Rejection, string>> = {
 export function rejectionMessage(reason: Rejection): string {
   return sentences[reason];
 }
+
+/** True if the text of a rejection says that two producers use one partition. Clients read it from all releases. */
+export function isOfOtherProducer(message: string): boolean {
+  return message === sentences[Rejection.OtherProducer] ||
+    message === sentences[Rejection.OtherRecord];
+}

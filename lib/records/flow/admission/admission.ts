@@ -1,7 +1,7 @@
 /**
  * Decides for each record of a batch whether it is accepted. A new record is accepted if its source has credit and
- * there is room. A copy of a record in flight shares its ack. A settled record is a duplicate. All other records are
- * rejected with a reason.
+ * there is room. A copy of a record in flight shares its ack. A settled record is a duplicate, unless another producer
+ * has used its offered number. All other records are rejected with a reason.
  */
 import type { AckTracker } from "../acks/ack_tracker.ts";
 import { type InboundBatch, Outcome } from "../acks/inbound_batch.ts";
@@ -18,6 +18,7 @@ import type { FlowContext, Producer } from "../flow_context.ts";
 import type { Records } from "../record_buffer.ts";
 import type { Pipelines, SourceEntry } from "../pipelines/pipelines.ts";
 import type { Source, Sources } from "./sources.ts";
+import type { StreamTurns } from "./stream_turns.ts";
 
 /** The accepted records of one source in a batch. */
 export interface Admitted {
@@ -44,6 +45,8 @@ export interface AdmissionInputs {
   readonly badTexts: BadTexts;
   /** Other connected producers of the batch's partitions. Undefined if there are none. */
   readonly rivals: ReadonlySet<Producer> | undefined;
+  /** Undefined if the batch was pulled. */
+  readonly turns: StreamTurns | undefined;
 }
 
 /** What the router can accept from one source of the batch. */
@@ -92,7 +95,7 @@ export function admit(
     const window = source && sources.window(source, partitions[place]!);
     if (
       window === undefined || place >= credit || room === 0 ||
-      rivals !== undefined && isOfRival(window, rivals, batch, place)
+      rivals !== undefined && isOfRival(inputs, window, batch, place)
     ) {
       if (pulledFrom !== undefined && !isLasting(allowance!.refusal)) {
         refuseRest(inputs, allowance!, batch, place);
@@ -101,11 +104,14 @@ export function admit(
       refuse(inputs, allowance!, window, batch, place);
       continue;
     }
-    const found = window.admit(
-      sequenceLows[place]!,
-      sequenceHighs[place]!,
-      tracker.nextSlot,
-    );
+    const low = sequenceLows[place]!, high = sequenceHighs[place]!;
+    let found = window.admit(low, high, tracker.nextSlot);
+    if (
+      found === settledRecord &&
+      inputs.turns?.takeForeign(window, ids.sequence(place))
+    ) {
+      found = window.admitAgain(low, high, tracker.nextSlot);
+    }
     if (found === newRecord) {
       slots[place] = tracker.take(
         batch,
@@ -176,15 +182,16 @@ function allowanceOf(
 
 /** Refuses a record. If it can be sent again, it holds back the offset. */
 function refuse(
-  { context: { tracker }, credit, rivals }: AdmissionInputs,
+  inputs: AdmissionInputs,
   { refusal, room }: Allowance,
   window: PartitionWindow | undefined,
   batch: InboundBatch,
   place: number,
 ): void {
+  const { context: { tracker }, credit } = inputs;
   let reason = refusal;
   if (window === undefined) reason ||= Rejection.TooManyPartitions;
-  else if (rivals && isOfRival(window, rivals, batch, place)) {
+  else if (isOfRival(inputs, window, batch, place)) {
     reason ||= Rejection.OtherProducer;
   } else if (place >= credit) reason ||= Rejection.NoCredit;
   else if (room === 0) reason ||= Rejection.NoRoom;
@@ -269,15 +276,15 @@ function known(
   counters.joined++;
 }
 
-/** True if another producer owns the partition and the record is not settled. */
+/** True if another producer owns the partition and the record may be a new one. */
 function isOfRival(
+  { rivals, turns }: AdmissionInputs,
   window: PartitionWindow,
-  rivals: ReadonlySet<Producer>,
   { ids }: InboundBatch,
   place: number,
 ): boolean {
-  return rivals.has(window.producer!) &&
-    ids.sequence(place) >= window.resumesAt;
+  if (!rivals?.has(window.producer!)) return false;
+  return turns!.isOffered(window) || ids.sequence(place) >= window.resumesAt;
 }
 
 function only(sequence: bigint): SequenceRange {

@@ -13,6 +13,8 @@ export interface SourceListener {
   granted(records: number, untilMs: number): void;
   /** Reports a new backpressure level. If `pause` is true, the source must stop sending, for `pauseMs` if given. */
   pressed(level: BackpressureLevel, pause: boolean, pauseMs?: number): void;
+  /** Reports why offered numbers may have been used. */
+  warned?(reason: string): void;
   /** Called when `mayRead` becomes true again. */
   readable(): void;
   /**

@@ -10,7 +10,7 @@ import {
 } from "../acks/inbound_batch.ts";
 import { pauses, pressureLevel } from "../acks/budget.ts";
 import type { Fence } from "../acks/fence.ts";
-import { isLasting, rejectionMessage } from "../acks/rejection.ts";
+import { isLasting, Rejection, rejectionMessage } from "../acks/rejection.ts";
 import {
   refusedBatchesMax,
   refusedPauseMs,
@@ -30,6 +30,8 @@ import type { Source, Sources } from "./sources.ts";
 import { stopping } from "../failure.ts";
 import { arrivalOf, measureSettled } from "./settlement_latency.ts";
 import { answerRefusedLate, type SourceListener } from "./source_listener.ts";
+import type { NotedTurns } from "./noted_turns.ts";
+import { StreamTurns } from "./stream_turns.ts";
 import { StreamCredit } from "./stream_credit.ts";
 import {
   readBatch,
@@ -54,11 +56,13 @@ export interface SessionHost {
   readonly context: FlowContext;
   readonly sources: Sources;
   readonly pipelines: Pipelines;
+  readonly turns: NotedTurns;
   /** The one pipeline that gets the records. Empty if all pipelines of the source do. */
   readonly pipelineId: string;
   /** Commits the refused records that hold offsets back. Resolves with false if the commit failed. */
   readonly held: () => Promise<boolean>;
-  readonly sessionClosed: (session: SourceSession) => void;
+  /** Resolves after one attempt to store the offsets and the ends of the turns. */
+  readonly sessionClosed: (session: SourceSession) => Promise<void>;
   /** Called when the session waits for room. The flow then calls `update` after each change. */
   readonly sessionWaits: (session: SourceSession) => void;
 }
@@ -66,6 +70,12 @@ export interface SessionHost {
 export class SourceSession implements BatchSender, Producer {
   /** Name of the client. Empty if it gave none. */
   producerId = "";
+  /** Address of the client's connection. */
+  peer = "";
+  /** Undefined for a pulled source. */
+  readonly turns: StreamTurns | undefined;
+  /** After `close`, resolves when the offsets are stored, or when one attempt has failed. */
+  stored: Promise<void> | undefined;
   readonly fence: Fence | undefined;
   readonly repair: Repair | undefined;
   readonly #host: SessionHost;
@@ -88,7 +98,7 @@ export class SourceSession implements BatchSender, Producer {
   /** Number of refused batches since the source was told to pause. */
   #refusedInPause = 0;
   #waitsToRead = false;
-  /** True once batches were accepted. Their partitions then belong to this producer. */
+  /** True once the claim of a batch is decided. Its partitions then belong to this producer. */
   hasPushed = false;
   /** True if the client did not answer a ping and has sent nothing since. */
   #isSilent = false;
@@ -108,6 +118,7 @@ export class SourceSession implements BatchSender, Producer {
     this.#listener = listener;
     this.#credit = new StreamCredit(host.context);
     this.#batches = new WaitingBatches(host, this, pulled !== undefined);
+    this.turns = pulled ? undefined : new StreamTurns(host, this, listener);
     this.#pulledFrom = pulled?.sourceId;
     this.#window = pulled?.window;
     this.fence = pulled?.fence;
@@ -213,7 +224,6 @@ export class SourceSession implements BatchSender, Producer {
     const { view, badTexts, bytes, credit, rivals, arrivedMs } = waiting;
     const { context, sources, pipelines, pipelineId } = this.#host;
     const { tracker, budget } = context;
-    this.hasPushed = true;
     setIngestionTime(view, context.ports.clock.nowMs(), badTexts);
     const batch = new InboundBatch(this, view, context);
     tracker.register(batch);
@@ -232,6 +242,7 @@ export class SourceSession implements BatchSender, Producer {
         bytes,
         badTexts,
         rivals,
+        turns: this.turns,
       },
       batch,
       slots,
@@ -339,7 +350,8 @@ export class SourceSession implements BatchSender, Producer {
     this.#credit.close();
     // Waiting batches have no answer, so their source sends them again.
     this.#inFlight -= this.#batches.clear();
-    this.#host.sessionClosed(this);
+    this.turns?.close();
+    this.stored = this.#host.sessionClosed(this);
   }
 
   /** Counts the outcomes. Returns true if records were refused that can be sent again. */
@@ -363,6 +375,9 @@ export class SourceSession implements BatchSender, Producer {
             rejectionMessage(reasons[place]!),
           );
           continue;
+        }
+        if (reasons[place] === Rejection.PipelineRemoved) {
+          this.turns?.giveBack(ids, place);
         }
         if (!areRefused) {
           this.#order?.refused(ids, place, this.#credit.available);

@@ -9,7 +9,7 @@ import { PartitionWindow } from "../acks/partition_window.ts";
 import type { PartitionPosition } from "../ports.ts";
 import { RefusedRecords, type SequenceRange } from "../acks/refused_records.ts";
 import { progressName } from "./progress_name.ts";
-import { housekeepingMs } from "../../limits.ts";
+import { freshPartitionKeptMs, housekeepingMs } from "../../limits.ts";
 import type { CreditResponse } from "../../../../proto/messages/source.ts";
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
@@ -60,6 +60,8 @@ export class Sources {
     readonly window: PartitionWindow;
     readonly inFlight: readonly bigint[];
   }> = new Set();
+  /** The windows of fresh partitions, with the time at which each was last in use. */
+  readonly #fresh: Map<PartitionWindow, number> = new Map();
   #windows = 0;
   #lastEvictionMs = -Infinity;
 
@@ -168,7 +170,8 @@ export class Sources {
     const windows = this.windowsFor(ids, pipelineId) ?? [];
     return windows.every((window) => {
       const { hold } = window;
-      return hold === undefined || isWithin(hold, this.#committedHold(window));
+      return hold === undefined || window.isFresh ||
+        isWithin(hold, this.#committedHold(window));
     });
   }
 
@@ -177,6 +180,26 @@ export class Sources {
     return partition < densePartitions
       ? source.dense[partition]
       : source.sparse.get(partition);
+  }
+
+  /** Notes whether the producer of a partition has drawn it for fresh events. */
+  setFresh(window: PartitionWindow, isFresh: boolean): void {
+    window.isFresh = isFresh;
+    if (isFresh) {
+      this.#fresh.set(window, this.#context.ports.clock.monotonicMs());
+    } else this.#fresh.delete(window);
+  }
+
+  /** Removes the fresh partitions whose producers left long ago. */
+  forgetFresh(): void {
+    const nowMs = this.#context.ports.clock.monotonicMs();
+    for (const [window, usedMs] of this.#fresh) {
+      if (window.producer?.isThere || !window.isIdle) {
+        this.#fresh.set(window, nowMs);
+      } else if (nowMs - usedMs >= freshPartitionKeptMs) {
+        this.#close(this.#byId.get(window.account.sourceId)!, window);
+      }
+    }
   }
 
   /** Notes the record at which the source resumes. From this record on, records are new. */
@@ -248,6 +271,8 @@ export class Sources {
     }
     source.pusher = undefined;
     const next = new PartitionWindow(account, partition, tracker, committed);
+    next.turn = window.turn;
+    this.#fresh.delete(window);
     next.refused = refused;
     window.refused = undefined;
     const inFlight = [...window.inFlight()];
@@ -313,8 +338,8 @@ export class Sources {
       let left = 0;
       for (const window of source.windows()) {
         if (this.#isKnownElsewhere(window)) {
-          this.#close(source, window.partition);
-          if (window.hold === undefined) continue;
+          this.#close(source, window);
+          if (window.hold === undefined || window.isFresh) continue;
           this.#park(window);
         }
         left++;
@@ -350,10 +375,10 @@ export class Sources {
 
   /** True if the committed position contains all that the window knows, except for settled records above the offset. */
   #isKnownElsewhere(window: PartitionWindow): boolean {
-    if (!isIdleWindow(window)) return false;
+    if (!window.isIdle) return false;
     const { hold } = window;
     const committed = this.#committedHold(window);
-    return hold === undefined ||
+    return hold === undefined || window.isFresh ||
       hold.first === committed?.first && hold.last === committed.last;
   }
 
@@ -364,16 +389,13 @@ export class Sources {
     return offsets.committed(account.sourceId, partition)?.hold;
   }
 
-  #close(source: Source, partition: number): void {
+  #close(source: Source, window: PartitionWindow): void {
+    const { partition } = window;
+    this.#fresh.delete(window);
     if (partition < densePartitions) source.dense[partition] = undefined;
     else source.sparse.delete(partition);
     this.#windows--;
   }
-}
-
-/** True if the window has nothing in flight and nothing to commit. */
-function isIdleWindow(window: PartitionWindow): boolean {
-  return !window.raised && !window.committing && !hasInFlight(window);
 }
 
 function isWithin(inner: SequenceRange, outer?: SequenceRange): boolean {

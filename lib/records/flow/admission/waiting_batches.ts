@@ -93,6 +93,8 @@ export class WaitingBatches {
     if (!sources.hasRoomFor(ids, pipelineId) || !this.#isProducerKnown(batch)) {
       return false;
     }
+    this.#session.hasPushed = true;
+    if (!this.#session.turns!.areBegun(batch)) return false;
     const { firstSourceId } = ids;
     const source = firstSourceId === ""
       ? undefined
@@ -112,7 +114,13 @@ export class WaitingBatches {
     const windows = sources.windowsFor(ids, pipelineId, session) ?? [];
     const { rivals, taken } = claim(windows, session);
     const { producers } = context.ports;
-    const isAlone = taken.length === 0 || !producers?.hasOthers;
+    for (const window of taken) {
+      sources.setFresh(
+        window,
+        window.partition === session.turns!.freshPartition,
+      );
+    }
+    const isAlone = taken.every(isFresh) || !producers?.hasOthers;
     if (rivals.size === 0 && isAlone) return true;
     void this.#ask(rivals, isAlone ? [] : taken, batch);
     return false;
@@ -140,6 +148,11 @@ export class WaitingBatches {
     if (there.size > 0) batch.rivals = there;
     this.#session.update();
   }
+}
+
+/** No other router knows the numbers of such a partition. */
+function isFresh(window: PartitionWindow): boolean {
+  return window.isFresh;
 }
 
 /** A producer at another router. Its name is unknown. */

@@ -32,6 +32,7 @@ import { Repairer } from "../admission/repairer.ts";
 import type { CreditAnswer } from "../admission/credits.ts";
 import { grantCredits } from "../admission/credit_requests.ts";
 import { heldPartitions } from "../admission/held_partitions.ts";
+import { NotedTurns } from "../admission/noted_turns.ts";
 import { type Handover, Receiver } from "../admission/receiver.ts";
 import {
   type Replay,
@@ -70,6 +71,7 @@ export class Flow implements AsyncDisposable {
   readonly counters: FlowCounters = new FlowCounters();
   readonly taps: FlowContext["taps"] = new Set();
   readonly repairer: Repairer;
+  readonly turns: NotedTurns;
   readonly #context: FlowContext;
   readonly #sources: Sources;
   readonly #pipelines: Pipelines;
@@ -114,6 +116,7 @@ export class Flow implements AsyncDisposable {
       hold: new CallHold(() => this.#flushAcks()),
       flushAcks: () => this.#flushAcks(),
     };
+    this.turns = new NotedTurns(ports);
     this.#sources = new Sources(this.#context);
     this.#pipelines = new Pipelines(this.#context);
     this.#committer = new OffsetCommitter(this.#context);
@@ -317,6 +320,7 @@ export class Flow implements AsyncDisposable {
       waited = this.#context.budget.waitingBytes < waitingBytes;
     }
     await this.#committer.flush();
+    await this.turns.endAll();
   }
 
   /** Stops at once. Records in flight have no ack. Idempotent. */
@@ -370,23 +374,27 @@ export class Flow implements AsyncDisposable {
       context: this.#context,
       sources: this.#sources,
       pipelines: this.#pipelines,
+      turns: this.turns,
       pipelineId,
       held: () => this.#committer.commitRaised(),
-      sessionClosed: (session) => {
+      sessionClosed: async (session) => {
         this.#sessions.delete(session);
         // The source may continue at another router, which needs the offsets.
-        if (!this.#closed) void this.#committer.commitAll();
+        if (!this.#closed) await this.#committer.commitAll();
+        if (!this.#closed) await this.turns.update();
       },
       sessionWaits: (session) => void this.#waiting.add(session),
     };
   }
 
-  /** Runs the periodic checks: stuck pipelines, reset partitions, expired credit, and new room. */
+  /** Runs the periodic checks: stuck pipelines, reset and fresh partitions, ended turns, expired credit, and new room. */
   #tickLater(): () => void {
     const { scheduler } = this.#context.ports;
     return onBeat(scheduler).after(housekeepingMs, () => {
       this.#pipelines.checkProgress();
       this.#sources.closeResets();
+      this.#sources.forgetFresh();
+      void this.turns.update();
       this.#flushAcks();
       for (const session of this.#sessions) session.update();
       this.#cancelTick = this.#tickLater();

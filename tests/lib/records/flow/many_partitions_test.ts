@@ -1,5 +1,9 @@
 /** The flow with more partitions than it has room for. */
 import { assert, assertEquals } from "@std/assert";
+import {
+  freshPartitionKeptMs,
+  freshPartitionMin,
+} from "../../../../lib/records/limits.ts";
 import { straight } from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { writesAll } from "../../../fixtures/flow/world_services.ts";
@@ -140,5 +144,34 @@ Deno.test("Flow does not remove a partition that the same batch needs", () => {
   assertEquals([source.acks, source.session.mayRead], [[], false]);
   world.time.pass(9_000);
   assertEquals(source.outcomes(), Array(4).fill("Accepted"));
+  world.flow.close();
+});
+
+Deno.test("Flow delivers two producers that draw the same fresh partition, and forgets it after them", () => {
+  const world = new FlowWorld();
+  world.serve("archive", writesAll);
+  world.flow.setPipeline(straight());
+  const partition = freshPartitionMin;
+  for (const producerId of ["ann", "bob"]) {
+    const source = world.source();
+    source.session.producerId = producerId;
+    source.session.turns!.declare({
+      replays: false,
+      resumed: false,
+      rewinds: 0,
+      findsNumbers: false,
+      freshPartition: partition,
+    });
+    for (const _ of ["first", "again"]) {
+      source.push([order(1, { partition })]);
+      world.time.pass(2 * freshPartitionKeptMs);
+    }
+    assertEquals(source.outcomes(), ["Accepted", "Duplicate"]);
+    source.session.close();
+  }
+  world.time.pass(2 * freshPartitionKeptMs);
+  assertEquals([world.committed.size, world.flow.inFlight.partitions], [0, 0]);
+  // These records have no keys.
+  assertEquals(world.warnings.length, 1);
   world.flow.close();
 });

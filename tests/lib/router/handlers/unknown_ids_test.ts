@@ -88,7 +88,7 @@ const answered: {
 const others = [
   ...["register", "listServices", "watchServices"],
   ...["commitOffset", "holdOffset", "reportWatermark", "saveCheckpoint"],
-  ...["registerSidecar"],
+  ...["registerSidecar", "noteTurn"],
   ...["createPipeline", "listPipelines", "getClusterStatus"],
   ...["createSnapshot", "uploadSnapshot", "listSnapshots", "getStateMetadata"],
 ];

@@ -1,0 +1,129 @@
+/**
+ * Pushes records that have no sequence number, so that several producers can share a source. Each record gets a random
+ * idempotency key, which it keeps whenever it is sent again.
+ *
+ * A producer that is alone at routers counts on in partition 0. If another producer has that partition, the client
+ * moves to its fresh partition for good. There it needs no answer from the cluster, so at a sidecar it begins there.
+ */
+import { systemClock } from "../lib/base/clock.ts";
+import { invalidArgument } from "../lib/base/errors.ts";
+import { isOfOtherProducer } from "../lib/records/flow/acks/rejection.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import type { Record } from "../proto/messages/common.ts";
+import { AckStatus } from "../proto/messages/source.ts";
+import type { RecordOutcome } from "./push_ledger.ts";
+import type { NumberedPush, RecordNumbers } from "./record_numbers.ts";
+
+const keyBytes = 16;
+
+type Batch = readonly MessageInit<Record>[];
+type Outcomes = readonly RecordOutcome[];
+
+export class FreshEvents {
+  readonly #client: Pick<NumberedPush, "push" | "giveUp">;
+  readonly #partition: number;
+  readonly #shared: RecordNumbers | undefined;
+  /** Begins at the time in µs, so ids differ even if an earlier producer has drawn the same partition. */
+  #next = BigInt(Math.floor(systemClock.nowMs())) * 1000n;
+  #hasMoved = false;
+  #asking: Promise<void> | undefined;
+  /** Resolves when no earlier push can still move to the fresh partition. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  /** `shared` numbers records in the other partitions. A sidecar has none. */
+  constructor(
+    client: Pick<NumberedPush, "push" | "giveUp">,
+    freshPartition: number,
+    shared: RecordNumbers | undefined,
+  ) {
+    this.#client = client;
+    this.#partition = freshPartition;
+    this.#shared = shared;
+  }
+
+  async push(given: Batch): Promise<Outcomes> {
+    const records = withKeys(given), shared = this.#shared;
+    const named = records.findIndex(({ id }) => id?.partition !== undefined);
+    if (shared === undefined) {
+      if (named < 0) return await this.#pushOwn(records);
+      throw invalidArgument(
+        `records[${named}].id.partition`,
+        'must be left out if a record for a sidecar has no number. A "key" keeps records in order',
+        records[named]!.id!.partition,
+      );
+    }
+    await (this.#asking ??= this.#ask(shared));
+    if (named >= 0) return await shared.settle(records);
+    return await this.#pushInOrder(records, shared);
+  }
+
+  async #ask(shared: RecordNumbers): Promise<void> {
+    this.#hasMoved = await shared.isHeld(0);
+  }
+
+  async #pushInOrder(records: Batch, shared: RecordNumbers): Promise<Outcomes> {
+    const earlier = this.#turn;
+    const { promise, resolve } = Promise.withResolvers<unknown>();
+    this.#turn = promise;
+    try {
+      const tried = this.#hasMoved ? undefined : await shared.settle(records);
+      if (tried && !tried.some(hasCollided)) return tried;
+      this.#hasMoved = true;
+      await earlier;
+      // The next push waits until these records are queued, and not for their acks.
+      return tried ? this.#pushAgain(records, tried) : this.#pushOwn(records);
+    } finally {
+      resolve(earlier);
+    }
+  }
+
+  async #pushAgain(records: Batch, tried: Outcomes): Promise<Outcomes> {
+    const left = records.filter((_, at) => hasCollided(tried[at]!));
+    const again = await this.#pushOwn(left);
+    let n = 0;
+    return tried.map((outcome) => hasCollided(outcome) ? again[n++]! : outcome);
+  }
+
+  async #pushOwn(records: Batch): Promise<Outcomes> {
+    const partition = this.#partition;
+    const outcomes = await this.#client.push(records.map((record) => ({
+      ...record,
+      id: { ...record.id, partition, sequenceNumber: this.#next++ },
+    })));
+    const rejected = outcomes.filter(({ status }) =>
+      status === AckStatus.Rejected
+    );
+    if (rejected.length > 0) {
+      await this.#client.giveUp(rejected.map(({ id }) => id));
+    }
+    return outcomes;
+  }
+}
+
+/** True if there are records, and none has a number. */
+export function areFresh(records: Batch): boolean {
+  return records.length > 0 && records.every(lacksNumber);
+}
+
+function hasCollided({ status, error }: RecordOutcome): boolean {
+  return status === AckStatus.Rejected && isOfOtherProducer(error);
+}
+
+function lacksNumber(record: MessageInit<Record>): boolean {
+  // A string or bytes in the place of a record must be refused, not sent as an empty record.
+  return Object.prototype.toString.call(record) === "[object Object]" &&
+    record.id?.sequenceNumber === undefined;
+}
+
+/** Gives each record without an idempotency key 12 random bytes, followed by its index. */
+function withKeys(records: Batch): Batch {
+  const random = crypto.getRandomValues(new Uint8Array(keyBytes - 4));
+  const keys = new DataView(new ArrayBuffer(keyBytes * records.length));
+  return records.map((record, at) => {
+    if (record.id?.idempotencyKey?.length) return record;
+    const idempotencyKey = new Uint8Array(keys.buffer, at * keyBytes, keyBytes);
+    idempotencyKey.set(random);
+    keys.setUint32(at * keyBytes + random.length, at);
+    return { ...record, id: { ...record.id, idempotencyKey } };
+  });
+}

@@ -1,0 +1,88 @@
+/** Stores the last turn of each pushed partition as a checkpoint, which routers of all versions replicate. */
+import type {
+  NoteTurnRequest,
+  NoteTurnResponse,
+  StoredTurn,
+} from "../../../proto/messages/checkpoint.ts";
+import { codecNamed } from "../../../proto/schema.ts";
+import { Code, hasCode } from "../../base/errors.ts";
+import { withTimeout } from "../../base/pause.ts";
+import { digest } from "../../connector/digest.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { noCheckpoint } from "../../metadata/state/checkpoints.ts";
+import { sequenceAfter } from "../../metadata/state/position_page.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { turnCheckpointsMax, turnNoteTimeoutMs } from "../limits.ts";
+import { answerOf, turnAfter } from "./turn_decision.ts";
+
+/** Begins the service ids of these checkpoints. */
+export const turnKeysPrefix = "conveyor-turns/";
+
+const codec = codecNamed<StoredTurn>("conveyor.checkpoint.StoredTurn");
+
+export class StoredTurns {
+  readonly #replicated: ReplicatedState;
+  readonly #clusterId: string;
+
+  constructor(replicated: ReplicatedState, clusterId: string) {
+    this.#replicated = replicated;
+    this.#clusterId = clusterId;
+  }
+
+  /** Implements `FlowPorts.noteTurn`. */
+  readonly note = (
+    request: NoteTurnRequest,
+  ): Promise<NoteTurnResponse | undefined> =>
+    withTimeout(turnNoteTimeoutMs, async (signal) => {
+      // The client chooses the length of its id.
+      const short = { ...request, producer: digest([request.producer]) };
+      for (;;) {
+        try {
+          const turn = await this.#store(short, signal);
+          return turn && answerOf(turn);
+        } catch (error) {
+          // Aborted means that another note was stored first.
+          if (signal.aborted || !hasCode(error, Code.Aborted)) throw error;
+        }
+      }
+    });
+
+  async #store(
+    request: NoteTurnRequest,
+    signal: AbortSignal,
+  ): Promise<StoredTurn | undefined> {
+    const { sourceId, partition } = request;
+    const { checkpoints, offsets } = await this.#replicated.upToDate(signal);
+    const serviceId = keyOf(sourceId, partition);
+    const stored = checkpoints.get(serviceId);
+    const last = stored && codec.decode(stored.data);
+    const committed = offsets.get(sourceId, partition);
+    const next = committed ? sequenceAfter(committed.offset) : 0n;
+    const turn = turnAfter(request, { last, next, clusterId: this.#clusterId });
+    const hasRoom = stored || checkpoints.size < turnCheckpointsMax;
+    if (turn === undefined || turn === last || !hasRoom) return turn;
+    await this.#replicated.change(`note a producer of source "${sourceId}"`, {
+      saveCheckpoint: {
+        serviceId,
+        checkpointId: crypto.randomUUID(),
+        data: codec.encode(turn),
+        replaces: stored?.checkpointId ?? noCheckpoint,
+      },
+    }, signal);
+    return turn;
+  }
+}
+
+/** True if the partition belongs to a producer that reads a log. It would skip each number that a fresh event takes. */
+export function isOfLog(
+  { checkpoints }: Pick<State, "checkpoints">,
+  name: string,
+  partition: number,
+): boolean {
+  const stored = checkpoints.get(keyOf(name, partition));
+  return stored !== undefined && codec.decode(stored.data).replays;
+}
+
+function keyOf(name: string, partition: number): string {
+  return `${turnKeysPrefix}${digest([name])}/${partition}`;
+}

@@ -1,0 +1,262 @@
+/**
+ * Goal: each acked record of a producer arrives, and a warning comes exactly if its key may be a used one. Method: a
+ * router and sidecars in this process, with clients and with plain streams that know nothing of traits.
+ */
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import {
+  AckStatus,
+  BackupClient,
+  ConveyorError,
+  type ProducerOptions,
+  type Record,
+  Sidecar,
+  SourceClient,
+} from "@conveyor/grpc";
+import { Channel } from "../../lib/net/channel.ts";
+import { onWarning } from "../../lib/base/log.ts";
+import type { MessageInit } from "../../proto/codec.ts";
+import type { PushRequest } from "../../proto/messages/source.ts";
+import { checkpointService, pushService } from "../../proto/services.ts";
+import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
+import {
+  line,
+  numberOf,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
+
+const places = ["router", "sidecar"] as const;
+const range = (count: number, first: number) =>
+  Array.from({ length: count }, (_, at) => first + at);
+
+async function startShop() {
+  const setup = await RouterSetup.start();
+  const stored: number[] = [], keys = new Set<string>(), warned: unknown[] = [];
+  const sink = await setup.sink("store", (record: Record) => {
+    stored.push(numberOf(record));
+    keys.add(record.id!.idempotencyKey.toHex());
+  });
+  await (await setup.admin()).createPipeline(line("store"));
+  const stop = onWarning((message) => {
+    if (message.includes("may have been used")) {
+      warned.push(/source "(\w+)"/.exec(message)?.[1]);
+    }
+  });
+  setup.own({ [Symbol.asyncDispose]: () => Promise.resolve(stop()) });
+  const pod = async (): Promise<string> => {
+    const sidecar = new Sidecar({
+      sidecarId: crypto.randomUUID(),
+      routers: setup.url,
+      grpcAddr: "127.0.0.1:0",
+      services: [{ name: "numbers", type: "source" }, {
+        name: "store",
+        type: "sink",
+        url: `http://${sink.address}`,
+      }],
+    });
+    return `http://${(await setup.own(sidecar).start()).grpc}`;
+  };
+  const producer = async (
+    place: typeof places[number],
+    options?: ProducerOptions,
+  ) =>
+    setup.own(
+      place === "router"
+        ? await SourceClient.connect(setup.url, "numbers", options)
+        : await SourceClient.connectToSidecar(await pod(), "numbers", options),
+    );
+  const connect = async (): Promise<Channel> => {
+    const channel = await Channel.connect(setup.url);
+    setup.own({ [Symbol.asyncDispose]: () => channel.close() });
+    return channel;
+  };
+  return Object.assign(setup, { connect, stored, keys, warned, pod, producer });
+}
+
+async function offer(source: SourceClient): Promise<number> {
+  return Number((await source.resumePositions()).get(0) ?? 1n);
+}
+
+async function pushRaw(
+  channel: Channel,
+  request: MessageInit<PushRequest>,
+): Promise<void> {
+  const requests = ReadableStream.from([request]);
+  await Array.fromAsync(
+    channel.stream(pushService.methods.pushRecords, requests),
+  );
+}
+
+Deno.test("several producers push fresh events at once, each in its order", async () => {
+  await using shop = await startShop();
+  const sources = await Promise.all(
+    [...places, ...places, ...places].map((place) => shop.producer(place)),
+  );
+  const pushes = sources.flatMap((source, at) =>
+    range(50, at * 100).map((json) => source.push([{ json }]))
+  );
+  for (const { status } of (await Promise.all(pushes)).flat()) {
+    assertEquals(status, AckStatus.Accepted);
+  }
+  for (const at of sources.keys()) {
+    const own = shop.stored.filter((n) => Math.floor(n / 100) === at);
+    assertEquals(own, range(50, at * 100));
+  }
+  for (const source of sources) await source.close();
+  assertEquals([shop.keys.size, shop.warned], [300, []]);
+  const offsets = await (await shop.checkpoints()).committedPositions(
+    "numbers",
+  );
+  assertEquals([...offsets.keys()], [0]);
+  assertEquals(offsets.get(0)!.hold, undefined);
+});
+
+Deno.test("a sidecar drops a fresh event that is sent again, and says so", async () => {
+  await using shop = await startShop();
+  await using proxy = new TcpProxy(Number(new URL(await shop.pod()).port));
+  await using source = await SourceClient.connectToSidecar(
+    proxy.url,
+    "numbers",
+  );
+  const [first] = await source.push([{ json: 1 }]);
+  proxy.cut();
+  const [again] = await source.push([{ id: first!.id, json: 1 }]);
+  assertEquals([again!.status, shop.stored], [AckStatus.Duplicate, [1]]);
+  await assertRejects(
+    () => source.push([{ id: { partition: 3 }, json: 2 }]),
+    ConveyorError,
+    "records[0].id.partition",
+  );
+});
+
+for (const place of places) {
+  Deno.test(`an overtaken producer at a ${place} is delivered and warned, unless it replays or has keys`, async () => {
+    await using shop = await startShop();
+    const old = await shop.producer(place), late = await shop.producer(place);
+    const keyed = await shop.producer(place);
+    const reader = await shop.producer(place, { replays: true });
+    await old.push(numbers(1, await offer(old)));
+    for (const each of [old, late, keyed, reader]) {
+      assertEquals(await offer(each), 2);
+    }
+    await old.push(numbers(2, 2));
+    await old.close();
+    assertEquals(
+      (await reader.push(numbers(1, 2)))[0]!.status,
+      AckStatus.Duplicate,
+    );
+    await reader.close();
+    const id = { sequenceNumber: 2n, idempotencyKey: Uint8Array.of(7) };
+    await keyed.push([{ id, json: 20 }]);
+    await keyed.close();
+    assertEquals([shop.stored.splice(0), shop.warned], [[1, 2, 3, 20], []]);
+
+    for (const first of [2, 3, 2, 4, 4]) await late.push(numbers(1, first));
+    assertEquals(shop.stored, [2, 3, 4]);
+    // The client, the router and a sidecar each warn once.
+    assertEquals(
+      shop.warned,
+      Array(place === "router" ? 2 : 3).fill("numbers"),
+    );
+  });
+}
+
+Deno.test("an offered number is rejected, and not dropped, while its other producer is connected", async () => {
+  await using shop = await startShop();
+  const ann = await shop.source(), bob = await shop.source();
+  const first = await offer(bob);
+  await ann.push(numbers(2));
+  await offer(ann);
+  assertEquals(
+    (await bob.push(numbers(1, first)))[0]!.status,
+    AckStatus.Rejected,
+  );
+});
+
+for (const hasProxy of [false, true]) {
+  Deno.test(`two plain producers of the same offer are delivered${hasProxy ? ", with a connection for each call" : ""}`, async () => {
+    await using shop = await startShop();
+    const { connect } = shop;
+    const channels = [await connect(), await connect()], sourceId = "numbers";
+    for (const channel of channels) {
+      await channel.unary(checkpointService.methods.getSourceOffset, {
+        sourceId,
+      });
+    }
+    for (const { id, payload } of numbers(3)) {
+      const batch = { records: [{ id: { ...id, sourceId }, payload }] };
+      for (const channel of channels) {
+        await pushRaw(hasProxy ? await connect() : channel, { batch });
+      }
+    }
+    assertEquals([shop.stored, shop.warned], [[1, 1, 2, 2, 3, 3], [sourceId]]);
+  });
+}
+
+Deno.test("a producer that comes back is delivered although a fresh event has taken its number", async () => {
+  await using shop = await startShop();
+  await using proxy = new TcpProxy(Number(new URL(shop.url).port));
+  await using away = await SourceClient.connect(proxy.url, "numbers");
+  await away.push(numbers(1, await offer(away)));
+  proxy.cut();
+  await until(async () => {
+    await using other = await shop.source();
+    return (await other.push([{ json: 0 }]))[0]!.id.sequenceNumber === 2n;
+  });
+  await away.push(numbers(1, 2));
+  assert(shop.stored.includes(2));
+});
+
+for (const step of ["reset", "restore"]) {
+  Deno.test(`a producer is warned after a ${step}, also by a restarted router`, async () => {
+    await using shop = await startShop();
+    const run = async (): Promise<void> => {
+      await using source = await shop.source();
+      await source.push(numbers(1, await offer(source)));
+    };
+    await using backups = await BackupClient.connect(shop.url);
+    await run();
+    await backups.create("monday");
+    await run();
+    assertEquals(shop.warned, []);
+    if (step === "restore") await backups.restore("monday");
+    else await (await shop.checkpoints()).resetOffset("numbers", 2n);
+    await shop.router.close();
+    await shop.boot(new URL(shop.url).host);
+    await run();
+    await run();
+    assertEquals([shop.stored, shop.warned.length], [[1, 2, 2, 3], 2]);
+  });
+}
+
+Deno.test("fresh events take no numbers from a producer that reads a log", async () => {
+  await using shop = await startShop();
+  const reader = await shop.producer("router", { replays: true });
+  await reader.push(numbers(2));
+  await reader.close();
+  const other = await shop.source();
+  await other.push([{ json: 0 }]);
+  assertEquals([shop.stored, await offer(other)], [[1, 2, 0], 3]);
+});
+
+Deno.test("bad traits are refused with their field", async () => {
+  await using shop = await startShop();
+  const channel = await shop.connect();
+  const traits = { freshPartition: 7 };
+  await assertRejects(
+    () => pushRaw(channel, { traits }),
+    ConveyorError,
+    "producer_id",
+  );
+  await assertRejects(
+    () => pushRaw(channel, { traits, producerId: "p" }),
+    ConveyorError,
+    "traits.fresh_partition",
+  );
+  await assertRejects(
+    () => shop.producer("router", { replays: "yes" as never }),
+    ConveyorError,
+    "replays",
+  );
+});
