@@ -32,7 +32,7 @@ export const recordMutants: readonly Mutant[] = [{
 }, {
   name: "deep copy drops the change in a stage",
   job: "clients/record_copies",
-  filter: "change in a function",
+  filter: "keeps its change in a",
   edits: [{
     file: "lib/data/payload_views.ts",
     from: 'return age === "late";',
@@ -41,7 +41,7 @@ export const recordMutants: readonly Mutant[] = [{
 }, {
   name: "deep copy of unknown age passes",
   job: "clients/record_copies",
-  filter: "change in a function",
+  filter: "keeps its change in a",
   edits: [{
     file: "lib/data/payload_views.ts",
     from: "if (age === undefined) throw lostChange();",
@@ -82,6 +82,15 @@ export const recordMutants: readonly Mutant[] = [{
     file: "lib/hosting/stages/start_cursors.ts",
     from: "start.present :",
     to: "start.next :",
+  }],
+}, {
+  name: "reset to a time lets a starting read repeat all",
+  job: "lib/connector/cursor/reset_race",
+  filter: "while it starts",
+  edits: [{
+    file: "lib/connector/cursor/cursor_read.ts",
+    from: "latest?.epoch !== before?.epoch",
+    to: "false",
   }],
 }, {
   name: "batch transform drops the change of another input",

@@ -16,6 +16,7 @@ import {
 } from "../../fixtures/drivers/direct_stage.ts";
 import { rowOf, snapshotStage } from "../../fixtures/drivers/snapshot_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { Runs } from "../query/runs.ts";
 import { replace } from "../replace/databases.ts";
 import { mysqlDatabase } from "../replace/mysql.ts";
 import { runSituations, secondRuns } from "../replace/second_runs.ts";
@@ -28,6 +29,22 @@ for (const flavor of flavors) {
     async (t) => {
       await using server = await MySqlServer.start(flavor);
       const { url } = server;
+      await t.step("a query is reset to a time, or to its day", async () => {
+        await server.query("create table visits (id int, at datetime(3))");
+        await server.query(
+          "insert into visits values (1, '2020-01-30'), (2, '2020-01-31 08:00:00.4'), (3, '2020-01-31 08:00:00.5'), (4, '2020-02-01')",
+        );
+        const place = { connector: "mysql", options: { url } };
+        const query = "select id, at, date(at) as day from visits";
+        for (
+          const [cursor, ids] of Object.entries({ at: [3, 4], day: [2, 3, 4] })
+        ) {
+          await using runs = new Runs(place, { query, cursor, key: ["id"] });
+          await runs.resetTo("2020-01-31T08:00:00.5Z");
+          assertEquals(await runs.ids(), ids);
+        }
+        await server.query("drop table visits");
+      });
       await runSituations(t, mysqlDatabase(server), secondRuns);
       const sinkOf = (options: object) =>
         openSink(
