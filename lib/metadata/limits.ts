@@ -230,3 +230,14 @@ export const nodeLeaseFactorMax = 8;
 export const longNodeLeaseForMs = 300_000;
 /** Time that a leaving node waits until the others know. */
 export const nodeLeaveMs = 1_000;
+
+/** Terms in a timeline. The oldest one is dropped first. */
+export const timelineTermsMax = 512;
+/** Largest random step of a term. Two histories draw the same step once in so many restores. */
+export const termStepMax = 100_000;
+/** Election timeouts for which a node with another history must lead. A leader without a majority lasts two. */
+export const historyYieldElections = 3;
+/** Election timeouts after which another history that has not ended raises the alert. */
+export const historyAlertElections = 15;
+/** Election timeouts for which candidates wait for a peer that has come with more committed entries. */
+export const longerLogElections = 5;

@@ -27,6 +27,8 @@ import { OwnAddress } from "./own_address.ts";
 import { PeerServer } from "./peer_server.ts";
 import type { PublicServices } from "./public_services.ts";
 import { Readiness } from "./readiness.ts";
+import { refuseCopy } from "./recovery/copies.ts";
+import { reportLosses } from "./recovery/report_losses.ts";
 import { startRecovery } from "./recovery/start_recovery.ts";
 import {
   isReachable,
@@ -142,6 +144,7 @@ export class RunningRouter {
     const store = started.add(
       await openKvStore({ ...membership, directory: options.dataDir }),
     );
+    await refuseCopy(options, store, signal);
     const forPeers = this.#newServer();
     const listen = (address: string, option?: string) =>
       forPeers.listen(address, option, socketAddress(options, "raftAddr"));
@@ -192,6 +195,7 @@ export class RunningRouter {
 
     await records.placement?.start();
     started.add(records.counts).start();
+    started.add(await reportLosses(options.dataDir, node));
     const server = this.#server = this.#newServer();
     services.addPublic(server);
     const grpc = await server.listen(

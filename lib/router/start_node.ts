@@ -77,7 +77,8 @@ export async function startNode(
   gate!.onOtherHistory = (what, nodeId) => {
     if (!node.metadata.isRemoved(nodeId ?? 0)) histories.note(what);
   };
-  node.peer.onOtherHistory = (what) => histories.note(what);
+  node.peer.history.onFork = (id) => gate!.expel(id, "has another history");
+  node.peer.history.onOtherHistory = (what) => histories.note(what);
   const replicated = new ReplicatedState(node.metadata, state);
   const leases = new LeaseKeeper(
     replicated,

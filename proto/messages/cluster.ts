@@ -203,7 +203,8 @@ export interface RaftBody {
  * FailedPrecondition: a removed member, or an incarnation that went back.
  * AlreadyExists: the id is known with another store. DataLoss: the durable log
  * is behind what the node has acknowledged. Aborted: a later stream has
- * replaced this one.
+ * replaced this one. A sender with a run may come back from an older copy of
+ * its store.
  */
 export interface Hello {
   /** Protocol version of the sender's frames: 1. */
@@ -215,7 +216,10 @@ export interface Hello {
   clusterId: string;
   /** Id of the sender, from 1. */
   nodeId: bigint;
-  /** How often the sender has opened its store. Never falls for one node id. */
+  /**
+   * How often the sender has opened its store. It falls only if an older disk
+   * is restored.
+   */
   incarnation: bigint;
   /**
    * Number of this stream in the sender's incarnation, rising. 0 in an answer.
@@ -252,6 +256,35 @@ export interface Hello {
    * which does not report it.
    */
   level: number;
+  /**
+   * A random number, which changes with each start of the sender. Its messages
+   * are read only after the same run has answered at the member's address.
+   * Absent from earlier versions.
+   */
+  run?: number | undefined;
+  /**
+   * The sender's committed entries. No message passes between nodes whose
+   * timelines differ. Absent from earlier versions.
+   */
+  timeline?: Timeline | undefined;
+}
+
+/** The terms of committed entries. */
+export interface Timeline {
+  /** The first known entries of the latest terms, oldest first. At most 512. */
+  starts: TermStart[];
+  /** Index of the last entry. */
+  end: bigint;
+}
+
+/** The first known entry of a term. */
+export interface TermStart {
+  /** Its index. */
+  index: bigint;
+  /** Its term. */
+  term: bigint;
+  /** Time of the last command that the sender had applied before it. */
+  atMs: number;
 }
 
 /**

@@ -3,6 +3,7 @@
  * `.ci/run all` must catch each of them.
  */
 import { connectorMutants } from "./connectors.ts";
+import { diskMutants } from "./disks.ts";
 import { handoverMutants } from "./handover.ts";
 import { keptMutants } from "./kept.ts";
 import { leakMutants } from "./leaks.ts";
@@ -21,6 +22,7 @@ export const mutants: readonly Mutant[] = [
   ...raftMutants,
   ...memberMutants,
   ...recoveryMutants,
+  ...diskMutants,
   ...recordMutants,
   ...replicaMutants,
   ...handoverMutants,

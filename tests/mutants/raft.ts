@@ -252,20 +252,12 @@ const memberships: readonly Mutant[] = [{
     to: "    : index;",
   }],
 }, {
-  name: "a node follows a leader that lacks what it has applied",
-  job: "lib/metadata/consensus/raft_peer",
-  edits: [{
-    file: "lib/metadata/consensus/raft_peer.ts",
-    from: "if (this.#contradicts(message)) this.#otherTerm = message.term;",
-    to: "",
-  }],
-}, {
   name: "raft refuses a leader that joined while it was away",
   job: "lib/metadata/consensus/raft_peer",
   edits: [{
     file: "lib/metadata/consensus/raft_peer.ts",
-    from: 'const isNewer = address !== "" && memberAt > this.#driver.applied;',
-    to: "const isNewer = false;",
+    from: "memberAt > this.#driver.applied;",
+    to: "false;",
   }],
 }];
 

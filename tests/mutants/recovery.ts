@@ -75,8 +75,8 @@ export const recoveryMutants: readonly Mutant[] = [
   ]),
   mutant("lets an old member run that is dialled", ofGate, [
     gate,
-    "if (replaces(clusterId, own.clusterId)) {",
-    "if (false) {",
+    "replaces(clusterId, own.clusterId)",
+    "false",
   ]),
   mutant("is forgotten when an old member restarts", "integration/recover", [
     "lib/router/recovery/start_recovery.ts",

@@ -58,6 +58,14 @@ export class SimDisk {
     this.#chance = world.chance(`disk ${node}`);
   }
 
+  /** A new disk with the commits that have ended, as a snapshot of the file system has them. */
+  copy(node: number): SimDisk {
+    const copy = new SimDisk(this.#world, node);
+    for (const [key, stored] of this.#entries) copy.#entries.set(key, stored);
+    copy.#stamp = this.#stamp;
+    return copy;
+  }
+
   /** The KV as one process sees it. */
   open(process: Process): Kv {
     const dead = new Promise<never>(() => {});

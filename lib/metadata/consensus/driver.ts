@@ -24,10 +24,11 @@ import { Outbox } from "./outbox.ts";
 import { Peers } from "./peers.ts";
 import { PersistQueue, type Write } from "./persist_queue.ts";
 import type { Replicated } from "./replicated.ts";
-import { closed, removed } from "./refusal.ts";
+import { closed, OtherHistoryError, removed } from "./refusal.ts";
 import { Requests } from "./requests.ts";
 import type { ConsensusSettings } from "./settings.ts";
 import { Suspicion } from "./suspicion.ts";
+import { TermSteps } from "./term_steps.ts";
 import type { RaftTransport, TransportEvents } from "./transport.ts";
 
 /** The parts of a driver. */
@@ -43,6 +44,8 @@ export interface DriverParts<Event> {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly random: Random;
+  /** A random number below 2^32 that identifies this start. */
+  readonly run: number;
   /** Called for every applied command, in order. Must not throw. */
   readonly onApplied: (
     index: number,
@@ -59,11 +62,12 @@ export interface DriverParts<Event> {
 export class Driver<Event> implements TransportEvents {
   /** The requests of callers. */
   readonly requests: Requests;
+  readonly termSteps: TermSteps;
   readonly #parts: DriverParts<Event>;
   readonly #node: RaftNode;
   readonly #outbox: Outbox;
   readonly #applier: Applier<Event>;
-  readonly #writes = new PersistQueue();
+  readonly #writes: PersistQueue;
   readonly #peers = new Peers();
   readonly #suspicion: Suspicion;
   readonly #failed = Promise.withResolvers<Error>();
@@ -85,6 +89,8 @@ export class Driver<Event> implements TransportEvents {
   constructor(parts: DriverParts<Event>) {
     this.#parts = parts;
     const { store, settings, random } = parts;
+    this.#writes = new PersistQueue(settings.electionTicks / 2);
+    this.termSteps = new TermSteps(settings.electionTicks, random);
     this.#node = new RaftNode({
       id: store.identity.nodeId,
       electionTicks: settings.electionTicks,
@@ -96,6 +102,7 @@ export class Driver<Event> implements TransportEvents {
       stepDownOnRemoval: true,
       batchesForLearners: true,
       asyncStorageWrites: true,
+      termStep: () => this.#isOnlyMember ? 1 : this.termSteps.next(),
       random,
       storage: store.view,
     });
@@ -196,7 +203,9 @@ export class Driver<Event> implements TransportEvents {
   fail(error: unknown): void {
     if (this.#stopped) return;
     const reason = error instanceof Error ? error : new Error(String(error));
-    log.error("Node failed: it cannot continue safely", { error: reason });
+    if (!(reason instanceof OtherHistoryError)) {
+      log.error("Node failed: it cannot continue safely", { error: reason });
+    }
     this.#stop(
       new ConveyorError(
         Code.Unavailable,
@@ -260,6 +269,8 @@ export class Driver<Event> implements TransportEvents {
       : 1;
     for (let tick = 0; tick < ticks; tick++) this.#node.tick();
     this.requests.tick();
+    this.#writes.tick();
+    this.termSteps.tick(this.#role.lead !== 0);
     if (--this.#ticksLeft <= 0) {
       throw removed(this.#parts.store.identity.nodeId);
     }

@@ -64,10 +64,11 @@ export class RequestIds {
   readonly #prefix: DataView = new DataView(new ArrayBuffer(requestIdBytes));
   #count = 0;
 
-  constructor(nodeId: number, incarnation: number) {
+  /** `run` must be random: an older disk counts its starts again, and its commands would pass for repeats. */
+  constructor(nodeId: number, run: number) {
     // Ids of clients have their first bit set, so the two kinds never collide.
     this.#prefix.setUint32(0, nodeId);
-    this.#prefix.setUint32(4, incarnation);
+    this.#prefix.setUint32(4, run);
   }
 
   next(): Uint8Array {

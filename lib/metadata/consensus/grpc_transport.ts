@@ -72,6 +72,7 @@ export class GrpcTransport implements RaftTransport {
       reconnectBackoffMs: 1,
     };
     gate.onAdmitted = (nodeId) => this.#links.get(nodeId)?.connected();
+    gate.isConnected = (nodeId) => this.channelTo(nodeId) !== undefined;
   }
 
   setPeers(stored: ReadonlyMap<number, string>): void {
@@ -82,6 +83,7 @@ export class GrpcTransport implements RaftTransport {
         url.replace(/^https?/, this.#scheme ?? "$&"),
       ]),
     );
+    this.#gate.runs.setDialled(peers.keys());
     if (peers.size > 0) this.#onPeers?.();
     for (const [peer, link] of this.#links) {
       if (peers.get(peer) === link.url) continue;

@@ -1,8 +1,13 @@
 /** Converts the Hello that opens a stream to bytes and back. */
 import type { Codec } from "../../../proto/codec.ts";
-import type { Hello as ProtoHello } from "../../../proto/messages/cluster.ts";
+import type {
+  Hello as ProtoHello,
+  Timeline as ProtoTimeline,
+} from "../../../proto/messages/cluster.ts";
 import { codecNamed } from "../../../proto/schema.ts";
+import { timelineTermsMax } from "../limits.ts";
 import { exactNumber } from "./exact_number.ts";
+import type { Timeline } from "./timeline.ts";
 import type { Hello } from "./transport.ts";
 
 const codec: Codec<ProtoHello> = codecNamed("conveyor.cluster.Hello");
@@ -22,6 +27,8 @@ export function encodeHello(hello: Hello): Uint8Array {
     memberAt: BigInt(hello.memberAt),
     storeId: hello.storeId,
     level: hello.level,
+    run: hello.run,
+    timeline: hello.timeline && timelineMessage(hello.timeline),
   });
 }
 
@@ -51,5 +58,29 @@ export function decodeHello(bytes: Uint8Array): Hello {
     memberAt: exact("memberAt"),
     storeId: hello.storeId,
     level: hello.level,
+    ...hello.run === undefined ? {} : { run: hello.run },
+    ...hello.timeline && { timeline: timelineIn(hello.timeline) },
+  };
+}
+
+function timelineMessage({ starts, end }: Timeline): ProtoTimeline {
+  return {
+    starts: starts.map(({ index, term, atMs }) => ({
+      index: BigInt(index),
+      term: BigInt(term),
+      atMs,
+    })),
+    end: BigInt(end),
+  };
+}
+
+function timelineIn({ starts, end }: ProtoTimeline): Timeline {
+  return {
+    starts: starts.slice(-timelineTermsMax).map(({ index, term, atMs }) => ({
+      index: exactNumber("hello.timeline.starts.index", index),
+      term: exactNumber("hello.timeline.starts.term", term),
+      atMs,
+    })),
+    end: exactNumber("hello.timeline.end", end),
   };
 }

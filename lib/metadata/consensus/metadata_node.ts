@@ -20,11 +20,7 @@ import { RaftPeer } from "./raft_peer.ts";
 import { Replicated } from "./replicated.ts";
 import type { ConsensusSettings } from "./settings.ts";
 import type { StateMachine } from "./state_machine.ts";
-import type {
-  RaftPeerPort,
-  RaftTransport,
-  TransportEvents,
-} from "./transport.ts";
+import type { GatePort, RaftTransport, TransportEvents } from "./transport.ts";
 
 /** The parts of a node. The caller closes the store and the leader port. */
 export interface MetadataNodeParts<Event> {
@@ -37,7 +33,7 @@ export interface MetadataNodeParts<Event> {
    */
   readonly connect: (
     events: TransportEvents,
-    gate: Pick<RaftPeerPort, "nodeInfo" | "admit">,
+    gate: GatePort,
   ) => RaftTransport;
   readonly leader: LeaderPort;
   readonly settings: ConsensusSettings;
@@ -98,15 +94,18 @@ export class MetadataNode<Event> implements AsyncDisposable {
       install();
     }
     const events = new EventLog<Event>(store.view.initialState().applied);
+    const run = store.incarnation + Math.floor(random() * 2 ** 31);
     const driver: Driver<Event> = new Driver({
       ...parts,
       replicated,
       clock,
       scheduler,
       random,
+      run,
       connect: (events) =>
         parts.connect(events, {
           nodeInfo: () => peer.nodeInfo(),
+          screen: (hello) => peer.screen(hello),
           admit: (hello, claims) => peer.admit(hello, claims),
         }),
       onApplied: (index, applied, replaced) => {
@@ -125,12 +124,18 @@ export class MetadataNode<Event> implements AsyncDisposable {
       driver,
       replicated,
       events,
-      requestIds: new RequestIds(store.identity.nodeId, store.incarnation),
+      requestIds: new RequestIds(store.identity.nodeId, run),
       clock,
       scheduler,
     });
     driver.failed.then(() => metadata.stopped());
-    const peer: RaftPeer<Event> = new RaftPeer(store, driver, replicated);
+    const peer: RaftPeer<Event> = new RaftPeer({
+      ...parts,
+      driver,
+      replicated,
+      clock,
+      run,
+    });
     return new MetadataNode(driver, metadata, events, peer);
   }
 

@@ -12,7 +12,13 @@ import {
 import { historyKey } from "../../base/metadata_keys.ts";
 import { knownPeersMax } from "../limits.ts";
 import { foundingId, replaces } from "./lineage.ts";
-import type { Hello, NodeInfo, RaftPeerPort } from "./transport.ts";
+import { PeerRuns } from "./peer_runs.ts";
+import {
+  type GatePort,
+  type Hello,
+  type NodeInfo,
+  runOf,
+} from "./transport.ts";
 
 /** The protocol version of this node. Later versions are refused. */
 export const protocolVersion = 1;
@@ -47,15 +53,17 @@ export interface KnownStores {
   set(nodeId: number, storeId: string): void;
 }
 
-/** The latest incarnation and streams of a peer. */
+/** The latest run and streams of a peer. */
 interface Latest {
+  readonly run: number;
   readonly incarnation: number;
   readonly streams: Record<Lane, number>;
 }
 
 /** The gate of one node. */
 export class PeerGate {
-  readonly #port: Pick<RaftPeerPort, "nodeInfo" | "admit">;
+  readonly runs: PeerRuns = new PeerRuns();
+  readonly #port: GatePort;
   readonly #stores: KnownStores;
   readonly #latest = new Map<number, Latest>();
   readonly #admissions = new Map<string, StreamAdmission>();
@@ -65,12 +73,14 @@ export class PeerGate {
   onReplaced: (() => void) | undefined;
   /** Called at each refusal that shows another history. `nodeId` is set if its id is one of this cluster. */
   onOtherHistory: ((what: string, nodeId?: number) => void) | undefined;
+  /** True while the peer has a stream of this node open at its address. */
+  isConnected: (nodeId: number) => boolean = () => false;
   #streams = 0;
   #closed = false;
 
   /** `stores` are kept on disk if the node is. */
   constructor(
-    port: Pick<RaftPeerPort, "nodeInfo" | "admit">,
+    port: GatePort,
     stores: KnownStores = new Map(),
   ) {
     this.#port = port;
@@ -112,6 +122,7 @@ export class PeerGate {
     }
     this.#port.admit(hello, false);
     this.#remember(hello);
+    this.runs.answered(hello);
   }
 
   /** Takes the error with which the router at `url` has ended a stream of this node. */
@@ -128,15 +139,41 @@ export class PeerGate {
   }
 
   /**
+   * Like `admit`, but returns undefined if the sender has not answered at its address yet. The caller
+   * then answers the Hello, because the sender may wait in the same way, and calls `admitLater`.
+   */
+  admitIfBelieved(
+    hello: Hello,
+    lane: Lane,
+    calledAt = "",
+  ): Admission | undefined {
+    if (this.runs.isBelieved(hello)) return this.admit(hello, lane, calledAt);
+    this.#check(hello, calledAt);
+    this.#port.screen?.(hello);
+    this.onAdmitted?.(hello.nodeId);
+    return undefined;
+  }
+
+  /** Admits a stream when its sender has answered at its address. A copy never does. */
+  async admitLater(
+    hello: Hello,
+    lane: Lane,
+    signal: AbortSignal,
+  ): Promise<Admission> {
+    await this.runs.untilBelieved(hello, signal);
+    return this.admit(hello, lane);
+  }
+
+  /**
    * Admits a stream, and ends the earlier one of the same node and lane. Throws if it is refused.
    * `calledAt` is the `host:port` that the peer has dialled.
    */
   admit(hello: Hello, lane: Lane, calledAt = ""): Admission {
     this.#check(hello, calledAt);
-    const { nodeId, incarnation, stream } = hello;
+    const { nodeId, stream } = hello;
     const latest = this.#latest.get(nodeId);
     if (
-      incarnation === latest?.incarnation && stream <= latest.streams[lane]
+      runOf(hello) === latest?.run && stream <= latest.streams[lane]
     ) {
       throw new ConveyorError(
         Code.Aborted,
@@ -159,11 +196,11 @@ export class PeerGate {
     return admission;
   }
 
-  /** Ends the streams of a node that is no longer a peer. If it connects again, `admit` decides. */
-  expel(nodeId: number): void {
+  /** Ends the streams of a node. If it connects again, `admit` decides. */
+  expel(nodeId: number, why = "is no longer a peer"): void {
     for (const lane of lanes) {
       this.#admissions.get(`${nodeId} ${lane}`)?.end(
-        `node ${nodeId} is no longer a peer`,
+        `node ${nodeId} ${why}`,
       );
     }
   }
@@ -171,6 +208,7 @@ export class PeerGate {
   /** Ends every admitted stream and refuses new ones. Idempotent. */
   close(): void {
     this.#closed = true;
+    this.runs.setDialled([]);
     for (const admission of this.#admissions.values()) {
       admission.end("this node is stopping");
     }
@@ -215,7 +253,8 @@ export class PeerGate {
       );
     }
     const known = this.#latest.get(nodeId)?.incarnation ?? 0;
-    if (incarnation < known) {
+    // An earlier version would use the ids of its requests again.
+    if (hello.run === undefined && incarnation < known) {
       throw refused(
         Code.FailedPrecondition,
         `it connects with incarnation ${incarnation} after ${known}: its disk was wiped or restored. ` +
@@ -238,7 +277,8 @@ export class PeerGate {
         "replaced",
       );
     }
-    if (replaces(clusterId, own.clusterId)) {
+    // The recovery of a copy may be a drill, so it only raises the alert.
+    if (replaces(clusterId, own.clusterId) && !this.#originalRuns(hello, own)) {
       this.onReplaced?.();
       return refused(Code.Unavailable, "this node is stopping");
     }
@@ -256,13 +296,23 @@ export class PeerGate {
     );
   }
 
-  #remember({ nodeId, incarnation, storeId }: Hello): Latest {
+  /** True if another run has the sender's store, and is this node or answers it. */
+  #originalRuns(hello: Hello, own: NodeInfo): boolean {
+    const { nodeId, storeId } = hello;
+    if (storeId !== this.storeOf(nodeId)) return false;
+    return nodeId === own.nodeId ||
+      this.isConnected(nodeId) && !this.runs.isBelieved(hello);
+  }
+
+  #remember(hello: Hello): Latest {
+    const { nodeId, incarnation, storeId } = hello, run = runOf(hello);
     if (storeId !== "" && this.#stores.get(nodeId) === undefined) {
       this.#stores.set(nodeId, storeId);
     }
     let latest = this.#latest.get(nodeId);
-    if (latest === undefined || latest.incarnation < incarnation) {
-      latest = { incarnation, streams: { messages: 0, snapshot: 0 } };
+    if (latest?.run !== run) {
+      this.expel(nodeId, "has started again");
+      latest = { run, incarnation, streams: { messages: 0, snapshot: 0 } };
     }
     // The peer that connected last is forgotten last.
     this.#latest.delete(nodeId);

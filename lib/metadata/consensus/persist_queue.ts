@@ -30,6 +30,20 @@ export class PersistQueue {
   #jobs: Ready[] = [];
   /** A commit index that does not need its own write. The next write contains it. */
   #hardState: HardState | undefined;
+  #idleTicks = 0;
+  readonly #idleTicksMax: number;
+
+  /**
+   * After `idleTicksMax` ticks without a write, the commit index gets its own. Otherwise a node could not
+   * tell after a crash that a restore of the others has undone its last change.
+   */
+  constructor(idleTicksMax: number = Infinity) {
+    this.#idleTicksMax = idleTicksMax;
+  }
+
+  tick(): void {
+    if (this.#hardState) this.#idleTicks++;
+  }
 
   push(ready: Ready): void {
     this.#jobs.push(ready);
@@ -41,7 +55,7 @@ export class PersistQueue {
     if (last === undefined) return undefined;
     let entries: Entry[] = [];
     let snapshot: Snapshot | undefined;
-    let needed = false;
+    let needed = this.#idleTicks >= this.#idleTicksMax;
     const held: Message[] = [];
     for (const ready of this.#jobs) {
       this.#hardState = ready.hardState ?? this.#hardState;
@@ -58,7 +72,10 @@ export class PersistQueue {
     }
     this.#jobs = [];
     const hardState = needed ? this.#hardState : undefined;
-    if (needed) this.#hardState = undefined;
+    if (needed) {
+      this.#hardState = undefined;
+      this.#idleTicks = 0;
+    }
     return { job: last.job, needed, hardState, entries, snapshot, held };
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Serves the connections of the other nodes. It decides who is admitted, and passes their messages
- * on. A node that has lost acknowledged entries is refused permanently, because a quorum relies on
- * its disk.
+ * on. A node that returns with an older copy of its store catches up. A node with a new store is
+ * refused permanently.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
@@ -17,28 +17,32 @@ import type {
   SnapshotReceiver,
 } from "../store/store.ts";
 import type { Driver } from "./driver.ts";
+import { HistoryGuard, type HistoryGuardParts } from "./history_guard.ts";
 import { removed } from "./refusal.ts";
 import type { Replicated } from "./replicated.ts";
 import type { Hello, NodeInfo, RaftPeerPort } from "./transport.ts";
+
+export interface RaftPeerParts<Event> extends HistoryGuardParts {
+  readonly store: RaftStore;
+  readonly driver: Driver<Event>;
+  readonly replicated: Replicated<Event>;
+  readonly run: number;
+}
 
 /** One node, as its peers see it. */
 export class RaftPeer<Event> implements RaftPeerPort {
   readonly #store: RaftStore;
   readonly #driver: Driver<Event>;
   readonly #replicated: Replicated<Event>;
-  /** The term of a leader that lacks entries which this node has applied. The node does not follow it. */
-  #otherTerm: number | undefined;
-  /** Called at each message of such a leader. */
-  onOtherHistory: ((what: string) => void) | undefined;
+  readonly #run: number;
+  readonly history: HistoryGuard;
 
-  constructor(
-    store: RaftStore,
-    driver: Driver<Event>,
-    replicated: Replicated<Event>,
-  ) {
-    this.#store = store;
-    this.#driver = driver;
-    this.#replicated = replicated;
+  constructor(parts: RaftPeerParts<Event>) {
+    this.#store = parts.store;
+    this.#driver = parts.driver;
+    this.#replicated = parts.replicated;
+    this.#run = parts.run;
+    this.history = new HistoryGuard(parts);
   }
 
   nodeInfo(): NodeInfo {
@@ -48,6 +52,8 @@ export class RaftPeer<Event> implements RaftPeerPort {
       ...identity,
       incarnation,
       storeId,
+      run: this.#run,
+      timeline: this.history.timeline,
       level: this.#replicated.levelKnown,
       lastIndex,
       lastTerm: view.term(lastIndex),
@@ -56,8 +62,11 @@ export class RaftPeer<Event> implements RaftPeerPort {
     };
   }
 
-  admit(hello: Hello, claims: boolean): void {
-    const { nodeId, lastIndex, term, address, memberAt, level } = hello;
+  screen(hello: Hello): void {
+    const { nodeId, address, memberAt, level } = hello;
+    const differs = this.history.differsFrom(hello);
+    // A history without a leader may lose, so its members are no reason to stop the other node.
+    if (differs && this.#driver.role.lead === 0) return;
     const { members } = this.#replicated;
     const member = members.get(nodeId);
     const status = this.#driver.status();
@@ -69,21 +78,13 @@ export class RaftPeer<Event> implements RaftPeerPort {
       );
     }
     // The node may have become a member by a change that this node has not applied yet.
-    const isNewer = address !== "" && memberAt > this.#driver.applied;
+    const isNewer = !differs && address !== "" &&
+      memberAt > this.#driver.applied;
     // A node that does not know the members yet admits every node.
     if (member === undefined && members.list().length > 0 && !isNewer) {
       throw new ConveyorError(
         Code.NotFound,
         `Cannot talk to node ${nodeId}: it is not a member of the cluster`,
-      );
-    }
-    const known = status.peers.find(({ id }) => id === nodeId)?.match ?? 0;
-    // All acknowledged entries of this term are on disk. The log can only be shorter in a later
-    // term.
-    if (claims && term <= status.term && known > lastIndex) {
-      throw new ConveyorError(
-        Code.DataLoss,
-        `Cannot talk to node ${nodeId}: its durable log ends at ${lastIndex}, but it has acknowledged ${known}; wipe its data directory and let it join under a new id`,
       );
     }
     if (level < this.#replicated.level) {
@@ -92,20 +93,19 @@ export class RaftPeer<Event> implements RaftPeerPort {
         `Cannot talk to node ${nodeId}: it runs an earlier version of the router, which cannot read the cluster's log; start it with the version of the other nodes`,
       );
     }
-    this.#driver.requests.levels.learn(nodeId, level);
     if (isNewer) this.#driver.learnPeer(nodeId, address, memberAt);
   }
 
+  admit(hello: Hello, claims: boolean): void {
+    this.screen(hello);
+    if (claims) this.#checkLog(hello);
+    this.#driver.requests.levels.learn(hello.nodeId, hello.level);
+    this.#driver.termSteps.peerConnected();
+    this.history.meet(hello);
+  }
+
   receive(messages: readonly Message[]): boolean {
-    for (const message of messages) {
-      if (this.#contradicts(message)) this.#otherTerm = message.term;
-      if (message.term !== this.#otherTerm) continue;
-      this.onOtherHistory?.(
-        "the leader lacks changes that this node has, as after a restore of older disks",
-      );
-      return true;
-    }
-    return this.#driver.receive(messages);
+    return this.#driver.receive(this.history.filter(messages));
   }
 
   async receiveSnapshot(manifest: SnapshotManifest): Promise<SnapshotReceiver> {
@@ -120,7 +120,7 @@ export class RaftPeer<Event> implements RaftPeerPort {
   }
 
   snapshotReceived(message: Message): void {
-    this.#driver.receive([message]);
+    this.receive([message]);
   }
 
   /**
@@ -170,14 +170,26 @@ export class RaftPeer<Event> implements RaftPeerPort {
     }
   }
 
-  /** Raft rules this out for a leader, unless a majority has lost entries. A former leader may differ. */
-  #contradicts({ type, term, index, logTerm, entries }: Message): boolean {
-    if (type !== "MsgApp") return false;
-    const { view } = this.#store, { applied } = this.#driver;
-    const last = entries.findLast((entry) => entry.index <= applied) ??
-      { index, term: logTerm };
-    return last.index <= applied && last.index >= view.firstIndex() - 1 &&
-      view.term(last.index) !== last.term && term >= this.#driver.status().term;
+  /** Compares the end of a peer's log with what it has acknowledged to this leader. */
+  #checkLog(hello: Hello): void {
+    const { nodeId, lastIndex, lastTerm, term, run, incarnation } = hello;
+    const status = this.#driver.status();
+    const known = status.peers.find(({ id }) => id === nodeId)?.match ?? 0;
+    // A store at its first opening is no copy, and an earlier version cannot catch up.
+    if (run !== undefined && incarnation > 1) {
+      if (known > lastIndex || known > 0 && lastTerm !== status.term) {
+        this.#driver.withCore((node) => node.reportOlderLog(nodeId));
+      }
+      return;
+    }
+    // All acknowledged entries of this term are on disk. The log can only be shorter in a later
+    // term.
+    if (term <= status.term && known > lastIndex) {
+      throw new ConveyorError(
+        Code.DataLoss,
+        `Cannot talk to node ${nodeId}: its durable log ends at ${lastIndex}, but it has acknowledged ${known}; wipe its data directory and let it join under a new id`,
+      );
+    }
   }
 
   #membership(own: number): Pick<Hello, "address" | "memberAt"> {

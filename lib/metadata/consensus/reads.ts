@@ -20,7 +20,7 @@ interface Round {
 
 /** The reads of one node. */
 export class Reads {
-  readonly #incarnation: number;
+  readonly #run: number;
   readonly #retryTicks: number;
   #waiting: Reader[] = [];
   #asked: Round | undefined;
@@ -31,9 +31,9 @@ export class Reads {
   }[] = [];
   #number = 0;
 
-  /** `incarnation` makes sure that answers from before a restart are ignored. */
-  constructor(incarnation: number, retryTicks: number) {
-    this.#incarnation = incarnation;
+  /** `run` makes sure that answers from before a restart are ignored. */
+  constructor(run: number, retryTicks: number) {
+    this.#run = run;
     this.#retryTicks = retryTicks;
   }
 
@@ -111,7 +111,7 @@ export class Reads {
 
   #nextContext(): Uint8Array {
     const view = new DataView(new ArrayBuffer(12));
-    view.setUint32(0, this.#incarnation);
+    view.setUint32(0, this.#run);
     view.setFloat64(4, ++this.#number);
     return new Uint8Array(view.buffer);
   }

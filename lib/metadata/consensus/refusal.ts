@@ -72,6 +72,17 @@ export function removed(nodeId: number): ConveyorError {
   );
 }
 
+/** The error with which a node stops whose history has lost. */
+export class OtherHistoryError extends ConveyorError {
+  constructor(leader: number) {
+    super(
+      Code.Unavailable,
+      `Cannot follow node ${leader}: the cluster has gone on without changes that this node has, as after a restore of older disks. ` +
+        "At its next start, the router puts its state aside and joins again",
+    );
+  }
+}
+
 /** The error of requests that wait while the node closes. */
 export function closed(): ConveyorError {
   return new ConveyorError(

@@ -14,6 +14,7 @@ import { decodeHead, encodeHead } from "./replicated_head.ts";
 import { RequestTable } from "./request_table.ts";
 import { frames, unframed } from "./snapshot_frames.ts";
 import type { StateMachine } from "./state_machine.ts";
+import { emptyTimeline, extended, type Timeline } from "./timeline.ts";
 
 /** The effect of an entry. */
 export type EntryApplied<Event> =
@@ -46,6 +47,7 @@ export class Replicated<Event> {
   #requests = new RequestTable();
   #atMs = 0;
   #level = 0;
+  #timeline = emptyTimeline;
 
   /** Starts empty, with the first members of a new cluster. */
   constructor(machine: StateMachine<Event>, members: readonly Member[] = []) {
@@ -67,6 +69,11 @@ export class Replicated<Event> {
     return this.#level;
   }
 
+  /** The terms of the applied entries. No command depends on it, so nodes may know more or less of it. */
+  get timeline(): Timeline {
+    return this.#timeline;
+  }
+
   /** The highest level that this node supports. */
   get levelKnown(): number {
     return this.#machine.level ?? 0;
@@ -79,6 +86,7 @@ export class Replicated<Event> {
 
   /** Applies the next committed entry. */
   apply(entry: Entry): EntryApplied<Event> {
+    this.#timeline = extended(this.#timeline, entry, this.#atMs);
     const change = decodeConfChange(entry);
     if (change !== undefined) return this.#applyChange(change);
     if (entry.type !== "normal" || entry.data.length === 0) return nothing;
@@ -117,6 +125,7 @@ export class Replicated<Event> {
       level: this.#level,
       members: this.#members.list(),
       requests: this.#requests.entries(),
+      timeline: this.#timeline,
     });
     const machine = this.#machine.snapshot();
     return frames((function* (): Generator<Uint8Array, void, void> {
@@ -131,7 +140,7 @@ export class Replicated<Event> {
    */
   async restoring(pieces: AsyncIterable<Uint8Array>): Promise<() => void> {
     const chunks = unframed(pieces);
-    const { atMs, level, members, requests } = await decodeHead(
+    const { atMs, level, members, requests, timeline } = await decodeHead(
       chunks,
       this.levelKnown,
     );
@@ -141,6 +150,7 @@ export class Replicated<Event> {
       restoration.finish();
       this.#atMs = atMs;
       this.#level = level;
+      this.#timeline = timeline;
       this.#members = new Members(members);
       this.#requests = new RequestTable();
       for (const [key, answer] of requests) {

@@ -1,7 +1,7 @@
 /**
  * The head of a snapshot, which consensus writes before the chunks of the state machine. It
- * contains the time, the members with their addresses, and the latest requests. Equal states give
- * equal bytes.
+ * contains the time, the members with their addresses, and the latest requests. Equal heads give
+ * equal bytes. The timeline ends the first chunk, where earlier versions ignore it.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { snapshotChunkBytesMax } from "../limits.ts";
@@ -9,6 +9,7 @@ import { WireError, WireReader } from "../../../proto/wire.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import type { Member } from "./members.ts";
 import { damaged } from "./snapshot_frames.ts";
+import { emptyTimeline, type Timeline } from "./timeline.ts";
 
 /** Both texts are hexadecimal. */
 type KeptRequest = readonly [key: string, answer: string];
@@ -20,6 +21,7 @@ export interface ReplicatedHead {
   readonly level: number;
   readonly members: readonly Member[];
   readonly requests: readonly KeptRequest[];
+  readonly timeline: Timeline;
 }
 
 /**
@@ -34,13 +36,14 @@ const firstFormat = 1;
 export function* encodeHead(
   head: ReplicatedHead,
 ): Generator<Uint8Array, void, void> {
-  const { atMs, level, members, requests } = head;
+  const { atMs, level, members, requests, timeline } = head;
   const groups = grouped(requests);
   const writer = new WireWriter().uint32(firstFormat + level)
     .uint32(groups.length).double(atMs).uint32(members.length);
   for (const { id, address, removed } of members) {
     writer.uint64(id).string(address).bool(removed);
   }
+  if (timeline.end > 0) writeTimeline(writer, timeline);
   yield writer.finish();
   for (const group of groups) {
     const writer = new WireWriter();
@@ -71,6 +74,9 @@ export async function decodeHead(
       address: reader.string(),
       removed: reader.bool(),
     }));
+    const timeline = reader.pos < reader.end
+      ? readTimeline(reader)
+      : emptyTimeline;
     const requests: KeptRequest[] = [];
     for (let group = 0; group < groups; group++) {
       const reader = new WireReader(await next(chunks));
@@ -78,11 +84,28 @@ export async function decodeHead(
         requests.push([reader.bytes().toHex(), reader.bytes().toHex()]);
       }
     }
-    return { atMs, level, members, requests };
+    return { atMs, level, members, requests, timeline };
   } catch (cause) {
     if (!(cause instanceof WireError)) throw cause;
     throw damaged(`its head is malformed: ${cause.message}`);
   }
+}
+
+function writeTimeline(writer: WireWriter, { starts, end }: Timeline): void {
+  writer.uint32(starts.length);
+  for (const { index, term, atMs } of starts) {
+    writer.uint64(index).uint64(term).double(atMs);
+  }
+  writer.uint64(end);
+}
+
+function readTimeline(reader: WireReader): Timeline {
+  const starts = list(reader, () => ({
+    index: Number(reader.uint64()),
+    term: Number(reader.uint64()),
+    atMs: reader.double(),
+  }));
+  return { starts, end: Number(reader.uint64()) };
 }
 
 function grouped(

@@ -30,6 +30,7 @@ export interface RequestsParts {
   readonly replicated: Replicated<unknown>;
   readonly settings: ConsensusSettings;
   readonly clock: Clock;
+  readonly run: number;
 }
 
 /** The requests of one node. */
@@ -59,7 +60,7 @@ export class Requests {
       store.identity.nodeId,
       parts.replicated.levelKnown,
     );
-    this.#reads = new Reads(store.incarnation, settings.electionTicks);
+    this.#reads = new Reads(parts.run, settings.electionTicks);
   }
 
   /** The highest level that every member supports. */

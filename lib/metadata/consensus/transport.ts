@@ -11,6 +11,7 @@ import type {
   SnapshotManifest,
   SnapshotReceiver,
 } from "../store/store.ts";
+import type { Timeline } from "./timeline.ts";
 
 /**
  * Sends Raft messages to the other nodes. It never waits, and can lose messages, because Raft sends
@@ -86,7 +87,19 @@ export interface Hello extends NodeIdentity {
   readonly address: string;
   /** Index up to which the node has applied the log and is a member. 0 if it is not a member. */
   readonly memberAt: number;
+  /** A random number, which changes with each start. Absent from an earlier version. */
+  readonly run?: number;
+  /** The terms of its committed entries. Absent from an earlier version. */
+  readonly timeline?: Timeline;
 }
+
+/** Identifies one start of a node, as well as its version allows. */
+export function runOf({ run, incarnation }: Hello): number {
+  return run ?? incarnation;
+}
+
+/** The part of a node that its gate needs. */
+export type GatePort = Pick<RaftPeerPort, "nodeInfo" | "screen" | "admit">;
 
 /** The part of a Hello that the node provides. The transport adds the rest. */
 export type NodeInfo = Omit<Hello, "version" | "stream">;
@@ -95,6 +108,8 @@ export type NodeInfo = Omit<Hello, "version" | "stream">;
 export interface RaftPeerPort {
   /** Describes this node at this moment. */
   nodeInfo(): NodeInfo;
+  /** The part of `admit` that is safe for a sender that may be a copy. It throws for a node that is no member. */
+  screen?(hello: Hello): void;
   /**
    * Throws a ConveyorError if the sender of this Hello is refused. The caller has already checked
    * the cluster, the version, the incarnation and the stream. `claims` is true for a stream of

@@ -133,9 +133,9 @@ export class Core {
     this.lead = 0;
   }
 
-  becomeCandidate(): void {
+  becomeCandidate(termStep: number = 1): void {
     invariant(this.role !== "leader", "a leader asks for votes");
-    this.#reset(this.#term + 1);
+    this.#reset(this.#term + termStep);
     this.role = "candidate";
     this.voteFor(this.id);
   }

@@ -28,7 +28,7 @@ export function startElection(core: Core, kind: Campaign): Refusal | undefined {
 export function campaign(core: Core, kind: Campaign): void {
   const asking = kind === "preElection";
   if (asking) core.becomePreCandidate();
-  else core.becomeCandidate();
+  else core.becomeCandidate(kind === "transfer" ? 1 : core.config.termStep?.());
   const term = asking ? core.term + 1 : core.term;
   const { voters, votersOutgoing } = core.tracker.membership;
   const last = core.log.last();

@@ -164,6 +164,11 @@ export class RaftNode {
     if (progress.state === "replicate") progress.becomeProbe();
   }
 
+  /** Reports that `id` may have lost entries that it has acknowledged. */
+  reportOlderLog(id: number): void {
+    if (this.#core.role === "leader") this.#core.tracker.get(id)?.forgetAcks();
+  }
+
   /** Reports whether the snapshot to `id` arrived. */
   reportSnapshot(id: number, ok: boolean): void {
     const progress = this.#core.tracker.get(id);

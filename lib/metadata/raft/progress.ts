@@ -91,6 +91,13 @@ export class Progress {
     this.becomeProbe();
   }
 
+  /** Drops all acks of the member, and probes for the end of its log. */
+  forgetAcks(): void {
+    this.#reset("probe");
+    this.#match = 0;
+    this.#sentCommit = 0;
+  }
+
   /** Notes an answer of the member. */
   answered(): void {
     this.recentActive = true;

@@ -289,6 +289,8 @@ export interface Config {
    * a learner, so the leader's work for each write and read then does not grow with the learners.
    */
   readonly batchesForLearners?: boolean;
+  /** How far a candidate raises the term, unless a leader hands over to it. @default 1 */
+  readonly termStep?: () => number;
   /**
    * If true, several Readys can be open, and committed entries are handed out after they are
    * durable here. If false, only one Ready is open at a time, and its committed entries can be

@@ -34,6 +34,13 @@ export const emptyState: StateRecord = {
 /** Its value while a store is being created. Until then, nothing in the store counts. */
 export const setUpMark: Uint8Array = new Uint8Array(0);
 
+/** Its value while a store is being emptied. Only the identity counts then. */
+export const emptyingMark: Uint8Array = new TextEncoder().encode("emptying");
+
+export function isEmptyingMark(value: Uint8Array): boolean {
+  return value.toHex() === emptyingMark.toHex();
+}
+
 export function isSetUpMark(value: Uint8Array): boolean {
   return value.length === 0;
 }

@@ -22,7 +22,12 @@ import {
   type Recovered,
   type Unset,
 } from "./recovery.ts";
-import { emptyState, encodeState, setUpMark } from "./hard_state.ts";
+import {
+  emptyingMark,
+  emptyState,
+  encodeState,
+  setUpMark,
+} from "./hard_state.ts";
 import type { FirstSnapshot, NodeIdentity } from "./store.ts";
 import type { Reached } from "./store_mark.ts";
 
@@ -57,7 +62,7 @@ export async function openStore(
   const seen = options.incarnationSeen ?? 0;
   let found = await recover(kv, place, identity);
   if (found.kind === "new") {
-    if (seen > 0) {
+    if (seen > 0 && !found.owner) {
       throw lostChanges(place, `it is empty, but was opened ${seen} times`);
     }
     await setUp(kv, identity, options.first, found, scheduler);
@@ -80,6 +85,11 @@ export async function openStore(
   return await takeOver(kv, place, identity, found, scheduler, options);
 }
 
+/** Gives up the log and the snapshot of a closed store in one commit. The next opening deletes them. */
+export async function emptyStore(kv: Kv): Promise<void> {
+  await kv.atomic().set(stateKey, emptyingMark).commit();
+}
+
 /**
  * Writes the first contents of a new store. Until the last commit it does not count as created. The
  * first commit stops any other process that creates it, before anything of that process is deleted.
@@ -88,17 +98,17 @@ async function setUp(
   kv: Kv,
   identity: NodeIdentity,
   first: FirstSnapshot | undefined,
-  { stamp, leftovers }: Unset,
+  { stamp, leftovers, owner }: Unset,
   scheduler: Scheduler,
 ): Promise<void> {
   const queue = new CommitQueue(kv, stateKey, stamp);
   const mark = new KvBatch();
-  mark.set(stateKey, setUpMark);
+  mark.set(stateKey, owner ? emptyingMark : setUpMark);
   await queue.commit(mark);
   await deleteAll(queue, leftovers);
   const batch = new KvBatch();
   let state = emptyState;
-  if (first) {
+  if (first && !owner) {
     const chunks = new KvChunks(kv, queue, scheduler, undefined);
     const id = chunks.next();
     const manifest = await shelveFirst(chunks, id, first);
@@ -115,12 +125,14 @@ async function setUp(
   const format = storeFormat;
   batch.set(
     identityKey,
-    encodeIdentity({
-      ...identity,
-      format,
-      incarnation: 0,
-      storeId: crypto.randomUUID(),
-    }),
+    encodeIdentity(
+      owner ?? {
+        ...identity,
+        format,
+        incarnation: 0,
+        storeId: crypto.randomUUID(),
+      },
+    ),
   );
   batch.set(stateKey, encodeState(state));
   await queue.commit(batch);

@@ -14,7 +14,12 @@ import type { BlockPlace } from "./kv_log.ts";
 import { bytesOf, RecordError } from "./record.ts";
 import { LogRecovery } from "./recovery_log.ts";
 import { SnapshotRecovery } from "./recovery_snapshot.ts";
-import { decodeState, isSetUpMark, type StateRecord } from "./hard_state.ts";
+import {
+  decodeState,
+  isEmptyingMark,
+  isSetUpMark,
+  type StateRecord,
+} from "./hard_state.ts";
 import { StorageError } from "./storage_error.ts";
 import type { NodeIdentity, SnapshotManifest } from "./store.ts";
 
@@ -43,6 +48,8 @@ export interface RecoveredSnapshot {
 /** A store whose creation was not finished. */
 export interface Unset {
   readonly kind: "new";
+  /** Set if the store is being emptied, and keeps this identity. */
+  readonly owner?: IdentityRecord;
   /** Versionstamp of the mark from the interrupted creation, if any. */
   readonly stamp: string | null;
   /** To be deleted before the creation. */
@@ -65,6 +72,11 @@ export async function recover(
     at = "its state";
     const stored = await read(kv, stateKey);
     if (stored.versionstamp === null) throw new RecordError("is missing");
+    if (isEmptyingMark(bytesOf(stored.value))) {
+      const keys = await Array.fromAsync(readAll(kv), ({ key }) => key);
+      const leftovers = keys.filter(([room]) => room !== "m");
+      return { kind: "new", owner, stamp: stored.versionstamp, leftovers };
+    }
     const state = decodeState(bytesOf(stored.value));
     const log = new LogRecovery(state);
     const snapshot = new SnapshotRecovery(state);

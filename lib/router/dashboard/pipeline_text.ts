@@ -1,6 +1,7 @@
 /** Writes a kept version of a pipeline as its file. References to secrets stay references. */
 import { stringify } from "yaml";
 import { writeForm } from "../../../clients/forms/write_form.ts";
+import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { versionAt } from "../../metadata/state/history.ts";
@@ -26,11 +27,15 @@ export function pipelineText(state: State, query: Query): PipelineText {
   const config = present?.version === version
     ? configOf(present)
     : storedConfig(bytes)!;
-  const lines = stringify(writeForm(pipelineType, config), { lineWidth: 0 })
+  const lines = configText(config)
     .split("\n").map((line) =>
       line.length > fileLineCharsMax
         ? `${line.slice(0, fileLineCharsMax)}…`
         : line
     );
   return { text: lines.join("\n") };
+}
+
+export function configText(config: PipelineConfig): string {
+  return stringify(writeForm(pipelineType, config), { lineWidth: 0 });
 }

@@ -50,10 +50,15 @@ export class RaftHandler implements Handlers<RaftTransportMethods> {
       const { hello, messages } = readFrame(await first(reading));
       if (!hello || messages.length > 0) throw notAHello("messages");
       from = nameOf(hello);
-      admission = this.#gate.admit(hello, "messages", context.host);
+      admission = this.#gate.admitIfBelieved(hello, "messages", context.host);
       this.#refusals.forget(from);
       const answer = this.#gate.answer();
       yield helloFrame(answer);
+      admission ??= await this.#gate.admitLater(
+        hello,
+        "messages",
+        context.signal,
+      );
       // The stream ends when a later one of the same node replaces it, even without a message.
       await Promise.race([
         admission.ended,
@@ -78,7 +83,8 @@ export class RaftHandler implements Handlers<RaftTransportMethods> {
       if (header.kind !== "header") throw notAHello("a chunk");
       const { hello, message } = header;
       from = nameOf(hello);
-      admission = this.#gate.admit(hello, "snapshot");
+      admission = this.#gate.admitIfBelieved(hello, "snapshot") ??
+        await this.#gate.admitLater(hello, "snapshot", context.signal);
       checkParties(message, hello.nodeId, this.#gate.answer().nodeId);
       yield* this.#intake.receive(message, reading, admission);
     } catch (error) {

@@ -14,6 +14,7 @@ import { StorageError } from "../../metadata/store/storage_error.ts";
 import { storedIdentity } from "../../metadata/store/stored_identity.ts";
 import { HttpServer } from "../../monitor/http_server.ts";
 import { guardedServer } from "../../net/access/guarded_server.ts";
+import { putAside } from "../recovery/aside.ts";
 import { waitingWordMs } from "../limits.ts";
 import { firstState, joinedAs, type Membership } from "../membership.ts";
 import {
@@ -42,11 +43,16 @@ export function seatOf(
 }
 
 /**
- * True if the cluster refuses a data directory for good: its node was removed, or the directory is
- * an older copy. It can join again under a new id.
+ * True if the cluster refuses a data directory for good: its node was removed, its log has lost
+ * entries, or another directory has its id. It can join again under a new id.
  */
 export function isShutOut(error: unknown): error is ConveyorError {
-  return hasCode(error, Code.FailedPrecondition, Code.DataLoss) &&
+  return hasCode(
+    error,
+    Code.FailedPrecondition,
+    Code.DataLoss,
+    Code.AlreadyExists,
+  ) &&
     !(error instanceof StorageError);
 }
 
@@ -56,13 +62,40 @@ export async function findCluster(
   wasShutOut: boolean,
   signal: AbortSignal,
 ): Promise<Membership> {
-  const { dataDir, guard, raftAddr, httpAddr } = options;
+  const { dataDir } = options;
   const stored = wasShutOut ? undefined : await storedIdentity(dataDir);
   if (stored) return { identity: stored };
   await using open = new AsyncDisposableStack();
   const directory = open.use(await holdDirectory(dataDir));
   const seat = seatOf(options, signal);
   const arrival = new Arrival(seat, commandLevel, wasShutOut);
+  open.use(await openWaitingPorts(options, arrival));
+  let nextWordMs = systemClock.monotonicMs() + waitingWordMs;
+  log.info("Looking for the cluster", { founders: seat.founders.join() });
+  const joined = await arrival.find(signal, () => {
+    if (systemClock.monotonicMs() < nextWordMs) return;
+    nextWordMs += waitingWordMs;
+    log.warn("Waiting for the cluster", { reason: arrival.reason });
+  });
+  if (wasShutOut) await putAside(dataDir);
+  await directory.dropStore();
+  if (joined) {
+    const { clusterId, nodes } = joined, nodeId = Number(joined.nodeId);
+    log.info("Joined the cluster", { clusterId, node: nodeId });
+    return joinedAs({ clusterId, nodeId }, nodes);
+  }
+  const identity = { clusterId: crypto.randomUUID(), nodeId: 1 };
+  log.info("Founding a cluster", { clusterId: identity.clusterId });
+  return { identity, first: firstState([{ id: 1, address: seat.address }]) };
+}
+
+/** Answers other routers and health checks for a router whose node has not started. */
+export async function openWaitingPorts(
+  options: ResolvedRouterOptions,
+  arrival: Pick<Arrival, "greet" | "reason">,
+): Promise<AsyncDisposable> {
+  const { guard, raftAddr, httpAddr } = options;
+  await using open = new AsyncDisposableStack();
   const server = guardedServer(guard);
   open.defer(() => server.close(0));
   server.add(foundingService, { greet: (request) => arrival.greet(request) });
@@ -74,22 +107,7 @@ export async function findCluster(
     const bound = socketAddress(options, "httpAddr");
     open.use(await HttpServer.listen(httpAddr, content, "httpAddr", bound));
   }
-  let nextWordMs = systemClock.monotonicMs() + waitingWordMs;
-  log.info("Looking for the cluster", { founders: seat.founders.join() });
-  const joined = await arrival.find(signal, () => {
-    if (systemClock.monotonicMs() < nextWordMs) return;
-    nextWordMs += waitingWordMs;
-    log.warn("Waiting for the cluster", { reason: arrival.reason });
-  });
-  await directory.dropStore();
-  if (joined) {
-    const { clusterId, nodes } = joined, nodeId = Number(joined.nodeId);
-    log.info("Joined the cluster", { clusterId, node: nodeId });
-    return joinedAs({ clusterId, nodeId }, nodes);
-  }
-  const identity = { clusterId: crypto.randomUUID(), nodeId: 1 };
-  log.info("Founding a cluster", { clusterId: identity.clusterId });
-  return { identity, first: firstState([{ id: 1, address: seat.address }]) };
+  return open.move();
 }
 
 /** Members dial their former peer at this address. They try again after Unavailable, without an alarm. */

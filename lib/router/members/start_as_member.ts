@@ -1,10 +1,13 @@
 /**
  * Starts a router under the identity that it has in its cluster. With founders, a router whose
- * directory is shut out starts once more, and joins under a new id.
+ * directory is shut out starts once more, and joins under a new id. A router whose history has lost
+ * starts once more with an empty log, and keeps its id.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { otherRouters } from "../../metadata/consensus/other_routers.ts";
+import { OtherHistoryError } from "../../metadata/consensus/refusal.ts";
+import { giveUpHistory } from "../recovery/aside.ts";
 import { type Membership, membershipOf } from "../membership.ts";
 import { ownAddressOf, type ResolvedRouterOptions } from "../router_options.ts";
 import type { StartedNode } from "../start_node.ts";
@@ -25,15 +28,16 @@ export async function startAsMember<T>(
     signal: AbortSignal,
   ) => Promise<T>,
 ): Promise<T> {
-  if (options.founders.length === 0) {
-    return await start(await membershipOf(options, signal), fail, signal);
-  }
-  for (let wasShutOut = false;; wasShutOut = true) {
-    const membership = await findCluster(options, wasShutOut, signal);
+  const hasFounders = options.founders.length > 0;
+  for (let wasShutOut = false;;) {
+    const membership = hasFounders
+      ? await findCluster(options, wasShutOut, signal)
+      : await membershipOf(options, signal);
     const shutOut = new AbortController();
     let runs = false;
     const onFail: Fail = (reason) => {
-      if (!isShutOut(reason)) fail(reason);
+      if (reason instanceof OtherHistoryError && !runs) shutOut.abort(reason);
+      else if (!hasFounders || !isShutOut(reason)) fail(reason);
       else if (runs) fail(mustRestart(reason));
       else shutOut.abort(reason);
     };
@@ -45,9 +49,18 @@ export async function startAsMember<T>(
       return started;
     } catch (error) {
       if (!shutOut.signal.aborted || signal.aborted) throw error;
+    }
+    const node = membership.identity.nodeId;
+    wasShutOut = isShutOut(shutOut.signal.reason);
+    if (wasShutOut) {
       log.warn("The cluster refuses this node, so it joins under a new id", {
-        node: membership.identity.nodeId,
+        node,
       });
+    } else {
+      log.info("The cluster has another history, so this node joins it again", {
+        node,
+      });
+      await giveUpHistory(options.dataDir);
     }
   }
 }

@@ -2,7 +2,10 @@
  * The leader's work for a cluster that has founders. It takes routers in, moves votes, and removes
  * routers that stay away. It uses only the changes of members that every version applies.
  */
-import type { JoinRequest } from "../../../proto/messages/cluster.ts";
+import type {
+  GreetResponse,
+  JoinRequest,
+} from "../../../proto/messages/cluster.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
 import { log } from "../../base/log.ts";
@@ -96,11 +99,42 @@ export class Steward {
     if (there.run !== run) {
       throw refusal(address, "another router answers at this address");
     }
+    await this.#refuseCopy(nodeId, address, there);
     await this.#asLeader(signal, async () => {
       if (nodeId > 0) await this.#move(nodeId, address, signal);
       else nodeId = await this.#add(request, signal);
     });
     return nodeId;
+  }
+
+  /** Throws if the router at `address` has the disk of a member that has not moved there. */
+  async #refuseCopy(
+    nodeId: number,
+    address: string,
+    there: GreetResponse,
+  ): Promise<void> {
+    const { seat, metadata } = this.#parts;
+    const home = this.#present.find(({ id }) => id === nodeId)?.address;
+    if (!home || home === address) return;
+    const atHome = await seat.port.greet(home, { member: seat.address })
+      .catch(() => undefined);
+    // Both addresses lead to one router.
+    if (atHome?.run === there.run || seat.run === there.run) return;
+    const stillRuns = atHome
+      ? atHome.clusterId === there.clusterId && atHome.nodeId === there.nodeId
+      : metadata.status().peers.some((it) =>
+        it.id === nodeId && it.recentActive
+      );
+    if (stillRuns) {
+      throw refusal(
+        address,
+        `it is a copy of node ${nodeId}, which runs at ${home}`,
+      );
+    }
+    const known = [...seat.founders, ...this.#present.map((it) => it.address)];
+    if (!there.founders.some((url) => known.includes(url))) {
+      throw refusal(address, "its founders name no router of this cluster");
+    }
   }
 
   /** An empty directory has forgotten the votes of the member at its address, so it gets a new id. */

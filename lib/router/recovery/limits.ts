@@ -22,3 +22,9 @@ export const probeMs = 3_000;
 export const otherHistoryLastsMs = 10_000;
 /** Findings that the alert lists. */
 export const otherHistoriesMax = 16;
+/** States that a data directory keeps aside. The oldest one is deleted first. */
+export const asidesMax = 3;
+/** Time between attempts to store the gaps of a lost history. */
+export const lossReportAgainMs = 3_000;
+/** Election timeouts for which a member's address must be silent before its directory runs at another one. */
+export const moveElections = 20;

@@ -81,9 +81,17 @@ export function stageRecovery(
       context: noBytes,
     }, "");
   }
+  const term = store.view.initialState().hardState.term + lostCommandsMax;
+  // The timeline then shows a former member which of its entries are lost.
+  replicated.apply({
+    index: lastIndex + 1,
+    term,
+    type: "normal",
+    data: noBytes,
+  });
   return store.stageAs(recoveredId(clusterId, mark), replicated.snapshot(), {
     index: lastIndex + lostCommandsMax,
-    term: store.view.initialState().hardState.term + lostCommandsMax,
+    term,
     confState: {
       voters: [nodeId],
       votersOutgoing: [],

@@ -73,6 +73,7 @@ export async function wasReplaced(
   return await readFile(`${directory}/replaced`) === noteOf(store);
 }
 
-function noteOf({ identity, storeId }: RaftStore): string {
+/** The text of a note that holds for this store in this cluster. */
+export function noteOf({ identity, storeId }: RaftStore): string {
   return `${identity.clusterId} ${storeId}\n`;
 }

@@ -5,8 +5,13 @@
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { pause } from "../../../lib/base/pause.ts";
 import { MetadataNode } from "../../../lib/metadata/consensus/metadata_node.ts";
+import { PeerGate } from "../../../lib/metadata/consensus/peer_gate.ts";
+import { OtherHistoryError } from "../../../lib/metadata/consensus/refusal.ts";
 import { Replicated } from "../../../lib/metadata/consensus/replicated.ts";
-import { openStore } from "../../../lib/metadata/store/open_store.ts";
+import {
+  emptyStore,
+  openStore,
+} from "../../../lib/metadata/store/open_store.ts";
 import type { NodeIdentity } from "../../../lib/metadata/store/store.ts";
 import { foundingHandlers } from "../../../lib/router/handlers/founding_handler.ts";
 import { Arrival } from "../../../lib/router/members/arrival.ts";
@@ -31,8 +36,8 @@ import {
   foundingPort,
   type Listener,
   podLeader,
-  PodTransport,
 } from "./pod_network.ts";
+import { PodTransport } from "./pod_transport.ts";
 import type { Site } from "./site.ts";
 
 export class Volume {
@@ -40,12 +45,22 @@ export class Volume {
   store:
     | { readonly identity: NodeIdentity; readonly disk: SimDisk }
     | undefined;
+  /** True from the loss of its history until its store is emptied. */
+  hasLost = false;
+
+  copy(): Volume {
+    const copy = new Volume(), { store } = this;
+    copy.store = store &&
+      { ...store, disk: store.disk.copy(store.identity.nodeId) };
+    return copy;
+  }
 }
 
 /** A router that is a member. */
 export interface Up extends Reachable {
   readonly identity: NodeIdentity;
   readonly node: MetadataNode<KvChange>;
+  readonly gate: PeerGate;
   readonly machine: KvMachine;
   readonly sinceMs: number;
   /** True once it takes writes. */
@@ -61,6 +76,8 @@ export class Pod {
   process: Process | undefined;
   listener: Listener | undefined;
   up: Up | undefined;
+  /** The pods that it names as founders, if they are not those of the site. */
+  founders: readonly Pod[] | undefined;
 
   constructor(site: Site, number: number) {
     this.#site = site;
@@ -76,10 +93,14 @@ export class Pod {
     const ended = (reason: unknown): void => {
       if (!process.alive) return;
       const wasReady = this.up?.isReady;
-      if (!isShutOut(reason)) this.#site.violate(`a router fails: ${reason}`);
+      this.volume.hasLost = reason instanceof OtherHistoryError;
+      if (this.volume.hasLost) this.#site.losesHistory(this);
+      else if (!isShutOut(reason)) {
+        this.#site.violate(`a router fails: ${reason}`);
+      }
       this.kill();
       if (wasReady) world.after(restartMs, this.number, () => this.start());
-      else this.start(true);
+      else this.start(isShutOut(reason));
     };
     this.#run(process, wasShutOut, ended).catch(ended);
   }
@@ -93,7 +114,9 @@ export class Pod {
     const site = this.#site;
     return {
       address: addressOf(this.number),
-      founders: site.founders.map(({ number }) => addressOf(number)),
+      founders: (this.founders ?? site.founders).map(({ number }) =>
+        addressOf(number)
+      ),
       run: site.newName(),
       electionMs: site.settings.electionTicks * site.settings.tickMs,
       port: foundingPort(site, process),
@@ -133,6 +156,8 @@ export class Pod {
       : await this.#arrive(process, wasShutOut);
     const { identity } = membership, { scheduler } = process;
     const disk = volume.store?.disk ?? new SimDisk(world, this.number);
+    if (volume.hasLost) await emptyStore(disk.open(process));
+    volume.hasLost = false;
     const store = await openStore(disk.open(process), {
       ...membership,
       scheduler,
@@ -140,21 +165,23 @@ export class Pod {
     if (!volume.store) site.isNamed(identity);
     volume.store = { identity, disk };
     const machine = new KvMachine();
+    let gate!: PeerGate;
     const node: MetadataNode<KvChange> = await MetadataNode.start<KvChange>({
       ...membership,
       store,
       machine,
       settings,
       scheduler,
-      connect: (events, { nodeInfo }) =>
-        new PodTransport(site, process, events, nodeInfo),
+      connect: (events, port) =>
+        new PodTransport(site, process, events, gate = new PeerGate(port)),
       leader: podLeader(site, process),
       clock: process.clock.clock,
       random: world.chance(site.newName()).next,
     });
     node.failed.then(fail);
     const { metadata, peer } = node;
-    peer.onOtherHistory = (what) => site.violate(what);
+    peer.history.onFork = (nodeId) => gate.expel(nodeId);
+    peer.history.onOtherHistory = (what) => site.alerts(what);
     const presence = new Presence({
       metadata,
       identity,
@@ -184,7 +211,7 @@ export class Pod {
       },
     };
     const up: Up = this.up = {
-      ...{ process, identity, node, machine, peer, heard: new Map() },
+      ...{ process, identity, node, gate, machine, peer, heard: new Map() },
       propose: (_leader, requestId, command, signal, levels) =>
         metadata.propose(command, { requestId, signal, levels }),
       sinceMs: world.nowMs,

@@ -1,10 +1,6 @@
 /** The network between pods. A message goes to an address, and finds whichever router runs there now. */
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import type { LeaderPort } from "../../../lib/metadata/consensus/metadata.ts";
-import type {
-  NodeInfo,
-  TransportEvents,
-} from "../../../lib/metadata/consensus/transport.ts";
 import type { FoundingPort } from "../../../lib/router/members/greeting.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import {
@@ -16,8 +12,6 @@ import {
   NodeSuffrage,
 } from "../../../proto/messages/cluster.ts";
 import type { Process } from "../process.ts";
-import { type Reachable, SimTransport } from "../sim_transport.ts";
-import type { Up } from "./pod.ts";
 import type { Site } from "./site.ts";
 
 /** What answers on the Raft port of a pod. */
@@ -34,7 +28,7 @@ export function addressOf(pod: number): string {
   return `http://pod-${pod}:1`;
 }
 
-function podAt(address = ""): number {
+export function podAt(address = ""): number {
   return Number(/pod-(\d+)/.exec(address)?.[1] ?? 0);
 }
 
@@ -84,55 +78,4 @@ export function podLeader(site: Site, process: Process): LeaderPort {
         (up, signal) => up.propose(leader, requestId, command, signal, levels),
       ),
   };
-}
-
-/** The transport of the simulation, which knows nodes by id, for nodes that have addresses. */
-export class PodTransport extends SimTransport {
-  readonly #addresses: Map<number, string>;
-
-  constructor(
-    site: Site,
-    process: Process,
-    events: TransportEvents,
-    nodeInfo: () => NodeInfo,
-  ) {
-    const addresses = new Map<number, string>(), { network } = site;
-    const podOf = (nodeId: number): number => podAt(addresses.get(nodeId));
-    /** A router of the same cluster judges the sender, also if the message is for its predecessor. */
-    const reach = (nodeId: number): Reachable | undefined => {
-      const up = site.pod(podOf(nodeId))?.up;
-      if (up?.identity.clusterId !== nodeInfo().clusterId) return undefined;
-      return up.identity.nodeId === nodeId ? up : deaf(up);
-    };
-    super(
-      site.world,
-      {
-        send: (from, to, arrive) => network.send(from, podOf(to), arrive),
-        isCut: (from, to) => network.isCut(from, podOf(to)),
-        call: (from, to, target, work) =>
-          network.call(from, podOf(to), target, work),
-      },
-      { reach },
-      process,
-      events,
-      nodeInfo,
-      () => {},
-    );
-    this.#addresses = addresses;
-  }
-
-  override setPeers(peers: ReadonlyMap<number, string>): void {
-    super.setPeers(peers);
-    for (const [id, address] of peers) this.#addresses.set(id, address);
-  }
-}
-
-function deaf(up: Up): Reachable {
-  const peer: Reachable["peer"] = {
-    admit: (hello) => up.peer.admit(hello, false),
-    receive: () => true,
-    receiveSnapshot: () => Promise.reject(new Error("another node answers")),
-    snapshotReceived: () => {},
-  };
-  return { ...up, peer, heard: new Map() };
 }

@@ -26,6 +26,12 @@ export class Site {
   /** The nodes that have something which nobody else has. */
   readonly keepers = new Set<number>();
   readonly acked: string[] = [];
+  /** True if older disks may have a majority. Acked writes can then be lost, and ids can come again. */
+  mayFork = false;
+  /** The numbers of the pods that have given up their history. */
+  readonly losers: number[] = [];
+  /** The number of streams that pods have opened. */
+  streams = 0;
   violation: string | undefined;
   readonly #named = new Set<string>();
   readonly #leaders = new Map<string, number>();
@@ -40,7 +46,10 @@ export class Site {
       (_, at) => new Pod(this, at + 1),
     );
     this.founders = this.pods.slice(0, founders);
-    this.world.onEvent = (number) => this.#observe(this.pod(number)?.up);
+    this.world.onEvent = (number) => {
+      this.#observe(this.pod(number)?.up);
+      this.#compare(this.pod(number)?.up);
+    };
     this.#write();
   }
 
@@ -72,6 +81,15 @@ export class Site {
     this.violation ??= `at ${Math.round(this.world.nowMs)} ms, ${rule}`;
   }
 
+  losesHistory({ number }: Pod): void {
+    this.losers.push(number);
+    this.alerts(`pod ${number} gives up its history`);
+  }
+
+  alerts(what: string): void {
+    if (!this.mayFork) this.violate(`a false alarm: ${what}`);
+  }
+
   /** A router has decided to found a cluster. */
   founds(): void {
     const holder = this.founders.find(({ volume }) => volume.store);
@@ -81,7 +99,9 @@ export class Site {
   /** A volume has got a store. */
   isNamed({ clusterId, nodeId }: NodeIdentity): void {
     const name = `${nodeId} of ${clusterId}`;
-    if (this.#named.has(name)) this.violate(`two disks are node ${name}`);
+    if (this.#named.has(name) && !this.mayFork) {
+      this.violate(`two disks are node ${name}`);
+    }
     this.#named.add(name);
   }
 
@@ -111,6 +131,24 @@ export class Site {
     }
   }
 
+  /** Of two routers that are ready under one leader, one must have all writes of the other. */
+  #compare(up: Up | undefined): void {
+    if (!up?.isReady || up.node.metadata.role.lead === 0) return;
+    const { term, role: { lead } } = up.node.metadata;
+    const own = up.machine.get("writes") ?? "";
+    for (const { up: other, number } of this.pods) {
+      if (
+        !other?.isReady || other.identity.clusterId !== up.identity.clusterId
+      ) continue;
+      const { metadata } = other.node, its = other.machine.get("writes") ?? "";
+      if (metadata.term !== term || metadata.role.lead !== lead) continue;
+      if (own.startsWith(its) || its.startsWith(own)) continue;
+      this.violate(
+        `pods ${up.process.node} and ${number} are ready with different writes`,
+      );
+    }
+  }
+
   /** A router that answers a write must have all writes that were answered before it began. */
   #write(): void {
     this.world.after(writeMs, 0, () => this.#write());
@@ -126,7 +164,7 @@ export class Site {
         // A node that has stopped shows its state to nobody.
         if (!writes.includes(value)) return;
         const lost = before.find((each) => !writes.includes(each));
-        if (lost) this.violate(`write ${lost} is lost`);
+        if (lost && !this.mayFork) this.violate(`write ${lost} is lost`);
         if (metadata.status().voters.length < 2) {
           this.violate("a write is answered that only one disk has");
         }

@@ -208,10 +208,11 @@ Deno.test(
     }
     const { accepted } = proxy;
     two.transport.setPeers(new Map([[1, one.url]]));
-    await one.until(() => one.admitted.length > 0);
+    await until(() => proxy.accepted > accepted);
+    // The peer has not answered at its address yet.
+    assertEquals(one.admitted, []);
     proxy.release();
     await two.until(() => two.admitted.some(({ stream }) => stream > 0));
-    assert(proxy.accepted > accepted);
     one.transport.send([heartbeat(1, 2, 2)]);
     await two.until(() => two.received.length > 0);
     assertEquals(two.received, [heartbeat(1, 2, 2)]);

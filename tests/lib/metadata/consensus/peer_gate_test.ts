@@ -219,3 +219,10 @@ Deno.test("both sides raise an alert for another history, but not for a stranger
   assertEquals(meeting(other, {}, "elsewhere:1"), none);
   assertEquals(meeting({ ...other, address: "" }, {}), none);
 });
+
+Deno.test("a recovered copy of a member that runs raises an alert, and stops nobody", () => {
+  assertEquals(meeting({ clusterId: "a+1", nodeId: 2 }, { clusterId: "a" }), [
+    "alert",
+    "alert",
+  ]);
+});

@@ -86,3 +86,14 @@ Deno.test("PersistQueue.take() saves a new commit index with the next necessary 
   queue.push(ready(3, { entries: [entry(10, 1)] }));
   assertEquals(queue.take()!.hardState, undefined);
 });
+
+Deno.test("PersistQueue.take() writes a commit index alone, once, when the node is idle", () => {
+  const queue = new PersistQueue(2),
+    hardState = { term: 1, vote: 0, commit: 4 };
+  const written = [{ hardState }, {}, {}, {}, {}].map((parts, at) => {
+    queue.tick();
+    queue.push(ready(at + 1, parts));
+    return queue.take()!.needed;
+  });
+  assertEquals(written, [false, false, true, false, false]);
+});

@@ -144,25 +144,48 @@ Deno.test("RaftPeer.receiveSnapshot() stops a node whose disk fails", async () =
   assertEquals(await failed, reason);
 });
 
-Deno.test("RaftPeer.receive() reports a leader that lacks applied entries, and does not follow it", async () => {
+for (const type of ["MsgApp", "MsgReadIndexResp"] as const) {
+  Deno.test(`RaftPeer.receive() does not follow a leader whose ${type} contradicts applied entries`, async () => {
+    await using cluster = await startCluster();
+    const { leader, hello: { nodeId, term, lastIndex } } = await acknowledged(
+      cluster,
+    );
+    const { peer, metadata } = cluster.node(nodeId), forks: number[] = [];
+    const other = cluster.ids.find((id) => id !== leader && id !== nodeId)!;
+    peer.admit({
+      ...cluster.node(other).peer.nodeInfo(),
+      version: 1,
+      stream: 1,
+    }, false);
+    peer.history.onFork = (id) => forks.push(id);
+    await metadata.read();
+    const message = (at: number) => ({
+      ...draft(type, other, nodeId, at),
+      index: lastIndex,
+      logTerm: term + 5,
+    });
+    // A former leader may have other entries.
+    peer.receive([message(term - 1)]);
+    assertEquals(forks, []);
+    peer.receive([message(term + 5)]);
+    peer.receive([draft("MsgHeartbeat", other, nodeId, term + 5)]);
+    assertEquals(forks, [other]);
+    await metadata.read();
+    assertEquals(metadata.term, term);
+  });
+}
+
+Deno.test("RaftPeer.receive() ignores a commit index that an older disk does not reach", async () => {
   await using cluster = await startCluster();
   const { leader, hello: { nodeId, term, lastIndex } } = await acknowledged(
     cluster,
   );
-  const { peer, metadata } = cluster.node(nodeId), reports: string[] = [];
-  peer.onOtherHistory = (what) => reports.push(what);
-  await metadata.read();
-  const append = (at: number) => ({
-    ...draft("MsgApp", leader, nodeId, at),
-    index: lastIndex,
-    logTerm: term + 5,
-  });
-  // A former leader may have other entries.
-  peer.receive([append(term - 1)]);
-  assertEquals(reports, []);
-  peer.receive([append(term + 5)]);
-  peer.receive([draft("MsgHeartbeat", leader, nodeId, term + 5)]);
-  assertEquals(reports.length, 2);
-  await metadata.read();
-  assertEquals(metadata.term, term);
+  await cluster.crash(nodeId);
+  await cluster.boot(nodeId);
+  const { peer, metadata } = cluster.node(nodeId);
+  peer.receive([{
+    ...draft("MsgHeartbeat", leader, nodeId, term),
+    commit: lastIndex + 9,
+  }]);
+  assertEquals(await metadata.read(), lastIndex);
 });

@@ -1,0 +1,45 @@
+/**
+ * Tells a member from a copy of its disk. A copy has all ids of its original, and may count more starts.
+ * But only one run answers when this node dials the member's address, and only that run is believed.
+ */
+import { abortable } from "../../base/abortable.ts";
+import { type Hello, runOf } from "./transport.ts";
+
+export class PeerRuns {
+  /** For each dialled peer, the run that has answered last. Undefined before the first answer. */
+  #runs = new Map<number, number | undefined>();
+  readonly #waiting = new Set<() => void>();
+
+  /** Replaces the peers that this node dials. */
+  setDialled(nodeIds: Iterable<number>): void {
+    this.#runs = new Map(Array.from(nodeIds, (id) => [id, this.#runs.get(id)]));
+    this.#wake();
+  }
+
+  /** Takes the Hello that has answered at a member's address. */
+  answered(hello: Hello): void {
+    if (!this.#runs.has(hello.nodeId)) return;
+    this.#runs.set(hello.nodeId, runOf(hello));
+    this.#wake();
+  }
+
+  /** A node that is not dialled has no address to compare. */
+  isBelieved(hello: Hello): boolean {
+    return !this.#runs.has(hello.nodeId) ||
+      this.#runs.get(hello.nodeId) === runOf(hello);
+  }
+
+  /** For a copy, this ends only with `signal`. */
+  async untilBelieved(hello: Hello, signal: AbortSignal): Promise<void> {
+    while (!this.isBelieved(hello)) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.#waiting.add(resolve);
+      await abortable(promise, signal)
+        .finally(() => this.#waiting.delete(resolve));
+    }
+  }
+
+  #wake(): void {
+    for (const wake of this.#waiting) wake();
+  }
+}
