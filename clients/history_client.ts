@@ -4,11 +4,14 @@ import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type {
   GetVersionResponse,
   HistoryLine,
+  PreviewEditRequest,
 } from "../proto/messages/history.ts";
 import { adminService, historyService } from "../proto/services.ts";
 import type { ChangePipelineOptions } from "./pipeline_init.ts";
 import { Client } from "./client.ts";
 import { RouterChannel } from "./router_channel.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import type { CallOptions } from "../lib/net/transport.ts";
 
 const { methods } = historyService;
 const admin = adminService.methods;
@@ -30,6 +33,14 @@ export class HistoryClient extends Client {
   /** One version of a pipeline. 0 is the version before the latest update or deletion. */
   version(pipelineId: string, version: bigint): Promise<GetVersionResponse> {
     return this.call(methods.getVersion, { pipelineId, version });
+  }
+
+  /** What applying or deleting a pipeline would do to data. */
+  async effects(
+    change: MessageInit<PreviewEditRequest>,
+    options?: CallOptions,
+  ): Promise<readonly string[]> {
+    return (await this.call(methods.previewEdit, change, options)).effects;
   }
 
   /**

@@ -78,6 +78,8 @@ export type Pipeline = {
       on_gap?: "stop" | "continue" | undefined;
     } | undefined;
   } | undefined;
+  /** The earlier id of a renamed pipeline. The pipeline keeps its state and its idempotency keys. */
+  was?: string | undefined;
 };
 
 /** A stage of a `Pipeline`. */
@@ -175,6 +177,8 @@ export type PipelineStage = {
   replaces_by?: ReadonlyArray<string> | string | undefined;
   /** Whether the stage has one lane for each healthy replica of its service, in place of parallelism. */
   auto_parallelism?: boolean | undefined;
+  /** The earlier id of a renamed stage. The stage keeps its position, its state and its idempotency keys. */
+  was?: string | undefined;
   /** A connector that the router hosts. It is a source if no edge leads to it. Otherwise it is a lookup if the stage has `lookup`, and else a sink. */
   connector?: PipelineConnector | undefined;
   /** A transform that the router hosts, or a source if it has "every". */

@@ -153,14 +153,16 @@ export class AdminClient extends Client {
 
   /**
    * Creates or replaces the pipeline with the id of `config`, which is required. Resolves with its
-   * version. A pipeline is replaced as by `updatePipeline`.
+   * version. A pipeline is replaced as by `updatePipeline`. With `was`, it is renamed.
    */
   async putPipeline(
     config: PipelineInit,
     options?: ChangePipelineOptions,
   ): Promise<bigint> {
     const id = requiredString("config.id", config.id);
-    if (await this.getPipeline(id, options) === undefined) {
+    const exists = await this.getPipeline(id, options) ??
+      (config.was && await this.getPipeline(config.was, options));
+    if (!exists) {
       try {
         await this.createPipeline(config, options);
         return 1n;

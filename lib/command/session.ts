@@ -63,6 +63,11 @@ export class Session implements AsyncDisposable {
     throw invalidArgument(this.#placeOf("router"), "must name a router", text);
   }
 
+  /** False if `routers` is only the default. */
+  get namesRouter(): boolean {
+    return this.#value("router") !== undefined;
+  }
+
   /** For calls that wait for records: only one router is asked. */
   get patient(): CallOptions {
     return { timeoutMs: this.#timeoutMs() ?? callTimeoutMs };

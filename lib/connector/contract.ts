@@ -29,6 +29,7 @@ import type { TimeAnswer, TimeQuestion } from "./source/start_time.ts";
 import type { LagMeter } from "./lag.ts";
 import type { InputShare } from "./source/input_share.ts";
 import type { TargetKeys } from "./target_keys.ts";
+import type { Unread } from "./input.ts";
 
 export type Role = "source" | "sink" | "lookup";
 
@@ -212,6 +213,12 @@ export interface Lifecycle<Options> {
   ): Promise<Inspector>;
   /** True if the server has what `remove` would remove. A run that keeps no state must not take it over. */
   exists?(options: Options, stage: StageContext): Promise<boolean>;
+  /** Counts what a source that `holdsLog` has beyond its cursor, before an edit. Other sources measure their lag. */
+  unread?(
+    options: Options,
+    stage: StageContext,
+    cursor: string | undefined,
+  ): Promise<Unread | undefined>;
   /** Describes the records that `remove` would destroy. `delete` then needs `--force`. */
   holds?(options: Options, stage: StageContext): Promise<string | undefined>;
   /**

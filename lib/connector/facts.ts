@@ -8,6 +8,7 @@ import type { ReadOptions } from "../formats/format.ts";
 import type { Row } from "../formats/row_list.ts";
 import type { ReadAt } from "../formats/whole_file.ts";
 import type { Place, ReadPlace } from "./place.ts";
+import type { Input } from "./input.ts";
 
 export interface Facts extends SourceFacts, SinkFacts {
   /** The command level from which routers know these options together, if no single one says it. */
@@ -61,6 +62,8 @@ export interface Uses {
 
 interface SourceFacts {
   readonly reads?: ReadPlace;
+  /** Set if it goes on from a cursor. */
+  readonly input?: Input | undefined;
   /** The address on which it receives records. */
   readonly listens?: string;
   /** Its payloads, if the options show them. With `data` they can be JSON or text. */

@@ -70,3 +70,7 @@ export const lagRestFactor = 10;
 export const lagRestMsMax = 300_000;
 /** Time for a measurement. Then the lag is unknown. */
 export const lagTimeoutMs = 120_000;
+/** The time in which a source must say how much an edit would skip. After it, the amount is unknown. */
+export const unreadStepMs = 5_000;
+/** The time that a running source gets to store the cursor of its last records, before they count as unread. */
+export const unreadSettleMs = 1_500;

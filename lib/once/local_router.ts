@@ -28,6 +28,8 @@ import { type StartedRecords, startRecords } from "../router/start_records.ts";
 import { StartedParts } from "../router/started_parts.ts";
 import { runKeys } from "../connector/login/aws_run_keys.ts";
 import { localWorkers } from "./local_workers.ts";
+import type { PipelineConfig } from "../../proto/messages/router.ts";
+import { storedIdOf } from "../plan/edits/edit.ts";
 
 /** Cursors say where a run goes on. No client asks for offsets, so their commits would only take time. */
 const settings = {
@@ -40,8 +42,8 @@ export interface LocalRouterOptions {
   readonly creates?: boolean;
   /** True if the directory is removed after the run. @default false */
   readonly isTemporary?: boolean;
-  /** The id of the pipeline whose sources it opens. @default none */
-  readonly reads?: string | undefined;
+  /** The pipeline whose sources it opens. @default none */
+  readonly reads?: Pick<PipelineConfig, "id" | "was"> | undefined;
   /** True if it fails with OutputClosed when nobody reads standard output. @default false */
   readonly endsWithOutput?: boolean;
   /** The router closes them. @default new ones */
@@ -82,7 +84,7 @@ export class LocalRouter implements AsyncDisposable {
   static async start(
     options: LocalRouterOptions,
   ): Promise<LocalRouter> {
-    const { dataDir, creates = false, isTemporary = false, reads } = options;
+    const { dataDir, creates = false } = options;
     if (!creates && !existsSync(`${dataDir}/${storeFile(dataDir).file}`)) {
       const rule = 'must be the data directory of "once" or of a router';
       throw invalidArgument("--data-dir", rule, dataDir);
@@ -105,7 +107,7 @@ export class LocalRouter implements AsyncDisposable {
         ...resolveRouterOptions({ ...addresses, dataDir, settings }),
         grants: new Grants(true, {}, options.variables),
         local: {
-          reads,
+          reads: undefined,
           run,
           workers,
           instances,
@@ -114,7 +116,7 @@ export class LocalRouter implements AsyncDisposable {
           written: new Map(),
         },
       };
-      const parts = await startParts(resolved, isTemporary, started, failed);
+      const parts = await startParts(resolved, options, started, failed);
       return new LocalRouter(parts, failed.signal);
     } catch (error) {
       await started.close();
@@ -139,7 +141,7 @@ export class LocalRouter implements AsyncDisposable {
 
 async function startParts(
   options: ResolvedRouterOptions,
-  isTemporary: boolean,
+  { isTemporary, reads }: LocalRouterOptions,
   started: StartedParts,
   failed: AbortController,
 ): Promise<LocalParts> {
@@ -157,6 +159,8 @@ async function startParts(
   started.add(
     await becomeMember(options, node.replicated.metadata, failed.signal),
   );
+  const state = await node.replicated.upToDate(failed.signal);
+  options.local!.reads = reads && storedIdOf(reads, state);
   await started.add(records.supervisor).start();
   const server = new Loopback().add(adminService, records.admin);
   return { options, node, records, server, started };

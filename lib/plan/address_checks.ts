@@ -2,7 +2,6 @@
 import type { ServiceAddress } from "../../proto/messages/router.ts";
 import { asConveyorError, type FieldViolation, quote } from "../base/errors.ts";
 import { hasReference } from "../connector/references/secret_references.ts";
-import { hostedName } from "../metadata/state/pipeline_outline.ts";
 import { parseAddress } from "../net/address.ts";
 import type { Role } from "../records/replicas/statement.ts";
 import type { Plan } from "./plan.ts";
@@ -35,29 +34,6 @@ export function addressFaults({ config }: Plan): readonly FieldViolation[] {
         ? [{ field: `stages[${index}].address.${name}`, description }]
         : []
     )
-  );
-}
-
-/** A source that has moved keeps its offsets, but another source would lose its first records to them. */
-export function movedSourceWarnings(
-  before: Plan,
-  plan: Plan,
-): readonly string[] {
-  const earlier = addressStages(before);
-  return addressStages(plan).filter((
-    { stageId, role, address: { url, name } },
-  ) =>
-    role === "source" &&
-    earlier.some((each) =>
-      each.stageId === stageId && each.role === role &&
-      (each.address.url !== url || each.address.name !== name)
-    )
-  ).map(({ stageId }) =>
-    `Stage ${
-      quote(stageId)
-    } has a new address, and goes on from its offsets. If that is another source: conveyor offsets reset ${
-      hostedName(plan.config.id, stageId)
-    } --to earliest --yes`
   );
 }
 

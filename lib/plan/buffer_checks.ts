@@ -6,6 +6,7 @@ import { sourceIdsOf } from "../records/pipeline/buffer_stages.ts";
 import { ConditionCompiler } from "../records/pipeline/condition.ts";
 import { Faults } from "../records/pipeline/faults.ts";
 import type { Plan } from "./plan.ts";
+import { Ids } from "./shown_ids.ts";
 
 /** Behind a buffer, these fields of a record are those of the buffer's reader. */
 const idFields = ["source_id", "partition", "sequence"] as const;
@@ -91,13 +92,19 @@ export function bufferUpdateFaults(
   if (!bufferFaults.none) return bufferFaults.withoutValues();
   const change = layoutChange(before, after);
   if (!change || buffer!.drain && held === undefined) return [];
+  const keeps = change.startsWith("source")
+    ? '. A rename with "was" keeps them'
+    : "";
+  const drops = before.stages.some(({ facts }) => facts.holdsLog)
+    ? ", which also drops the unread changes of the replication slot"
+    : "";
   const advice = held === undefined
     ? 'first apply the present pipeline with "drain: true" on its buffer'
     : `${held}; apply again when they are delivered`;
   return [{
     field: "buffer",
     description:
-      `must be drained before ${change}: ${advice}, or discard the records with "conveyor delete --force"`,
+      `must be drained before ${change}: ${advice}, or discard the records with "conveyor delete --force"${drops}${keeps}`,
   }];
 }
 
@@ -117,5 +124,8 @@ function layoutChange(before: Plan, after: Plan): string | undefined {
   }
   const kept = sourceIdsOf(after.config);
   const gone = [...sourceIdsOf(before.config)].find((id) => !kept.has(id));
-  return gone && `source stage ${quote(gone)} is renamed or removed`;
+  return gone &&
+    `source stage ${
+      quote(Ids.showing(before.config).stage(gone))
+    } is renamed or removed`;
 }

@@ -1,13 +1,14 @@
 /** Finds the sinks that lack what a source of files or rows has read before its cursor. */
 import { StageType } from "../../proto/messages/router.ts";
-import { quote } from "../base/errors.ts";
 import { hostedName } from "../metadata/state/pipeline_outline.ts";
 import { stagesBehind } from "./edge_checks.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
+import { nameOf } from "./edits/effect.ts";
+import { changedOption, overlap, sourcesIn } from "./edits/inputs.ts";
+import { workOf } from "./edits/renames.ts";
+import { shownId } from "./shown_ids.ts";
 
-/** After an edit of one of these options, a source reads other data. */
-const inputOptions = ["query", "cursor", "path", "prefix"];
 /** These options of a source or a sink decide the columns of the rows. */
 const columnOptions = ["types", "columns", "folder_columns"];
 
@@ -19,7 +20,7 @@ export function cursorSources({ stages }: Plan): readonly PlannedStage[] {
 }
 
 /** `resumed` has the ids of the sources with a stored cursor. */
-export function editWarnings(
+export function lackWarnings(
   before: Plan,
   plan: Plan,
   resumed: ReadonlySet<string>,
@@ -29,10 +30,16 @@ export function editWarnings(
   const edited = (stage: PlannedStage, names: readonly string[]) =>
     names.find((name) => given(stage, name) !== given(earlier(stage), name));
   return cursorSources(plan).flatMap((source) => {
-    if (!resumed.has(source.id) || edited(source, inputOptions)) return [];
+    const [old, next] = [before, plan]
+      .map((each) => sourcesIn(each).find((it) => it.stage.id === source.id));
+    const goesOn = old && next && overlap(old, next) &&
+      !changedOption(old.input.selection, next.input.selection);
+    if (!resumed.has(source.id) || !goesOn) return [];
     const targets = sinksOf(before, source).map(targetOf);
     return sinksOf(plan, source).flatMap((sink) => {
-      if (!targets.includes(targetOf(sink))) {
+      const isRenamed = sinksOf(before, source)
+        .some(({ config }) => workOf(config) === workOf(sink.config));
+      if (!isRenamed && !targets.includes(targetOf(sink))) {
         return lackWarning(plan, source, sink);
       }
       const option = edited(source, columnOptions) ??
@@ -50,10 +57,10 @@ export function lackWarning(
   sink: PlannedStage,
   cause = "has a new or empty target, and lacks the earlier records",
 ): string {
-  return `Stage ${quote(sink.id)} ${cause}, because ${
-    quote(source.id)
+  return `Stage ${nameOf(sink)} ${cause}, because ${
+    nameOf(source)
   } goes on from its cursor. To send all records to all sinks again: conveyor offsets reset ${
-    hostedName(config.id, source.id)
+    hostedName(shownId(config), shownId(source.config))
   } --to earliest --yes`;
 }
 

@@ -38,19 +38,6 @@ export function creatorsOf(plan: Plan): readonly Creator[] {
   });
 }
 
-/** Names what the stages of `before` have created on their servers, and `plan` no longer uses. */
-export function unusedWarnings(before: Plan, plan: Plan): readonly string[] {
-  const warnings = before.running.stages.flatMap((
-    { facts: { creates, ifUnused } },
-  ) =>
-    creates && !plan.created.includes(creates)
-      ? `The pipeline no longer uses ${creates}` +
-        (ifUnused ? `. ${ifUnused}` : ": remove it from its server")
-      : []
-  );
-  return [...new Set(warnings)];
-}
-
 /** The sources whose records have what a mirror needs. */
 export function mirrorFeeds(plan: Plan): readonly ConnectorStage[] {
   return hostedStages(plan).filter((stage) => stage.kind === "connector")

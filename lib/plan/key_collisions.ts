@@ -58,7 +58,10 @@ export function withKeysOf(
   config: PipelineConfig,
 ): PipelineConfig {
   const stages = config.stages.map((stage) => {
-    const { ownKeys } = before?.stages.find(({ id }) => id === stage.id) ?? {};
+    // The stored form of a renamed stage has its earlier id already.
+    const ids = stage.shownId ? [stage.id] : [stage.id, stage.was];
+    const [{ ownKeys } = stage] = ids
+      .flatMap((id) => before?.stages.find((each) => each.id === id) ?? []);
     return ownKeys === undefined || stage.stageType !== StageType.Sink
       ? stage
       : { ownKeys, ...stage };

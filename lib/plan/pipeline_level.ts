@@ -27,13 +27,18 @@ const replacesByLevel = 5;
 const jsonConditionLevel = 5;
 /** The level from which routers know `address` and `auto_parallelism`. */
 const addressLevel = 6;
+/** The level from which routers know `was`. */
+const renameLevel = 7;
 
 export function pipelineLevel({ running }: Plan): number {
   const own = running.reading.letterSink ? letterSinkLevel : 0;
   const readsJson = running.pipeline?.stages
     .some(({ routes }) => readsField(routes, "json"));
+  const hasRenames = [running.config, ...running.config.stages]
+    .some(({ was, shownId }) => was ?? shownId);
   return Math.max(
     own,
+    hasRenames ? renameLevel : 0,
     readsJson ? jsonConditionLevel : 0,
     highest(running.parts.map(stageLevel)),
   );

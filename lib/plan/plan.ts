@@ -24,6 +24,7 @@ import { replaceFaults } from "./replace_checks.ts";
 import { withoutRoleFaults } from "./role_checks.ts";
 import { secretFaults, secretWarnings } from "./secret_checks.ts";
 import { snapshotFaults } from "./snapshot_checks.ts";
+import { wasFaults } from "./edits/renames.ts";
 
 /** The plan of a pipeline as a user wrote it. */
 export function planOf(written: PipelineConfig): Plan {
@@ -49,6 +50,11 @@ export class Plan {
   withStages(stages: Stage[]): Plan {
     const isSame = stages.every((each, at) => each === this.config.stages[at]);
     return isSame ? this : new Plan({ ...this.config, stages }, this.#written);
+  }
+
+  /** The same pipeline under other ids. */
+  withConfig(config: PipelineConfig): Plan {
+    return new Plan(config, this.#written);
   }
 
   /** A pipeline without an id gets one from the router. */
@@ -108,6 +114,7 @@ export class Plan {
       ...letterSinkFaults(this),
       ...secretFaults(this),
       ...addressFaults(this),
+      ...this.#written ? wasFaults(this.config) : [],
     ];
   }
 

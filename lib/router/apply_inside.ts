@@ -9,6 +9,7 @@ import { serveAttempts } from "../../clients/limits.ts";
 import type { Applied } from "../../clients/pipeline_init.ts";
 import { type FilePipeline, withLines } from "../apply/pipeline_file.ts";
 import { isUnchanged } from "../apply/unchanged.ts";
+import { shownConfig } from "../plan/shown_ids.ts";
 
 /** Warnings go to the log. */
 export async function applyInside(
@@ -38,8 +39,11 @@ async function store(
   const request = { pipelineId, config, restoredVersion: 0n };
   for (let attempt = 1;; attempt++) {
     const { pipelines } = await replicated.upToDate(context.signal);
-    const stored = pipelines.get(pipelineId);
-    if (stored && isUnchanged(configOf(stored), config)) return "unchanged";
+    const stored = pipelines.shownAs(pipelineId) ??
+      pipelines.shownAs(config.was ?? pipelineId);
+    if (stored && isUnchanged(shownConfig(configOf(stored)), config)) {
+      return "unchanged";
+    }
     const { success, error = "", warnings = [] } = stored
       ? await admin.updatePipeline({
         ...request,

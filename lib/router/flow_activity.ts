@@ -24,6 +24,7 @@ export interface OtherActivity {
   readonly sidecars: Pick<SidecarActivity, "statuses">;
   readonly letters: { readonly counts: readonly LetterCount[] };
   readonly lags: PipelineActivity["lags"];
+  readonly clusterLetters: Required<PipelineActivity>["clusterLetters"];
 }
 
 /** The flow as handlers and metrics see it. */
@@ -71,6 +72,9 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
     this.#other.sidecars.statuses(pipelineId);
 
   lags: PipelineActivity["lags"] = (signal) => this.#other.lags(signal);
+
+  clusterLetters: OtherActivity["clusterLetters"] = (id) =>
+    this.#other.clusterLetters(id);
 
   deadLetters(id: string): Record<string, bigint> {
     const sums = new Map<string, bigint>();

@@ -87,6 +87,12 @@ import { ClusterLetterHandler } from "./letters/cluster_letter_handler.ts";
 import { LetterMover, type LetterMoverParts } from "./letters/letter_mover.ts";
 import type { Presence } from "./members/presence.ts";
 import type { ClusterTraces } from "./cluster_traces.ts";
+import {
+  shownOffsets,
+  shownTails,
+  shownTraces,
+} from "./handlers/shown_calls.ts";
+import { shownLetters } from "./letters/shown_letters.ts";
 
 /** The parts that the services use. */
 export interface PublicServicesParts extends LetterMoverParts {
@@ -146,14 +152,18 @@ export class PublicServices {
       messageBytesMax,
     });
     const mover = this.mover = new LetterMover(parts);
-    this.#letters = new ClusterLetterHandler({ ...parts, own, mover });
+    this.#letters = new ClusterLetterHandler({
+      ...parts,
+      own: shownLetters(replicated.state, own),
+      mover,
+    });
   }
 
   /** The services as the dashboard of this router calls them. */
   get own(): OwnRouter {
     return {
       admin: this.#parts.admin,
-      tails: this.#parts.tails,
+      tails: shownTails(this.#parts.replicated, this.#parts.tails),
       letters: this.#letters,
       activity: (request) => this.#activity(request),
       heartbeats: (id) =>
@@ -179,11 +189,23 @@ export class PublicServices {
         sourceAdminService,
         new SourceAdminHandler(replicated, this.#parts.hosted),
       )
-      .add(historyService, new HistoryHandler(replicated))
+      .add(
+        historyService,
+        new HistoryHandler(replicated, this.#parts.admin.edits),
+      )
       .add(registryService, new RegistryHandler(replicated, leases, activity))
       .add(
         checkpointService,
-        new CheckpointHandler(replicated, flow, systemClock, sidecars, resets),
+        shownOffsets(
+          replicated,
+          new CheckpointHandler(
+            replicated,
+            flow,
+            systemClock,
+            sidecars,
+            resets,
+          ),
+        ),
       )
       .add(sidecarService, this.coordinator)
       .add(
@@ -196,8 +218,8 @@ export class PublicServices {
         }),
       )
       .add(deadLetterService, this.#letters)
-      .add(traceService, this.#parts.traces)
-      .add(tailService, this.#parts.tails)
+      .add(traceService, shownTraces(replicated.state, this.#parts.traces))
+      .add(tailService, shownTails(replicated, this.#parts.tails))
       .add(backupService, new BackupHandler(replicated, backups, caughtUp))
       .add(clusterService, this.#cluster());
     const { placement } = this.#parts;

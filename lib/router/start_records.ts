@@ -67,6 +67,9 @@ import { StateDirectory } from "./service_directory.ts";
 import { SidecarActivity } from "./sidecar_activity.ts";
 import type { StartedNode } from "./start_node.ts";
 import type { StartedParts } from "./started_parts.ts";
+import { homeOf } from "../plan/placement.ts";
+import { lettersByStage } from "./edits/letters_by_stage.ts";
+import { shownMetrics } from "./handlers/shown_calls.ts";
 
 export interface StartedRecords {
   readonly flow: Flow;
@@ -187,23 +190,30 @@ export async function startRecords(
   );
   const process = started.add(new ProcessMetrics(systemScheduler, systemClock));
   const sidecars = new SidecarActivity({ state, dial, clock: systemClock });
-  const activity = new FlowActivity(flow, directory.calls, pulls, {
-    sidecars,
-    letters,
-    lags: (signal) => clusterLags({ ...node, lags, dial }, signal),
-  }, [
-    () => process.metrics(),
-    () => pulls.metrics(),
-    () => lags.metrics(),
-    () => targets.values.metrics(),
-    () => spans?.metrics() ?? [],
-    () => [gapMetric(state)],
-    () => guard.metrics(),
-    () => letters.expiry.metrics(),
-    () => nodeMetrics(nodeId, metadata, letters),
-    () => flowMetrics(flow, targets.host.workers.backlog),
-    () => [node.histories.metric()],
-  ]);
+  const activity = new FlowActivity(
+    flow,
+    directory.calls,
+    pulls,
+    {
+      sidecars,
+      letters,
+      lags: (signal) => clusterLags({ ...node, lags, dial }, signal),
+      clusterLetters: (id) => lettersByStage({ ...node, letters, dial }, id),
+    },
+    [
+      () => process.metrics(),
+      () => pulls.metrics(),
+      () => lags.metrics(),
+      () => targets.values.metrics(),
+      () => spans?.metrics() ?? [],
+      () => [gapMetric(state)],
+      () => guard.metrics(),
+      () => letters.expiry.metrics(),
+      () => nodeMetrics(nodeId, metadata, letters),
+      () => flowMetrics(flow, targets.host.workers.backlog),
+      () => [node.histories.metric()],
+    ].map((source) => shownMetrics(state, source)),
+  );
   return {
     flow,
     pulls,
@@ -306,6 +316,12 @@ async function openTargets(
     gaps: new ReplicatedGaps(replicated),
     memoryOf: (stage: StageName) =>
       snapshot.around(new ReplicatedMemory(replicated, nodeId, stage)),
+    homeOf: ({ pipelineId, stageId }: StageName) =>
+      homeOf(
+        replicated.state.pipelines.get(pipelineId)?.homes,
+        stageId,
+        peers.members,
+      ),
     feedOf: (stage: StageName): MirrorFeed =>
       feedOf(host, replicated.state, stage),
     sinksBehind: (stage: StageName) =>

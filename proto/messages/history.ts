@@ -17,6 +17,14 @@ export interface PipelineHistoryMethods {
     response: GetVersionResponse;
     kind: "unary";
   };
+  /**
+   * What applying or deleting a pipeline would do to data. It changes nothing.
+   */
+  previewEdit: {
+    request: PreviewEditRequest;
+    response: PreviewEditResponse;
+    kind: "unary";
+  };
 }
 
 /** Requests the changes of a pipeline. */
@@ -63,4 +71,21 @@ export interface GetVersionResponse {
   version: bigint;
   /** The pipeline as it was applied. */
   config?: PipelineConfig | undefined;
+}
+
+/** Asks what a change would do to data. */
+export interface PreviewEditRequest {
+  /** The pipeline to apply; absent: the change is a deletion. */
+  config?: PipelineConfig | undefined;
+  /** Id of the pipeline to delete. */
+  pipelineId: string;
+}
+
+/** What a change would do to data. */
+export interface PreviewEditResponse {
+  /**
+   * What is read again, what is never read, and which state is left behind.
+   * Empty if it touches no data.
+   */
+  effects: string[];
 }

@@ -144,6 +144,16 @@ export interface PipelineConfig {
    * are in memory only.
    */
   buffer?: ConnectorConfig | undefined;
+  /**
+   * The earlier id of a renamed pipeline. The pipeline keeps its state and its
+   * idempotency keys.
+   */
+  was?: string | undefined;
+  /**
+   * Only routers set it. They store a renamed pipeline under its first id, with
+   * the present id here.
+   */
+  shownId?: string | undefined;
 }
 
 /** A step of a pipeline. */
@@ -206,6 +216,16 @@ export interface Stage {
    * place of parallelism.
    */
   autoParallelism?: boolean | undefined;
+  /**
+   * The earlier id of a renamed stage. The stage keeps its position, its state
+   * and its idempotency keys.
+   */
+  was?: string | undefined;
+  /**
+   * Only routers set it. They store a renamed stage under its first id, with
+   * the present id here.
+   */
+  shownId?: string | undefined;
   /**
    * A connector that the router hosts. It is a source if no edge leads to it.
    * Otherwise it is a lookup if the stage has `lookup`, and else a sink.

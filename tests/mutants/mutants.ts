@@ -4,6 +4,7 @@
  */
 import { connectorMutants } from "./connectors.ts";
 import { diskMutants } from "./disks.ts";
+import { editMutants } from "./edits.ts";
 import { handoverMutants } from "./handover.ts";
 import { keptMutants } from "./kept.ts";
 import { leakMutants } from "./leaks.ts";
@@ -27,6 +28,7 @@ export const mutants: readonly Mutant[] = [
   ...replicaMutants,
   ...handoverMutants,
   ...keptMutants,
+  ...editMutants,
   ...leakMutants,
   ...connectorMutants,
   ...mirrorMutants,

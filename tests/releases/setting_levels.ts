@@ -106,6 +106,8 @@ const laterFields: Readonly<Record<string, object>> = {
     addressFields.map((field) => [field, { address: { url: "https://a" } }]),
   ),
   "Stage.autoParallelism": { autoParallelism: true },
+  "Stage.was": { was: "a" },
+  "Stage.shownId": { shownId: "a" },
   "Stage.routers": { routers: [1] },
   "Stage.replacesBy": { replacesBy: ["key"] },
   "Stage.ownKeys": { ownKeys: true },
@@ -121,6 +123,8 @@ const laterFields: Readonly<Record<string, object>> = {
 };
 /** The same for the fields outside of stages. */
 const laterOfPipeline: Readonly<Record<string, object>> = {
+  "PipelineConfig.was": { was: "a" },
+  "PipelineConfig.shownId": { shownId: "a" },
   "DeadLetterPolicy.connector": { deadLetter: { connector: { name: "log" } } },
 };
 

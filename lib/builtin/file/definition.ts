@@ -73,6 +73,7 @@ import { bulkBatch } from "../../connector/sink/bulk_batch.ts";
 import { filesWords } from "./cursor_words.ts";
 import { baseFolder, filesBelow, isPathPattern } from "./path_pattern.ts";
 import { isStandardInput, isUrl } from "./stream_path.ts";
+import { pathInput } from "./input.ts";
 
 const multiline = group(
   {
@@ -350,6 +351,7 @@ function sourceFacts(options: FileSourceOptions): Facts {
     // A rotated file has another name in the same folder. The file can be a link to another folder.
     uses: { paths: [baseFolder(path), path, when_done?.move_to ?? []].flat() },
     files: { folder: baseFolder(path), path },
+    input: pathInput(options),
     reads: {
       servers,
       loopWith: ({ name }) =>

@@ -19,6 +19,7 @@ const source: Spec<PollOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: ({ network: { hosts } }) => ({
     uses: { hosts },
+    input: { servers: [], kind: "data", names: [] },
     keysFrom: "stage and content",
     // A poll can confirm or remove what it returns, and a reread would give new records to one stage only.
     forgetsSettled: true,

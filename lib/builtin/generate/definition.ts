@@ -64,6 +64,7 @@ export const generateSource: Spec<GenerateOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: ({ count, template, key }) => ({
     gives: isJson(filledIn(template, () => "1")) ? "data" : "text",
+    input: { servers: [], kind: "sequence", names: [] },
     lacksKeys: key === "",
     endless: count === Infinity ? 'it has no "count"' : undefined,
   }),

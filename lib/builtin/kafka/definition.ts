@@ -58,6 +58,7 @@ import { startMsOf, startTimeRule } from "../../connector/source/start_time.ts";
 import { deleteRule, messageTime } from "./message_options.ts";
 import type { Throttle } from "./throttle.ts";
 import { isTopic, readsTopic, topicNaming, topicRule } from "./topic_names.ts";
+import type { Input } from "../../connector/input.ts";
 
 const pattern = text(
   'must be a topic, or a pattern such as "orders.*"',
@@ -311,6 +312,7 @@ export const kafkaSource: Spec<SourceOptions> = {
     ...options.topics
       ? { subjectMetadata: "kafka.topic" }
       : { subjectStart: options.topic },
+    input: inputOf(options),
     readsPart: options.group &&
       'goes on at the offsets of its consumer group. Remove "group"',
     reads: {
@@ -351,6 +353,23 @@ function uses(options: TopicOptions & SchemaOptions): Uses {
     hosts: [...brokers, ...oauthHosts(oauth), ...hosts],
     paths,
   });
+}
+
+function inputOf(options: SourceOptions): Input {
+  const { brokers, topic, topics, exclude = [], group, since } = options;
+  return {
+    servers: brokers.map(serverAt),
+    kind: "topic",
+    names: topics ?? [topic],
+    excluded: topics && exclude,
+    start: {
+      since: Number.isFinite(since)
+        ? new Date(since!).toISOString()
+        : undefined,
+      group,
+    },
+    keeper: group && `consumer group "${group}"`,
+  };
 }
 
 /** A template is tried with its placeholders as text, which only a `*` matches. */

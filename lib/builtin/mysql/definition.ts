@@ -21,6 +21,7 @@ import {
   excludeField,
   queryFacts,
   queryFields,
+  queryInput,
   queryWords,
   selectConflict,
 } from "../../sql/query/options.ts";
@@ -121,7 +122,11 @@ export const mysqlSource: Spec<SourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options, stage) =>
     "query" in options
-      ? { ...serverFacts(options), ...queryFacts(options, true) }
+      ? {
+        ...serverFacts(options),
+        ...queryFacts(options, true),
+        input: queryInput(options, [placeOf(options.url)]),
+      }
       : changeSource.facts!(options, stage),
   words: (cursor) => queryWords(cursor) ?? changeSource.words!(cursor),
 };

@@ -56,6 +56,14 @@ export const mysqlSource: Spec<SourceOptions> = {
         !matcherOf(options.exclude, "exact")(...name.split(".")) &&
         loopBy("table", name, false),
     },
+    input: {
+      servers: [placeOf(options.url)],
+      kind: "table",
+      names: options.tables,
+      excluded: options.exclude,
+      isLog: true,
+      startsAtEnd: !options.existing_rows,
+    },
     gives: "data",
     feedsMirror: options.existing_rows,
     startsAtFirstRead: true,

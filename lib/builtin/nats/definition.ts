@@ -40,6 +40,7 @@ import {
   withSchemaUses,
 } from "../../connector/schemas/options.ts";
 import { natsSubjectCharsMax } from "./limits.ts";
+import { serverAt } from "../../connector/place.ts";
 
 /** The options that `nats` shares with the durable buffer. */
 export const connectionFields = {
@@ -164,6 +165,16 @@ export const natsSource: Spec<NatsSourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options) => ({
     uses: withSchemaUses(options, { hosts: options.servers }),
+    input: {
+      servers: options.servers.map(serverAt),
+      kind: "stream",
+      names: [
+        options.subject === ">"
+          ? options.stream
+          : `${options.stream}/${options.subject.replace(">", "*")}`,
+      ],
+      selection: { subject: options.subject },
+    },
     lacksKeys: true,
     ...isSubject(options.subject) && { subjectStart: options.subject },
   }),

@@ -39,6 +39,7 @@ import {
   queryConflict,
   queryFacts,
   queryFields,
+  queryInput,
   queryWords,
   selects,
 } from "../../sql/query/options.ts";
@@ -57,6 +58,7 @@ import {
 import { addressOf, type LoginPlan, loginPlanOf } from "./login/login_plan.ts";
 import { fittingFacts } from "./mirror/fitting.ts";
 import { targetFields } from "./mirror/options.ts";
+import type { Input } from "../../connector/input.ts";
 
 /** Routers before level 4 take only one host in its usual place, and send these parameters to the server. */
 const urlOfLevel4 =
@@ -276,11 +278,16 @@ export const postgresSource: Spec<SourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options, stage) =>
     selects(options)
-      ? { ...serverFacts(options), ...queryFacts(options, true) }
+      ? {
+        ...serverFacts(options),
+        ...queryFacts(options, true),
+        input: queryInput(options, databasesOf(options.url)),
+      }
       : ({
         ...serverFacts(options),
         creates: `replication slot "${slotOf(options, stage)}"`,
         ifUnused: unusedSlotAdvice(slotOf(options, stage)),
+        input: changesInput(options, stage),
         holdsLog: true,
         forgetsSettled: true,
         reads: {
@@ -340,7 +347,22 @@ export function slotOf(
 }
 
 export function unusedSlotAdvice(slot: string): string {
-  return `It keeps all WAL. If nothing needs it, run: select pg_drop_replication_slot('${slot}')`;
+  return `It keeps all WAL, and its unread changes are lost when it is dropped. If nothing needs it, run: select pg_drop_replication_slot('${slot}')`;
+}
+
+function changesInput(options: SourceOptions, stage: StageName): Input {
+  const { url, tables = ["*.*"], exclude, existing_rows } = options;
+  const withSchema = (name: string) =>
+    name.includes(".") ? name : `public.${name}`;
+  return {
+    servers: databasesOf(url),
+    kind: "table",
+    names: tables.map(withSchema),
+    excluded: exclude?.map(withSchema),
+    isLog: true,
+    startsAtEnd: !existing_rows,
+    keeper: `replication slot "${slotOf(options, stage)}"`,
+  };
 }
 
 /** Undefined for a text that becomes a URL only with its secrets. */

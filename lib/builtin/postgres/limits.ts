@@ -137,3 +137,6 @@ export const postgresRangePauseMs = 2;
 export const postgresSpareConnections = 3;
 /** Time for which the sink of a snapshot may take nothing. Then the further connections close for a while. */
 export const postgresSinkStallMs = 3_000;
+/** The messages of a slot that are decoded to count its unread changes, and the time for that. */
+export const postgresPeekMessages = 10_000;
+export const postgresPeekTimeoutMs = 4_000;

@@ -85,6 +85,7 @@ import {
   replicationDefaults,
 } from "./changes/settings.ts";
 import { WalStream } from "./wire/wal_stream.ts";
+import { unreadChanges } from "./changes/unread.ts";
 
 const selecting = selectDriver<SourceOptions>((options, { log }) =>
   postgresDialect(options, log)
@@ -114,6 +115,7 @@ export const driver: SourceDriver<SourceOptions> = {
     return new PostgresSourceInspector(...request, mirrorText);
   },
   exists: hasSlot,
+  unread: unreadChanges,
   remove: removeSlot,
 };
 

@@ -127,6 +127,11 @@ export const redisSource: Spec<RedisSourceOptions> = {
     creates: `consumer group "${
       groupPrefix(stage)
     }…" of Redis stream "${options.stream}"`,
+    input: {
+      servers: [serverOf(options.url, redisPort), ...options.nodes ?? []],
+      kind: "stream",
+      names: [options.stream],
+    },
     reads: {
       servers: [serverOf(options.url, redisPort)],
       loopWith: ({ name }) => name === options.stream && loopBy("stream", name),

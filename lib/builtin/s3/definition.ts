@@ -81,6 +81,7 @@ import { bulkBatch } from "../../connector/sink/bulk_batch.ts";
 import { sinkFormat } from "../file/definition.ts";
 import { selectionOf } from "./key_selection.ts";
 import { uploadPartBytesMax, uploadPartBytesMin } from "./limits.ts";
+import type { Input } from "../../connector/input.ts";
 
 const bucketFields = {
   bucket: required(
@@ -358,6 +359,7 @@ export const s3Source: Spec<S3SourceOptions> = {
     ...setFacts(options),
     ...blockFacts(options),
     uses: uses(options),
+    input: options.tables ? undefined : inputOf(options),
     reads: {
       servers: [serverOf(bucketUrl(options))],
       loopWith: (written) => loopWith(options, written),
@@ -377,6 +379,16 @@ export const s3: Connector = {
   sink: s3Sink,
   peek: {},
 };
+
+function inputOf(options: S3SourceOptions): Input {
+  const { bucket, path, prefix, suffix } = options;
+  return {
+    servers: [serverOf(bucketUrl(options))],
+    kind: "path",
+    names: [`${bucket}/${path?.replace(/\/$/, "") ?? `${prefix}*${suffix}`}`],
+    selection: { path, prefix, suffix },
+  };
+}
 
 function loopWith(
   options: S3SourceOptions,

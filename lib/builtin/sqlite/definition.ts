@@ -23,6 +23,7 @@ import {
   excludeField,
   queryFacts,
   queryFields,
+  queryInput,
   queryWords,
   selectConflict,
 } from "../../sql/query/options.ts";
@@ -72,7 +73,11 @@ export const sqliteSource: Spec<SourceOptions> = {
   options: since(4, sourceOptions),
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
-  facts: (options) => ({ ...fileFacts(options), ...queryFacts(options) }),
+  facts: (options) => ({
+    ...fileFacts(options),
+    ...queryFacts(options),
+    input: queryInput(options, [resolve(options.path)]),
+  }),
   words: queryWords,
 };
 

@@ -35,9 +35,13 @@ export const pipelineCommands: readonly Command[] = [
       },
       {
         name: "dry-run",
-        help: "only check the files and load their functions; needs no router",
+        help:
+          "only check the files and load their functions; needs no router, but asks a named one about the effects on data",
       },
-      { name: "diff", help: "only show what would change" },
+      {
+        name: "diff",
+        help: "only show what would change, and its effects on data",
+      },
       { name: "prune", help: "remove all pipelines that are not in the files" },
       { name: "yes", help: "prune without asking" },
     ],

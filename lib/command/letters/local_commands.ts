@@ -8,6 +8,7 @@ import { endSignal, requireEnd, store, waitOf } from "../once/local_job.ts";
 import { findingsOf } from "../once/run_findings.ts";
 import { chosen, chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
 import { LocalLetters } from "./local_letters.ts";
+import { shownId } from "../../plan/shown_ids.ts";
 
 /** Runs `replay` as `once` runs a pipeline: it ends if a server stays away, and the sinks finish their work. */
 export async function replayLocally(
@@ -50,7 +51,7 @@ export async function exportLetters(call: Call): Promise<void> {
   }
   const { records } = await session.local();
   const plans = hostedPlans(records.state.pipelines.list())
-    .map((plan) => ({ plan, id: plan.config.id }));
+    .map((plan) => ({ plan, id: shownId(plan.config) }));
   const { plan, id: pipelineId } = chosen(flags, "pipeline", plans);
   await new LocalLetters(records, plan).save(path);
   const { count } = await records.letters.stats({ pipelineId });

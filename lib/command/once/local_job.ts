@@ -16,6 +16,7 @@ import { onceWaitMs } from "../../../clients/limits.ts";
 import type { Call } from "../command.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { applied } from "../../apply/applied.ts";
+import { Ids } from "../../plan/shown_ids.ts";
 
 /** Throws InvalidArgument if the pipeline cannot run once. */
 export function requireEnd(
@@ -44,11 +45,12 @@ export async function store(
         onWarning: (warning) => warnings.add(warning),
       },
     );
-    const plan = storedPlan(records.state.pipelines.get(config.id)!);
+    const plan = storedPlan(records.state.pipelines.shownAs(config.id)!);
     // The run itself reports a stage that cannot work.
     const found = outcome === "unchanged" &&
       await records.hosted.check(plan, { plan }).catch(() => undefined);
-    for (const warning of found ? found.warnings : []) warnings.add(warning);
+    const { text } = Ids.showing(plan.config);
+    for (const each of found ? found.warnings : []) warnings.add(text(each));
     await records.supervisor.caughtUp();
     return plan;
   } finally {

@@ -5,6 +5,7 @@ import type { Flags } from "../../cli/flags.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { routerCommand } from "../../base/released_texts.ts";
 import { shellWord } from "../../base/option_words.ts";
+import { shownId } from "../../plan/shown_ids.ts";
 
 export interface Run {
   readonly plan: Plan;
@@ -28,7 +29,7 @@ export function letterSteps(
     ...[...given("data-dir"), ...flagWords("replay", file)],
   ];
   const place = [
-    ...flagWords("pipeline", plan.config.id),
+    ...flagWords("pipeline", shownId(plan.config)),
     ...given("data-dir"),
   ];
   const hasDirectory = flags.text("data-dir") !== undefined;
@@ -55,7 +56,7 @@ export function letterSteps(
 export function gapSteps({ plan, flags }: Run): readonly string[] {
   const place = flagWords("data-dir", flags.text("data-dir"));
   if (place.length === 0) return [];
-  const id = shellWord(plan.config.id);
+  const id = shellWord(shownId(plan.config));
   return [step("accept the loss", "gaps accept", id, ...place)];
 }
 

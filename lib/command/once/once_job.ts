@@ -29,6 +29,7 @@ import { requireNoWaits } from "../../once/waiting_tables.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 import type { OwnStages } from "./own_stages.ts";
 import { RunWarnings } from "./run_warnings.ts";
+import { firstPlan } from "../../plan/edits/renames.ts";
 
 /** It brings all services of a router, which a plain run does not load. */
 const replayModule = new URL("./once_replay.ts", import.meta.url);
@@ -74,7 +75,9 @@ export async function runJob(
     ...sources.map(({ sourceId }) => sourceId),
     ...instances?.keys() ?? [],
   ]);
-  const tables = new ReplacedTables(written);
+  // Replaced tables and borrowed places belong to a run without earlier state.
+  const first = firstPlan(written);
+  const tables = new ReplacedTables(first);
   const partial = replayed !== undefined
     ? replayFaults(written)
     : givenDir !== undefined
@@ -101,7 +104,7 @@ export async function runJob(
       dataDir: dataDir ?? await temporaryFolder(stack, borrowed),
       creates: true,
       isTemporary: dataDir === undefined,
-      reads: replayed === undefined ? config.id : undefined,
+      reads: replayed === undefined ? config : undefined,
       // Another sink would silently lack the rest.
       endsWithOutput: !options.own && config.stages
             .filter(({ stageType }) => stageType === StageType.Sink).length ===
@@ -112,7 +115,7 @@ export async function runJob(
     }),
   );
   if (isBorrowing) {
-    const places = new BorrowedPlaces(written, router.records.host);
+    const places = new BorrowedPlaces(first, router.records.host);
     await places.requireFree(options);
     borrowed.push(...places.names);
     stack.defer(async () => {
@@ -138,7 +141,7 @@ export async function runJob(
   const file = replayed === undefined
     ? undefined
     : await letters.load(replayed, dataDir !== undefined);
-  if (file) router.records.menders.set(config.id, file.mend);
+  if (file) router.records.menders.set(plan.config.id, file.mend);
   if (file?.skipped) {
     warnings.add(
       `Lines skipped, because their dead letters were replayed or discarded before: ${file.skipped}`,
@@ -175,7 +178,7 @@ export async function runJob(
     gaps: await gaps(),
     tables: tables.results,
     copied: [...router.records.host.local!.written.values()],
-    atSource: announcedType(storedTypes(router.records.state, config.id)),
+    atSource: announcedType(storedTypes(router.records.state, plan.config.id)),
     letters,
     warnings,
     failure,

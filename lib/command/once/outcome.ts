@@ -16,6 +16,7 @@ import type { LocalLetters } from "../letters/local_letters.ts";
 import { onDirectory } from "./next_steps.ts";
 import { findingsOf } from "./run_findings.ts";
 import type { RunWarnings } from "./run_warnings.ts";
+import { Ids, shownConfig } from "../../plan/shown_ids.ts";
 
 interface EndedRun {
   readonly plan: Plan;
@@ -54,7 +55,12 @@ export interface Outcome extends
 
 export async function outcomeOf(run: EndedRun): Promise<Outcome> {
   const { plan, counts, dataDir, readsAll, tables, warnings, failure } = run;
-  const found = findingsOf(plan, run.stages, counts, readsAll && !failure);
+  const ids = Ids.showing(plan.config);
+  const shown = ids.areSame ? plan : plan.withConfig(shownConfig(plan.config));
+  const stages = new Map(
+    run.stages.entries().map(([id, report]) => [ids.stage(id), report]),
+  );
+  const found = findingsOf(shown, stages, counts, readsAll && !failure);
   for (const text of found.warnings) warnings.add(text);
   let { written } = counts;
   // This error says itself that nothing was changed.
@@ -79,7 +85,7 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
     problems.push({ message, ...problem });
   }
   const result: OnceResult = {
-    pipeline_id: plan.config.id,
+    pipeline_id: ids.pipelineId,
     finished: failure === undefined,
     ...counts,
     written,
@@ -97,7 +103,8 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
         way_out: onDirectory(dataDir, wayOut),
       }))
     ),
-    ...tables.length > 0 && { replace: tables },
+    ...tables.length > 0 &&
+      { replace: tables.map((it) => ({ ...it, stage: ids.stage(it.stage) })) },
     ...isSaved && { refused_file: await run.letters.save() },
     ...failure !== undefined && { error: messageOf(failure) },
   };
@@ -105,10 +112,14 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
 }
 
 async function surveyOf({ plan, letters }: EndedRun) {
-  const reasons = new LetterReasons();
+  const reasons = new LetterReasons(), ids = Ids.showing(plan.config);
   let mayStartLate = false;
   for await (const letter of letters.list()) {
-    reasons.add({ ...letter, record: recordCodec.decode(letter.record) });
+    reasons.add({
+      ...letter,
+      stageId: ids.stage(letter.stageId),
+      record: recordCodec.decode(letter.record),
+    });
     mayStartLate ||= !!letter.sourceRecord && !hasOneWay(plan, letter);
   }
   return { reasons, mayStartLate };

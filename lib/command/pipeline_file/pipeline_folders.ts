@@ -6,13 +6,14 @@ import { systemReasonOf } from "../../base/platform.ts";
 import { requirePermissions } from "../../apply/require_permissions.ts";
 import { type FilePipeline, loadPipelines } from "../../apply/pipeline_file.ts";
 import type { RequireGrant } from "../../apply/setting_references.ts";
+import { renamesFirst } from "../../apply/rename_order.ts";
 
 /** Hidden names include the copies that Kubernetes keeps beside the files of a ConfigMap. */
 const otherNames = /^\.|^node_modules$|^conveyor\.ya?ml$/;
 /** The end of the name of a file with cases for `test`. */
 export const casesSuffix = /\.test(\.ya?ml)$/;
 
-/** All pipelines at `paths`, in order. One error lists the faults of all files. */
+/** All pipelines at `paths`, in the order to apply them. One error lists the faults of all files. */
 export async function pipelinesIn(
   paths: readonly string[],
   read: (path: string) => Promise<string>,
@@ -39,7 +40,7 @@ export async function pipelinesIn(
       errors.push(error);
     }
   }
-  if (errors.length === 0) return all;
+  if (errors.length === 0) return renamesFirst(all);
   const text = errors.map(({ message }) => message).join("\n");
   throw new ConveyorError(errors[0]!.code, text, { cause: errors[0] });
 }

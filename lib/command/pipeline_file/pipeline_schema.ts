@@ -55,6 +55,8 @@ function messageSchema(type: Type, definitions: Definitions): JsonSchema {
   // Editors do not suggest patterns, so they offer each field in one spelling.
   const patternProperties: Definitions = {};
   for (const field of type.fields) {
+    // Only routers set it.
+    if (field.name === "shownId") continue;
     const name = fieldName(field.name);
     const own = orNull(fieldSchema(field, definitions));
     properties[name] = own;

@@ -17,6 +17,8 @@ import { noteMissingServices } from "./missing_services.ts";
 import { lineDiff } from "./line_diff.ts";
 import { changeOptions } from "./pipelines.ts";
 import { confirmPrune, listPruned, prune } from "./prune.ts";
+import { noteEffects } from "./preview.ts";
+import { requireFreeId } from "../../apply/rename_order.ts";
 
 /** If any pipeline of any file is invalid, none is applied. */
 export async function apply(call: Call): Promise<void> {
@@ -34,13 +36,21 @@ export async function apply(call: Call): Promise<void> {
   const paths = [...flags.texts("file"), ...words as readonly string[]];
   const pipelines = await pipelinesIn(paths, call.read);
   if (isDry) await dryRun(call, pipelines);
+  const configs = pipelines.map(({ config }) => config);
+  if (isDry && !isDiff && (isPrune || call.session.namesRouter)) {
+    await noteEffects(call, configs.map((config) => ({ config })));
+  }
   if (isDry && !isDiff && !isPrune) return;
 
   await using admin = await call.session.admin();
-  const configs = pipelines.map(({ config }) => config);
   if (isDiff) await showDiff(call, admin, configs);
   const pruned = isPrune ? await listPruned(call, admin, configs) : [];
+  await noteEffects(call, pruned.map((pipelineId) => ({ pipelineId })));
   if (isDry || isDiff) return;
+  // A pruned pipeline may only have a new id, which the operator must hear before the question.
+  if (pruned.length > 0 && !flags.isSet("yes")) {
+    await noteEffects(call, configs.map((config) => ({ config })));
+  }
   if (pruned.length > 0) await confirmPrune(call);
   const accepted = await applyAll(call, admin, pipelines);
   if (accepted.length === pipelines.length) await prune(call, admin, pruned);
@@ -51,19 +61,25 @@ export async function apply(call: Call): Promise<void> {
 }
 
 async function showDiff(
-  { say }: Call,
+  call: Call,
   admin: AdminClient,
   configs: readonly PipelineConfig[],
 ): Promise<void> {
+  const changed: PipelineConfig[] = [], renamed = new Set<string>();
+  const present = async (id: string | undefined) =>
+    id && !renamed.has(id) ? (await admin.getPipeline(id))?.config : undefined;
   for (const config of configs) {
-    const stored = (await admin.getPipeline(config.id))?.config;
+    const stored = await present(config.id) ?? await present(config.was);
+    if (stored && stored.id !== config.id) renamed.add(stored.id);
     const before = stored ? escaped(textOf(stored)) : "";
     const lines = lineDiff(before, escaped(textOf(withKeysOf(stored, config))));
     const outcome = lines.length === 0
       ? "unchanged"
       : `would be ${stored ? "updated" : "created"}`;
-    say([`pipeline "${config.id}" ${outcome}`, ...lines].join("\n"));
+    call.say([`pipeline "${config.id}" ${outcome}`, ...lines].join("\n"));
+    if (lines.length > 0 && !renamed.has(config.id)) changed.push(config);
   }
+  await noteEffects(call, changed.map((config) => ({ config })));
 }
 
 /** Returns the pipelines that the router has accepted. */
@@ -72,11 +88,12 @@ async function applyAll(
   admin: AdminClient,
   pipelines: readonly FilePipeline[],
 ): Promise<readonly PipelineConfig[]> {
-  const accepted: PipelineConfig[] = [];
+  const accepted: PipelineConfig[] = [], refused: PipelineConfig[] = [];
   const plans = plansOnce(admin);
   for (const pipeline of pipelines) {
     const { config } = pipeline, { id, enabled } = config;
     try {
+      requireFreeId(config, refused);
       const outcome = await applied(
         admin,
         pipeline,
@@ -91,6 +108,7 @@ async function applyAll(
       const error = asConveyorError(thrown);
       // Without a router, the other pipelines would fail in the same way.
       if (error.code === Code.Unavailable) throw error;
+      refused.push(config);
       call.fail(error);
     }
   }

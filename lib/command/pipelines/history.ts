@@ -49,8 +49,12 @@ export async function rollback(call: Call): Promise<void> {
   await using history = await call.session.history();
   const earlier = await history.version(id, version);
   const now = await history.restore(id, earlier, changeOptions(call));
+  const { id: earlierId } = earlier.config!;
+  const renamed = earlierId === id
+    ? ""
+    : `, with its earlier id "${earlierId}"`;
   call.say(
-    `pipeline "${id}" rolled back to version ${earlier.version}, as version ${now}${
+    `pipeline "${id}" rolled back to version ${earlier.version}, as version ${now}${renamed}${
       earlier.config!.enabled ? "" : ", and is disabled"
     }`,
   );

@@ -11,6 +11,7 @@ import { writeForm } from "../../../clients/forms/write_form.ts";
 import type { ChangePipelineOptions } from "../../../clients/pipeline_init.ts";
 import type { Call } from "../command.ts";
 import { pipelineType, saysAll } from "../../apply/pipeline_file.ts";
+import { noteEffects } from "./preview.ts";
 
 export async function list(call: Call): Promise<void> {
   await using admin = await call.session.admin();
@@ -29,8 +30,9 @@ export async function remove(call: Call): Promise<void> {
   await found(
     id,
     admin.deletePipeline(id, call.flags.isSet("force"), changeOptions(call)),
-  ).catch((error) => {
+  ).catch(async (error) => {
     if (!error.message.includes(answers.isEnabled)) throw error;
+    await noteEffects(call, [{ pipelineId: id }]);
     throw new ConveyorError(
       error.code,
       `Cannot delete pipeline "${id}": it is enabled. First run "conveyor disable ${id} --drain", or add --force`,

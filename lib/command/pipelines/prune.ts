@@ -7,6 +7,7 @@ import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient } from "../../apply/admin_client.ts";
 import type { Call } from "../command.ts";
 import { changeOptions, drain } from "./pipelines.ts";
+import { firstPlan } from "../../plan/edits/renames.ts";
 
 /** Lists the stored pipelines that are not `wanted`, with what goes with them. Returns their ids. */
 export async function listPruned(
@@ -14,8 +15,11 @@ export async function listPruned(
   admin: AdminClient,
   wanted: readonly PipelineConfig[],
 ): Promise<readonly string[]> {
-  const ids = new Set(wanted.map(({ id }) => id));
   const stored = await admin.listPipelines(true);
+  const present = new Set(stored.map(({ id }) => id));
+  const ids = new Set(
+    wanted.flatMap(({ id, was }) => was && !present.has(id) ? [id, was] : [id]),
+  );
   const pruned = stored.filter(({ id }) => !ids.has(id));
   const users = new Map(
     wanted.flatMap((config) =>
@@ -23,14 +27,14 @@ export async function listPruned(
     ),
   );
   for (const config of pruned) {
-    const created = new Plan(config).created;
+    const created = firstPlan(new Plan(config)).created;
     const shared = created.find((each) => users.has(each));
     if (shared !== undefined) {
       throw new ConveyorError(
         Code.FailedPrecondition,
         `Cannot prune pipeline "${config.id}": that removes ${shared}, which pipeline "${
           users.get(shared)
-        }" names too; change the name there, or run "delete ${config.id}" first`,
+        }" names too; add "was: ${config.id}" there if that is a rename, change the name there, or run "delete ${config.id}" first, which drops its unread data`,
       );
     }
     const also = created.length > 0 ? `, with ${created.join(" and ")}` : "";

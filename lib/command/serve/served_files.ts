@@ -30,6 +30,8 @@ import { isUnchanged } from "../../apply/unchanged.ts";
 import { applyInside } from "../../router/apply_inside.ts";
 import { filesStamp } from "./files_stamp.ts";
 import { grantAdvice } from "./grant_advice.ts";
+import { outlineOf } from "../../metadata/state/pipeline_outline.ts";
+import { requireFreeId } from "../../apply/rename_order.ts";
 
 const hasHangup = Deno.build.os !== "windows";
 
@@ -158,6 +160,7 @@ export class ServedFiles implements FilesState {
         const { config, plan } = pipeline, last = this.#applied.get(config.id);
         try {
           if (!stamp || !last || !isUnchanged(last, config)) {
+            requireFreeId(config, refused.map((each) => each.config));
             await applyInside(parts, pipeline, this.#context);
           }
           applied.set(config.id, config);
@@ -172,7 +175,8 @@ export class ServedFiles implements FilesState {
       if (advice) errors.push(new ConveyorError(Code.PermissionDenied, advice));
       const ids = new Set(pipelines.map(({ config }) => config.id));
       const others = parts.replicated.state.pipelines.list()
-        .map(({ pipelineId }) => pipelineId).filter((id) => !ids.has(id));
+        .map((each) => outlineOf(each).shownId ?? each.pipelineId)
+        .filter((id) => !ids.has(id));
       if (others.length > 0 && !(stamp && errors.length > 0)) {
         log.warn(
           'Pipelines without a file stay: "apply --prune" removes them',

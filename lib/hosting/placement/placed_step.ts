@@ -1,6 +1,6 @@
 /** Runs a step of an operator's command on a router that can run the stage, and if possible on this one. */
 import { placementService } from "../../../proto/services.ts";
-import { Code, hasCode } from "../../base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import type { DriverCalls } from "../worker/worker_calls.ts";
 import { isNamedFor, placingOf } from "../../plan/placement.ts";
 import type { Plan } from "../../plan/plan.ts";
@@ -15,10 +15,17 @@ export const placedSteps = [
   "update",
   "kept",
   "holds",
+  "unread",
   "remove",
   "recopy",
   "findTime",
 ] as const;
+
+/** The stage of the plan whose routers run a step. With `home`, the step needs their files. */
+interface StepPlace {
+  readonly stageId: string;
+  readonly home?: readonly number[] | undefined;
+}
 
 export async function placedStep<Name extends typeof placedSteps[number]>(
   host: ConnectorHost,
@@ -27,11 +34,13 @@ export async function placedStep<Name extends typeof placedSteps[number]>(
   step: Name,
   argument?: Parameters<DriverCalls[Name]>[0],
   timeoutMs = connectorStepMs,
+  { stageId, home }: StepPlace = stage,
 ): Promise<Awaited<ReturnType<DriverCalls[Name]>>> {
-  const placing = placingOf(plan, stage.stageId, host.peers?.history);
-  const others = host.peers?.live.filter((id) => isNamedFor(placing, id)) ?? [];
+  const placing = placingOf(plan, stageId, host.peers?.history);
+  const mayRun = (id: number) => home?.includes(id) ?? isNamedFor(placing, id);
+  const others = host.peers?.live.filter(mayRun) ?? [];
   const isUnable = others.length > 0 &&
-    (!isNamedFor(placing, host.nodeId) || await lackOf(stage, host));
+    (!mayRun(host.nodeId) || await lackOf(stage, host));
   for (const nodeId of isUnable ? others : []) {
     try {
       const { result } = await host.peers!.call(
@@ -50,6 +59,10 @@ export async function placedStep<Name extends typeof placedSteps[number]>(
       // That router lacks something too, or has an earlier version.
       if (!hasCode(error, Code.Unimplemented)) throw error;
     }
+  }
+  if (home && !mayRun(host.nodeId)) {
+    const reason = "No router with the files of the stage answers";
+    throw new ConveyorError(Code.Unavailable, reason);
   }
   return await runStep(host, stage, step, argument, timeoutMs);
 }

@@ -14,18 +14,15 @@ import { log } from "../../base/log.ts";
 import type { Recopy } from "../../connector/contract.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { recopyWayOut } from "../../mirror/options.ts";
-import { movedSourceWarnings } from "../../plan/address_checks.ts";
 import {
   bufferUpdateFaults,
   needsEmptyBuffer,
 } from "../../plan/buffer_checks.ts";
-import { editWarnings } from "../../plan/cursor_checks.ts";
 import {
   awaitedSources,
   creatorsOf,
   hostedStages,
   mirrorFeeds,
-  unusedWarnings,
 } from "../../plan/hosted_stages.ts";
 import { keyWarnings } from "../../plan/key_collisions.ts";
 import { mirrorSource } from "../../plan/mirror_paths.ts";
@@ -44,45 +41,41 @@ import { acceptGaps, recopy } from "./mirror_copies.ts";
 import type { PipelineControl } from "./cutover_pipeline.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
-import { resumedSources } from "./replicated_cursors.ts";
+import { SourceProbes } from "./source_probes.ts";
 
 export class HostedLifecycle {
   readonly gaps: ConnectorHost["gaps"];
   readonly bounds: HostedBounds;
+  readonly probes: SourceProbes;
   readonly #host: ConnectorHost;
   #verifyRuns = 0;
 
   constructor(host: ConnectorHost, bounds: HostedBounds = defaultBounds) {
     this.bounds = bounds;
     this.gaps = host.gaps;
+    this.probes = new SourceProbes(host);
     this.#host = host;
   }
 
   /** Checks a valid pipeline against its servers, on every router. */
   async check(plan: Plan, replaced?: Replaced): Promise<Findings> {
     const found = await checkOnAllRouters(plan, replaced, this.#host);
-    const before = replaced?.plan;
-    const [held] = before && needsEmptyBuffer(before, plan)
-      ? await this.holds(before)
+    const stranding = replaced
+      ? await this.bufferFaults(replaced.plan, plan)
       : [];
-    const stranding = before ? bufferUpdateFaults(before, plan, held) : [];
     return {
       homes: found.homes,
       faults: [...found.faults, ...stranding],
-      warnings: [
-        ...plan.warnings,
-        ...found.warnings,
-        ...before ? unusedWarnings(before, plan) : [],
-        ...before ? movedSourceWarnings(before, plan) : [],
-        ...before
-          ? editWarnings(
-            before,
-            plan,
-            await resumedSources(before, this.#host.cursors),
-          )
-          : [],
-      ],
+      warnings: [...plan.warnings, ...found.warnings],
     };
+  }
+
+  /** Reasons to refuse an update that would leave records in the buffer. */
+  async bufferFaults(before: Plan, plan: Plan): Promise<Findings["faults"]> {
+    const [held] = needsEmptyBuffer(before, plan)
+      ? await this.holds(before)
+      : [];
+    return bufferUpdateFaults(before, plan, held);
   }
 
   /** Lets each source whose options change prepare its server. A failure is left to the running source. */

@@ -69,6 +69,8 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly memoryOf: (stage: StageName) => StageMemory;
   readonly feedOf?: (stage: StageName) => MirrorFeed;
   readonly sinksBehind?: (stage: StageName) => SinksBehind;
+  /** The routers that have the files of a stored stage. */
+  readonly homeOf?: (stage: StageName) => readonly number[] | undefined;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
   /** The time that is left of a lease of this router. */
@@ -82,7 +84,8 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
 }
 
 export interface LocalRun {
-  readonly reads: string | undefined;
+  /** A stored id, so it is set when the state is loaded. */
+  reads: string | undefined;
   readonly run: Omit<StageRun, "input" | "wrote">;
   /** By stage id: the share of its input that a source has read. */
   readonly shares: Map<string, number>;

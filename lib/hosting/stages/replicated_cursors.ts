@@ -48,6 +48,18 @@ export async function resumedSources(
   return ids;
 }
 
+/** True if a partition of the source goes on from a cursor. */
+export function hasCursor(
+  state: Pick<State, "checkpoints" | "position">,
+  sourceId: string,
+): boolean {
+  return cursorPartitions(state, sourceId).some((partition) => {
+    const saved = storedCursor(state, sourceId, partition);
+    const { epoch = 0 } = state.position(sourceId, partition) ?? {};
+    return saved?.epoch === epoch && saved.cursor;
+  });
+}
+
 /** Where each partition of a source resumes, in words. A partition that was reset to its beginning has none. */
 export function cursorsInWords(
   state: Pick<State, "checkpoints" | "position">,

@@ -67,6 +67,7 @@ import type {
   WriteRequest,
 } from "./worker_calls.ts";
 import { writeResults } from "./write_results.ts";
+import type { Unread } from "../../connector/input.ts";
 
 type Opened = Writer | SourceReads | LookupCalls;
 
@@ -243,6 +244,20 @@ export class DriverHost implements DriverCalls {
   async exists(): Promise<boolean> {
     const { driver, options, stage } = this.#loaded;
     return await driver.exists?.(options, stage) ?? false;
+  }
+
+  async unread(
+    sourceId: string,
+    signal: AbortSignal,
+  ): Promise<Unread | undefined> {
+    const { driver, options, stage } = this.#loaded;
+    const reads = await this.#opened() as SourceReads;
+    if (this.#definition.source!.facts(options, stage).holdsLog) {
+      const cursor = await reads.lag.storedCursor(sourceId, 0);
+      return await driver.unread?.(options, stage, cursor);
+    }
+    const partitions = [...Array(Number(await reads.sharing())).keys()];
+    return await reads.lag.measure({ sourceId, partitions }, signal);
   }
 
   async holds(): Promise<string | undefined> {

@@ -70,7 +70,7 @@ export class ReadLag {
         partition,
         watches[at]
           ? watches[at].read.ledger.cursor
-          : await this.#stored(sourceId, partition),
+          : await this.storedCursor(sourceId, partition),
       ] as const
     ));
     const distance = await meter.measure(new Map(cursors), signal);
@@ -84,7 +84,8 @@ export class ReadLag {
     return { amount: distance.amount, unit, ageMs, ...ended && { ended } };
   }
 
-  async #stored(
+  /** Undefined after a reset. */
+  async storedCursor(
     sourceId: string,
     partition: number,
   ): Promise<string | undefined> {

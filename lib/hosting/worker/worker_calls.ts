@@ -42,6 +42,7 @@ import type {
 } from "../../connector/source/start_time.ts";
 import type { Move, MoveSettings } from "../../cutover/move.ts";
 import type { Secrets } from "../../connector/references/secret_references.ts";
+import type { Unread } from "../../connector/input.ts";
 
 /** The methods of a Worker. */
 export interface WorkerCalls {
@@ -169,6 +170,7 @@ export interface DriverCalls {
   openMove(setup: MoveSetup): Promise<void>;
   move(request: MoveRequest): Promise<unknown>;
   exists(): Promise<boolean>;
+  unread(sourceId: string, signal: AbortSignal): Promise<Unread | undefined>;
   holds(): Promise<string | undefined>;
   remove(): Promise<string | undefined>;
   write(request: WriteRequest, signal: AbortSignal): Promise<WriteAnswer>;

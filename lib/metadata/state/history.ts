@@ -25,6 +25,8 @@ export interface HistoryView {
   readonly size: number;
   /** The kept changes of a pipeline, newest first. */
   of(pipelineId: string): readonly Change[];
+  /** The kept deletions of all pipelines, newest first. */
+  deletions(): readonly Change[];
 }
 
 /** The fields of a command that only the history uses. */
@@ -38,6 +40,8 @@ export class History implements Aggregate, HistoryView {
   readonly #all: Set<Change> = new Set();
   /** Newest first. */
   readonly #byPipeline: Map<string, readonly Change[]> = new Map();
+  /** Oldest first. */
+  readonly #deletions: Set<Change> = new Set();
   #bytes = 0;
 
   get size(): number {
@@ -46,6 +50,10 @@ export class History implements Aggregate, HistoryView {
 
   of(pipelineId: string): readonly Change[] {
     return this.#byPipeline.get(pipelineId) ?? [];
+  }
+
+  deletions(): readonly Change[] {
+    return [...this.#deletions].reverse();
   }
 
   /** Records what a command did to the pipeline `before`, and returns its outcome. */
@@ -90,6 +98,7 @@ export class History implements Aggregate, HistoryView {
   #add(change: Change): void {
     const { pipelineId } = change;
     this.#all.add(change);
+    if (change.kind === "deleted") this.#deletions.add(change);
     this.#byPipeline.set(pipelineId, [change, ...this.of(pipelineId)]);
     this.#bytes += bytesOf(change);
   }
@@ -108,6 +117,7 @@ export class History implements Aggregate, HistoryView {
     if (changes.length === 1) this.#byPipeline.delete(pipelineId);
     else this.#byPipeline.set(pipelineId, changes.slice(0, -1));
     this.#all.delete(oldest);
+    this.#deletions.delete(oldest);
     this.#bytes -= bytesOf(oldest);
   }
 }

@@ -31,6 +31,10 @@ export interface StageOutline {
 /** The parts of a pipeline that the state needs. */
 export interface PipelineOutline {
   readonly id: string;
+  /** The id that operators use, if the pipeline was renamed. */
+  readonly shownId?: string;
+  /** True if the pipeline or one of its stages was renamed. */
+  readonly hasRenames?: boolean;
   /** Each stage comes before all stages after it in the pipeline. */
   readonly stages: readonly StageOutline[];
 }
@@ -93,20 +97,25 @@ export function outlineOf(
 ): PipelineOutline {
   let outline = outlines.get(config);
   if (!outline) {
-    outlines.set(config, outline = { id: pipelineId, stages: read(config) });
+    outlines.set(config, outline = { id: pipelineId, ...read(config) });
   }
   return outline;
 }
 
-function read(config: Uint8Array): StageOutline[] {
-  const { id: pipelineId = "", stages = [], edges = [] } =
+function read(config: Uint8Array): Omit<PipelineOutline, "id"> {
+  const { id: pipelineId = "", shownId, stages = [], edges = [] } =
     storedConfig(config) ?? {};
   const next = new Map<string, Set<string>>();
   for (const { id } of stages) next.set(id, new Set());
   for (const { fromStage, toStage } of edges) {
     if (next.has(toStage)) next.get(fromStage)?.add(toStage);
   }
-  return inOrder(pipelineId, stages, next);
+  const hasRenames = !!shownId || stages.some((stage) => stage.shownId);
+  return {
+    stages: inOrder(pipelineId, stages, next),
+    ...shownId && { shownId },
+    ...hasRenames && { hasRenames },
+  };
 }
 
 /** A stored configuration. Undefined if it cannot be read. */

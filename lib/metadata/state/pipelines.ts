@@ -34,6 +34,10 @@ type Change = Extract<StateEvent, { kind: "pipelineChanged" }>["change"];
 export interface PipelinesView {
   readonly size: number;
   get(pipelineId: string): Readonly<Pipeline> | undefined;
+  /** The pipeline that operators know by this id. All other members use stored ids, which a rename keeps. */
+  shownAs(id: string): Readonly<Pipeline> | undefined;
+  /** The pipelines that were renamed, or have a renamed stage. */
+  readonly withRenames: ReadonlySet<string>;
   /** All pipelines, in order of their id. */
   list(): Readonly<Pipeline>[];
   /** The pipelines from this id on, in order. The state must not change during the iteration. */
@@ -49,6 +53,8 @@ export class Pipelines implements Aggregate, PipelinesView {
   readonly #table: OrderedTable<Readonly<Pipeline>> = new OrderedTable();
   readonly #byStage: NameIndex = new NameIndex();
   readonly #byService: NameIndex = new NameIndex();
+  readonly #byShownId: NameIndex = new NameIndex();
+  readonly withRenames: Set<string> = new Set();
 
   get size(): number {
     return this.#table.size;
@@ -56,6 +62,12 @@ export class Pipelines implements Aggregate, PipelinesView {
 
   get(pipelineId: string): Readonly<Pipeline> | undefined {
     return this.#table.get(pipelineId);
+  }
+
+  shownAs(id: string): Readonly<Pipeline> | undefined {
+    const own = this.get(id), [renamed] = this.#byShownId.ids(id);
+    if (own && outlineOf(own).shownId === undefined) return own;
+    return renamed === undefined ? undefined : this.get(renamed);
   }
 
   list(): Readonly<Pipeline>[] {
@@ -181,7 +193,10 @@ export class Pipelines implements Aggregate, PipelinesView {
     const before = this.#table.get(pipelineId);
     if (before?.config !== pipeline.config) {
       if (before) this.#unindex(before);
-      for (const { id, service } of outlineOf(pipeline).stages) {
+      const { stages, shownId, hasRenames } = outlineOf(pipeline);
+      if (shownId) this.#byShownId.add(shownId, pipelineId);
+      if (hasRenames) this.withRenames.add(pipelineId);
+      for (const { id, service } of stages) {
         this.#byStage.add(id, pipelineId);
         this.#byService.add(service, pipelineId);
       }
@@ -191,7 +206,10 @@ export class Pipelines implements Aggregate, PipelinesView {
   }
 
   #unindex(pipeline: Readonly<Pipeline>): void {
-    for (const { id, service } of outlineOf(pipeline).stages) {
+    const { stages, shownId } = outlineOf(pipeline);
+    if (shownId) this.#byShownId.remove(shownId, pipeline.pipelineId);
+    this.withRenames.delete(pipeline.pipelineId);
+    for (const { id, service } of stages) {
       this.#byStage.remove(id, pipeline.pipelineId);
       this.#byService.remove(service, pipeline.pipelineId);
     }

@@ -73,6 +73,7 @@ export const methodRoles: Readonly<
   "conveyor.history.PipelineHistory": {
     ListChanges: viewers,
     GetVersion: viewers,
+    PreviewEdit: viewers,
   },
   "conveyor.router.SourceAdmin": {
     AcceptGaps: operators,

@@ -13,6 +13,7 @@ import {
 import { layoutOf } from "./graph_layout.ts";
 import { fileLineCharsMax } from "./limits.ts";
 import type { EdgeRow, PipelineGraph, StageRow } from "./types.ts";
+import { shownConfig } from "../../plan/shown_ids.ts";
 
 export interface PipelineShape
   extends Pick<PipelineGraph, "description" | "buffer" | "layout"> {
@@ -41,7 +42,7 @@ async function readShape(
   pipeline: Readonly<Pipeline>,
   isNarrow: boolean,
 ): Promise<PipelineShape> {
-  const stored = configOf(pipeline);
+  const stored = shownConfig(configOf(pipeline));
   const { stages, name, description, ...config } = withBufferStages(stored);
   const rules = new Map(stages.map((each) => [each.id, each.routingRules]));
   const edges = [...config.edges, ...bufferEdges(stored)].map((edge) => {

@@ -11,13 +11,15 @@ import { configOf } from "../../plan/stored_plan.ts";
 import { fileLineCharsMax } from "./limits.ts";
 import type { Query } from "./query.ts";
 import type { PipelineText } from "./types.ts";
+import { shownConfig, storedIds } from "../../plan/shown_ids.ts";
 
 const pipelineType = schema.lookupType("conveyor.router.PipelineConfig");
 
 export function pipelineText(state: State, query: Query): PipelineText {
   const id = query.text("pipeline"), version = query.integer("version");
-  const present = state.pipelines.get(id);
-  const bytes = versionAt(state, id, version)?.config;
+  const { pipelineId } = storedIds(state.pipelines, id);
+  const present = state.pipelines.get(pipelineId);
+  const bytes = versionAt(state, pipelineId, version)?.config;
   if (bytes === undefined) {
     throw new ConveyorError(
       Code.NotFound,
@@ -27,7 +29,7 @@ export function pipelineText(state: State, query: Query): PipelineText {
   const config = present?.version === version
     ? configOf(present)
     : storedConfig(bytes)!;
-  const lines = configText(config)
+  const lines = configText(shownConfig(config))
     .split("\n").map((line) =>
       line.length > fileLineCharsMax
         ? `${line.slice(0, fileLineCharsMax)}…`

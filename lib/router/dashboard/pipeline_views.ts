@@ -28,6 +28,7 @@ import type {
   PipelineView,
   Totals,
 } from "./types.ts";
+import { shownIds, storedIds } from "../../plan/shown_ids.ts";
 
 const idlePipeline = new PipelineTraffic(false);
 const idleStage = new StageTraffic(false);
@@ -48,7 +49,7 @@ export async function overview(
     return !enabled ? "disabled" : known ? "used" : "idle";
   };
   const found = state.pipelines.list().filter(({ pipelineId }) =>
-    query.finds(pipelineId)
+    query.finds(shownIds(state.pipelines, pipelineId).pipelineId)
   );
   const { troubled = [], partial = [], used = [], idle = [], disabled = [] } =
     Object.groupBy(
@@ -79,13 +80,14 @@ export async function pipelineView(
   survey: Survey,
   query: Query,
 ): Promise<PipelineView> {
-  const id = query.text("pipeline");
+  const stored = storedIds(state.pipelines, query.text("pipeline"));
+  const id = stored.pipelineId;
   const pipeline = state.pipelines.get(id);
   if (pipeline === undefined) {
     throw new ConveyorError(Code.NotFound, `There is no pipeline ${quote(id)}`);
   }
   const traffic = survey.traffic.pipelines.get(id) ?? idlePipeline;
-  const stageId = query.text("stage");
+  const stageId = stored.stage(query.text("stage"));
   const series = stageId === "" ? traffic : traffic.stages.get(stageId);
   const graph = await graphOf(
     state,
@@ -96,7 +98,7 @@ export async function pipelineView(
   );
   const readers = graph.stages.filter((stage) =>
     graph.buffer && stage.id.endsWith(readerSuffix)
-  ).map((stage) => hostedName(id, stage.id));
+  ).map((stage) => hostedName(id, stored.stage(stage.id)));
   const sourceIds = [...state.sourceIdsOf(pipeline), ...readers];
   const sources = sourceIds.slice(0, rowsMax).flatMap(
     (sourceId) => {
@@ -113,6 +115,7 @@ export async function pipelineView(
     history: historyOf(state, pipeline),
     mirrors: copyReports(state, id).map(({ tables, tableCount, ...rest }) => ({
       ...rest,
+      stageId: shownIds(state.pipelines, id).stage(rest.stageId),
       tables: { rows: tables.slice(0, rowsMax), total: tableCount },
     })),
   };
@@ -166,11 +169,12 @@ function rowOf(
   const { pipelineId: id, enabled } = pipeline;
   const { figures, isTroubled, lags } = traffic.pipelines.get(id) ??
     idlePipeline;
+  const shown = shownIds(state.pipelines, id).pipelineId;
   const deadLetters = letterCount(
-    letters.filter(({ pipeline }) => pipeline === id),
+    letters.filter(({ pipeline }) => pipeline === shown),
   );
   return {
-    id,
+    id: shown,
     enabled,
     isTroubled: isTroubled || gaps.some(({ pipelineId }) => pipelineId === id),
     ...mirrorOf(state, pipeline),
@@ -188,11 +192,15 @@ async function graphOf(
   query: Query,
 ): Promise<PipelineGraph> {
   const { pipelineId, version } = pipeline;
+  const shown = shownIds(state.pipelines, pipelineId);
+  const stored = storedIds(state.pipelines, shown.pipelineId);
   const shape = await shapeOf(pipeline, query.text("narrow") !== "");
   const { stages } = survey.traffic.pipelines.get(pipelineId) ?? idlePipeline;
-  const letters = survey.letters.filter((each) => each.pipeline === pipelineId);
+  const letters = survey.letters.filter((each) =>
+    each.pipeline === shown.pipelineId
+  );
   const rows = shape.stages.map((stage) => {
-    const traffic = stages.get(stage.id) ?? idleStage;
+    const traffic = stages.get(stored.stage(stage.id)) ?? idleStage;
     const { figures, errors, troubles, conditionFailure, lags, lagError } =
       traffic;
     const isSink = stage.type === "sink" && !stage.id.endsWith(writerSuffix);
@@ -223,14 +231,16 @@ async function graphOf(
     version,
     gaps: gaps.filter((each) => each.pipelineId === pipelineId).map((
       { stageId, gaps },
-    ) => ({ stage: stageId, summary: gaps.summary })),
+    ) => ({ stage: shown.stage(stageId), summary: shown.text(gaps.summary) })),
     written: total("written"),
     filtered: total("filtered"),
     stages: rows.map((row, at) => ({ ...row, waitsFor: causes[at]! })),
     edges: shape.edges.map((edge) => ({
       ...edge,
       condition: query.text("files") === "true" ? edge.condition : "",
-      rate: stages.get(edge.from)?.edgeRates.get(edge.to) ?? 0,
+      rate: stages.get(stored.stage(edge.from))?.edgeRates.get(
+        stored.stage(edge.to),
+      ) ?? 0,
     })),
   };
 }

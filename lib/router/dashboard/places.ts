@@ -28,12 +28,14 @@ import {
 import type { ConnectOptions } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { warningsBehind } from "../../plan/replay_checks.ts";
-import { storedPlan } from "../../plan/stored_plan.ts";
+import { configOf } from "../../plan/stored_plan.ts";
 import type { AdminHandler } from "../handlers/admin_handler.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
 import type { TailHandler } from "../handlers/tail_handler.ts";
 import type { ClusterLetterHandler } from "../letters/cluster_letter_handler.ts";
 import { heartbeatsAskedMax, surveyTimeoutMs } from "./limits.ts";
+import { Plan } from "../../plan/plan.ts";
+import { shownConfig } from "../../plan/shown_ids.ts";
 
 const { list } = lettersService.methods;
 const { getActivity } = dataPlaneService.methods;
@@ -91,8 +93,10 @@ export class Places {
 
   /** The warnings for a replay of dead letters from these stages. */
   replayWarnings(pipelineId: string, stages: readonly string[]): string[] {
-    const stored = this.#parts.replicated.state.pipelines.get(pipelineId);
-    return stored ? warningsBehind(storedPlan(stored), stages) : [];
+    const stored = this.#parts.replicated.state.pipelines.shownAs(pipelineId);
+    return stored
+      ? warningsBehind(new Plan(shownConfig(configOf(stored))), stages)
+      : [];
   }
 
   /** All routers, and the live sidecars. Closes the connections to processes that have left. */

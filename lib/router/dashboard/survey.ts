@@ -16,12 +16,15 @@ import { pointMs, surveyMsMax } from "./limits.ts";
 import type { Place } from "./places.ts";
 import { type Report, Traffic } from "./traffic.ts";
 import type { LetterGroup } from "./types.ts";
+import { shownIds } from "../../plan/shown_ids.ts";
 
 /** Each process, pipeline and stage adds this to the pause after a survey: about 200 times its CPU time. */
 const pauseMsPer = { place: 100, pipeline: 0.5, reportedStage: 5 };
 
 export interface SurveyParts {
-  readonly state: { readonly pipelines: Pick<PipelinesView, "get" | "size"> };
+  readonly state: {
+    readonly pipelines: Pick<PipelinesView, "get" | "size" | "withRenames">;
+  };
   readonly places: () => readonly Place[];
   readonly clock: Clock;
 }
@@ -30,7 +33,7 @@ export class Survey {
   readonly traffic: Traffic = new Traffic((id) => this.#stagesOf(id));
   /** The routers that answered, by name. */
   routers: ReadonlyMap<string, RouterActivity> = new Map();
-  /** The stored dead letters of these routers. */
+  /** The stored dead letters of these routers, by shown ids. */
   letters: readonly LetterGroup[] = [];
   /** Processes that did not answer, and sources that sidecars refuse. */
   warnings: readonly string[] = [];
@@ -61,7 +64,14 @@ export class Survey {
     const lags = [...routers.values()].flatMap(({ lags }) => lags);
     this.traffic.add(reports, clock.nowMs(), seconds, lags);
     this.routers = routers;
-    this.letters = letterGroups(routers.values());
+    this.letters = letterGroups(routers.values()).map((group) => {
+      const ids = shownIds(this.#parts.state.pipelines, group.pipeline);
+      return {
+        ...group,
+        pipeline: ids.pipelineId,
+        stage: ids.stage(group.stage),
+      };
+    });
     this.warnings = warnings.sort();
     this.#lastMs = startMs;
     const stages = reports.values().flatMap((report) => Object.values(report))

@@ -6,6 +6,7 @@
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
+  PipelineConfig,
   PipelineStatus,
   RouterAdminMethods,
   StageStatus,
@@ -30,7 +31,7 @@ import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
 import { withExclusions } from "../../hosting/placement/excluded_routers.ts";
 import { audit, authorOf } from "./audit.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
-import { checkedPlan, checkHosted, versionOf } from "./pipeline_checks.ts";
+import { checkedPlan, versionOf } from "./pipeline_checks.ts";
 import {
   drained,
   pendingMessages,
@@ -39,6 +40,10 @@ import {
   pendingTotal,
 } from "./pipeline_drain.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
+import { shownStatus } from "./shown_calls.ts";
+import { shownConfig, shownIds } from "../../plan/shown_ids.ts";
+import { PipelineEdits } from "../edits/pipeline_edits.ts";
+import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
 
 /** The pipelines that run on this node. */
 export interface PipelineActivity {
@@ -52,6 +57,8 @@ export interface PipelineActivity {
   lags(signal: AbortSignal): Promise<ClusterLags>;
   /** The number of dead letters that this node stores, by stage id. */
   deadLetters(pipelineId: string): Record<string, bigint>;
+  /** The same for the whole cluster. */
+  clusterLetters?(pipelineId: string): Promise<ReadonlyMap<string, number>>;
   /** The leases that this node has lost, and the partitions that it has taken over. */
   leaseCounts?(): Pick<PipelineStatus, "leasesLost" | "partitionsTakenOver">;
   /** All metrics of the node by name. */
@@ -61,6 +68,7 @@ export interface PipelineActivity {
 type AdminHandlers = Required<Handlers<RouterAdminMethods>>;
 
 export class AdminHandler implements AdminHandlers {
+  readonly edits: PipelineEdits;
   readonly #replicated: ReplicatedState;
   readonly #activity: PipelineActivity;
   readonly #pending: PendingPort;
@@ -80,6 +88,11 @@ export class AdminHandler implements AdminHandlers {
     this.#pending = pending;
     this.#hosted = hosted;
     this.#leader = leader;
+    this.edits = new PipelineEdits(
+      replicated,
+      hosted,
+      async (id) => await activity.clusterLetters?.(id) ?? new Map(),
+    );
   }
 
   createPipeline: AdminHandlers["createPipeline"] = async (
@@ -89,36 +102,16 @@ export class AdminHandler implements AdminHandlers {
     const checked = checkedPlan(config);
     const requestId = requestIdOf(context);
     const pipelineId = checked.config.id || nameFrom(requestId);
-    const named = checked.named(pipelineId);
-    const { pipelines } = this.#replicated.state;
-    const { bytes, level, homes, warnings } = await checkHosted(
-      named,
-      pipelines,
-      this.#hosted,
-    );
+    const propose = await this.edits.prepare({
+      action: "create",
+      pipelineId,
+      written: checked.named(pipelineId),
+      restoredVersion: versionOf("restored_version", restoredVersion),
+      requestId,
+    }, context);
     try {
-      await this.#replicated.change(
-        `create pipeline "${pipelineId}"`,
-        {
-          createPipeline: {
-            pipelineId,
-            config: bytes,
-            enabled: named.config.enabled,
-            leastLevel: level,
-            homes,
-            author: authorOf(context),
-            restoredVersion: versionOf("restored_version", restoredVersion),
-          },
-        },
-        context.signal,
-        requestId,
-      );
-      audit(context, restoredVersion ? "rollback" : "create", {
-        pipeline: pipelineId,
-        version: 1,
-      });
-      const late = await this.#hosted.kept(named);
-      return { success: true, pipelineId, warnings: [...warnings, ...late] };
+      const { warnings } = await propose();
+      return { success: true, pipelineId, warnings };
     } catch (error) {
       return { success: false, pipelineId, error: domainRefusal(error) };
     }
@@ -130,68 +123,45 @@ export class AdminHandler implements AdminHandlers {
   ) => {
     requiredString("pipeline_id", pipelineId);
     const checked = checkedPlan(config);
-    if (checked.config.id !== "" && checked.config.id !== pipelineId) {
+    const { id, was } = checked.config;
+    // A rename changes the id, and so does its rollback.
+    if (id !== "" && ![id, was].includes(pipelineId) && !restoredVersion) {
       throw invalidArgument(
         "config.id",
         `must be "${pipelineId}", the pipeline to update, or be empty`,
-        checked.config.id,
+        id,
       );
     }
-    const named = checked.named(pipelineId);
-    const { pipelines } = await this.#replicated.upToDate(context.signal);
-    const { bytes, level, homes, warnings } = await checkHosted(
-      named,
-      pipelines,
-      this.#hosted,
-    );
-    const before = pipelines.get(pipelineId);
-    if (before) await this.#hosted.update(named, storedPlan(before));
+    const propose = await this.edits.prepare({
+      action: "update",
+      pipelineId,
+      written: checked.named(id || pipelineId),
+      restoredVersion: versionOf("restored_version", restoredVersion),
+      expectedVersion: versionOf("expected_version", expectedVersion),
+      requestId: requestIdOf(context),
+    }, context);
     try {
-      const { pipeline } = await this.#replicated.change(
-        `update pipeline "${pipelineId}"`,
-        {
-          updatePipeline: {
-            pipelineId,
-            config: bytes,
-            enabled: named.config.enabled,
-            leastLevel: level,
-            homes,
-            author: authorOf(context),
-            restoredVersion: versionOf("restored_version", restoredVersion),
-            expectedVersion: versionOf("expected_version", expectedVersion),
-          },
-        },
-        context.signal,
-        requestIdOf(context),
-      );
-      audit(context, restoredVersion ? "rollback" : "update", {
-        pipeline: pipelineId,
-        version: pipeline?.version,
-      });
-      return {
-        success: true,
-        version: BigInt(pipeline?.version ?? 0),
-        warnings: [...warnings, ...await this.#hosted.kept(named)],
-      };
+      return { success: true, ...await propose() };
     } catch (error) {
       return { success: false, error: domainRefusal(error) };
     }
   };
 
   deletePipeline: AdminHandlers["deletePipeline"] = async (
-    { pipelineId, force },
+    { pipelineId: id, force },
     context,
   ) => {
-    requiredString("pipeline_id", pipelineId);
-    const { pipelines } = await this.#replicated.upToDate(context.signal);
-    const stored = pipelines.get(pipelineId);
+    const pipelineId = await this.#storedId(id, context);
+    const { pipelines } = this.#replicated.state;
+    const stored = pipelines.get(pipelineId),
+      ids = shownIds(pipelines, pipelineId);
     const plan = stored && storedPlan(stored);
     if (!force) {
       await using search = this.#pending.search(pipelineId);
       const found = await pendingNow(search, context);
       const holders = found.filter(({ records }) => records > 0);
       if (holders.length > 0) {
-        const error = `Cannot delete pipeline "${pipelineId}": ` +
+        const error = `Cannot delete pipeline "${id}": ` +
           `${pendingTotal(holders)} records are in flight ` +
           `(${
             holders.map(({ place, records }) => `${records} at ${place}`)
@@ -204,28 +174,31 @@ export class AdminHandler implements AdminHandlers {
         ? await this.#hosted.holds(plan)
         : [];
       if (held.length > 0) {
-        const error =
-          `Cannot delete pipeline "${pipelineId}": ${held.join("; ")}; ` +
+        const error = `Cannot delete pipeline "${id}": ${held.join("; ")}; ` +
           'enable it until they are delivered, or use "force"';
         return { success: false, error };
       }
     }
     const copies = copyWarnings(this.#replicated.state, pipelineId);
     const guarded = plan ? guardedStages(this.#replicated.state, plan) : [];
+    const review = stored && await this.edits.deletion(stored);
     try {
       await this.#replicated.change(
-        `delete pipeline "${pipelineId}"`,
+        `delete pipeline "${id}"`,
         { deletePipeline: { pipelineId, force, author: authorOf(context) } },
         context.signal,
         requestIdOf(context),
       );
-      audit(context, "delete", { pipeline: pipelineId });
+      audit(context, "delete", { pipeline: id });
+      await review?.stored(context.signal);
       await this.#hosted.gaps.remove(pipelineId, context.signal);
       const left = plan
         ? [this.#hosted.remove(plan), this.#hosted.shortfalls(plan, guarded)]
         : [];
-      const warnings = [copies, ...await Promise.all(left)].flat();
-      return { success: true, warnings };
+      const warnings = [copies, ...await Promise.all(left)].flat().map(
+        ids.text,
+      );
+      return { success: true, warnings: [...review?.lines ?? [], ...warnings] };
     } catch (error) {
       return { success: false, error: domainRefusal(error) };
     }
@@ -237,14 +210,14 @@ export class AdminHandler implements AdminHandlers {
   ) => {
     requiredString("pipeline_id", pipelineId);
     const state = await this.#replicated.upToDate(signal);
-    const pipeline = state.pipelines.get(pipelineId);
+    const pipeline = state.pipelines.shownAs(pipelineId);
     const known = { hostsStages: true, level: commandLevel };
     if (pipeline === undefined) return { found: false, ...known };
     const lags = includeLag ? await this.#activity.lags(signal) : undefined;
     return {
       found: true,
       ...known,
-      config: configOf(pipeline),
+      config: fileOf(pipeline),
       status: await this.#statusOf(pipeline, includeSidecars, lags),
     };
   };
@@ -257,30 +230,30 @@ export class AdminHandler implements AdminHandlers {
     const wanted = Iterator.from(state.pipelines.from(pageToken)).filter((
       { enabled },
     ) => enabled || includeDisabled);
-    if (!includeStatus) return { pipelines: Array.from(wanted, configOf) };
+    if (!includeStatus) return { pipelines: Array.from(wanted, fileOf) };
     const { page, nextPageToken } = firstPage(wanted);
     const lags = includeLag ? await this.#activity.lags(signal) : undefined;
     const statuses = await Promise.all(
       page.map((pipeline) => this.#statusOf(pipeline, includeSidecars, lags)),
     );
-    return { pipelines: page.map(configOf), statuses, nextPageToken };
+    return { pipelines: page.map(fileOf), statuses, nextPageToken };
   };
 
   enablePipeline: AdminHandlers["enablePipeline"] = async (
-    { pipelineId },
+    { pipelineId: id },
     context,
   ) => {
-    await this.#setEnabled(pipelineId, true, context);
+    const pipelineId = await this.#setEnabled(id, true, context);
     const stored = this.#replicated.state.pipelines.get(pipelineId);
     const warnings = stored && await this.#hosted.kept(storedPlan(stored));
     return { success: true, warnings };
   };
 
   disablePipeline: AdminHandlers["disablePipeline"] = async (
-    { pipelineId, drain },
+    { pipelineId: id, drain },
     context,
   ) => {
-    await this.#setEnabled(pipelineId, false, context);
+    const pipelineId = await this.#setEnabled(id, false, context);
     await using search = this.#pending.search(pipelineId);
     const { pipelines } = this.#replicated.state;
     const isEnabled = () => pipelines.get(pipelineId)?.enabled === true;
@@ -289,7 +262,7 @@ export class AdminHandler implements AdminHandlers {
       : await pendingNow(search, context);
     if (isEnabled()) {
       const error =
-        `Cannot disable pipeline "${pipelineId}": it was enabled again meanwhile`;
+        `Cannot disable pipeline "${id}": it was enabled again meanwhile`;
       return { success: false, error };
     }
     return {
@@ -322,7 +295,7 @@ export class AdminHandler implements AdminHandlers {
     cluster: ClusterLags | undefined,
   ): Promise<MessageInit<PipelineStatus>> {
     const { pipelineId } = pipeline;
-    return {
+    return shownStatus(shownIds(this.#replicated.state.pipelines, pipelineId), {
       enabled: pipeline.enabled,
       version: BigInt(pipeline.version),
       createdAt: timestampOf(pipeline.createdAtMs),
@@ -341,24 +314,38 @@ export class AdminHandler implements AdminHandlers {
       ...includeSidecars && {
         sidecarStatuses: await this.#activity.sidecarStatuses(pipelineId),
       },
-    };
+    });
   }
 
+  /** The earlier id of a renamed pipeline names nothing, so that nobody deletes the pipeline as a leftover. */
+  async #storedId(id: string, { signal }: CallContext): Promise<string> {
+    requiredString("pipeline_id", id);
+    const { pipelines } = await this.#replicated.upToDate(signal);
+    return pipelines.shownAs(id)?.pipelineId ??
+      (pipelines.get(id) ? noPipeline(id) : id);
+  }
+
+  /** Returns the stored id. */
   async #setEnabled(
-    pipelineId: string,
+    id: string,
     enabled: boolean,
     context: CallContext,
-  ): Promise<void> {
-    requiredString("pipeline_id", pipelineId);
+  ): Promise<string> {
+    const pipelineId = await this.#storedId(id, context);
     const action = enabled ? "enable" : "disable";
     const author = authorOf(context);
     await this.#replicated.change(
-      `${action} pipeline "${pipelineId}"`,
+      `${action} pipeline "${id}"`,
       { setPipelineEnabled: { pipelineId, enabled, author } },
       context.signal,
     );
-    audit(context, action, { pipeline: pipelineId });
+    audit(context, action, { pipeline: id });
+    return pipelineId;
   }
+}
+
+function fileOf(pipeline: Readonly<Pipeline>): PipelineConfig {
+  return shownConfig(configOf(pipeline));
 }
 
 function firstPage(

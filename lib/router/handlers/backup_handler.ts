@@ -43,6 +43,7 @@ import { keptPrefixes } from "../members/kept.ts";
 import { audit } from "./audit.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { sendParts } from "./restore_parts.ts";
+import { shownId, shownIds } from "../../plan/shown_ids.ts";
 
 type BackupHandlers = Required<Handlers<BackupServiceMethods>>;
 
@@ -230,10 +231,14 @@ function removalBy({ pipelineIds }: CheckedBackup, state: State): Removal {
     !pipelineIds.has(pipelineId)
   );
   return {
-    removedPipelines: removed.map(({ pipelineId }) => pipelineId),
+    removedPipelines: removed.map(({ pipelineId }) =>
+      shownIds(state.pipelines, pipelineId).pipelineId
+    ),
     warnings: hostedPlans(removed).flatMap(({ config, created }) =>
       created.map((each) =>
-        `The restore leaves ${each} of pipeline "${config.id}" on its server: remove it there, or delete the pipeline before the restore`
+        `The restore leaves ${each} of pipeline "${
+          shownId(config)
+        }" on its server, with any unread data. To discard that, remove it there, or delete the pipeline before the restore`
       )
     ),
   };

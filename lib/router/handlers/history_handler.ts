@@ -6,15 +6,20 @@ import { timestampOf } from "../../base/wire_time.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { earlierVersions, versionAt } from "../../metadata/state/history.ts";
 import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
-import type { State } from "../../metadata/state/state.ts";
 import type { Handlers } from "../../net/rpc/handler.ts";
+import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
+import { knownId } from "../../plan/edits/edit.ts";
+import { shownConfig } from "../../plan/shown_ids.ts";
+import type { PipelineEdits } from "../edits/pipeline_edits.ts";
 
 type HistoryHandlers = Required<Handlers<PipelineHistoryMethods>>;
 
 export class HistoryHandler implements HistoryHandlers {
   readonly #replicated: ReplicatedState;
+  readonly #edits: PipelineEdits;
 
-  constructor(replicated: ReplicatedState) {
+  constructor(replicated: ReplicatedState, edits: PipelineEdits) {
+    this.#edits = edits;
     this.#replicated = replicated;
   }
 
@@ -22,9 +27,10 @@ export class HistoryHandler implements HistoryHandlers {
     { pipelineId },
     { signal },
   ) => {
-    const { history } = await this.#stateWith(pipelineId, signal);
+    const storedId = await this.#storedId(pipelineId, signal);
+    const { history } = this.#replicated.state;
     return {
-      changes: history.of(pipelineId).map((change) => ({
+      changes: history.of(storedId).map((change) => ({
         version: BigInt(change.version),
         time: timestampOf(change.atMs),
         author: change.author,
@@ -38,13 +44,14 @@ export class HistoryHandler implements HistoryHandlers {
     { pipelineId, version },
     { signal },
   ) => {
-    const state = await this.#stateWith(pipelineId, signal);
-    const earlier = earlierVersions(state.history, pipelineId);
+    const storedId = await this.#storedId(pipelineId, signal);
+    const { state } = this.#replicated;
+    const earlier = earlierVersions(state.history, storedId);
     const found = version === 0n
       ? earlier[0]
-      : versionAt(state, pipelineId, Number(version));
+      : versionAt(state, storedId, Number(version));
     if (found !== undefined) {
-      const config = storedConfig(found.config)!;
+      const config = shownConfig(storedConfig(found.config)!);
       // A rollback must not stop a pipeline that was created first and enabled later.
       const enabled = config.enabled || found.enabled;
       return { version: BigInt(found.version), config: { ...config, enabled } };
@@ -60,12 +67,24 @@ export class HistoryHandler implements HistoryHandlers {
     );
   };
 
-  async #stateWith(pipelineId: string, signal: AbortSignal): Promise<State> {
+  previewEdit: HistoryHandlers["previewEdit"] = async (
+    { config, pipelineId },
+    { signal },
+  ) => {
+    const { pipelines } = await this.#replicated.upToDate(signal);
+    if (config) return { effects: await this.#edits.preview(config) };
+    requiredString("pipeline_id", pipelineId);
+    const stored = pipelines.shownAs(pipelineId) ?? noPipeline(pipelineId);
+    return { effects: (await this.#edits.deletion(stored)).lines };
+  };
+
+  async #storedId(pipelineId: string, signal: AbortSignal): Promise<string> {
     requiredString("pipeline_id", pipelineId);
     const state = await this.#replicated.upToDate(signal);
-    const isKnown = state.pipelines.get(pipelineId) ||
-      state.history.of(pipelineId).length > 0;
-    if (isKnown) return state;
+    const storedId = knownId(state, pipelineId);
+    if (storedId !== undefined) return storedId;
+    const isGone = !state.pipelines.get(pipelineId);
+    if (isGone && state.history.of(pipelineId).length > 0) return pipelineId;
     throw new ConveyorError(
       Code.NotFound,
       `Cannot read the history of ${

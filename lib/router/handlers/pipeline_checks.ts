@@ -17,6 +17,7 @@ import { hostedPlans, storedPlan } from "../../plan/stored_plan.ts";
 import { nameWarnings } from "../../records/pipeline/name_warnings.ts";
 import { requireRoom } from "../../hosting/stages/hosted_bounds.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
+import { shownConfig, shownId } from "../../plan/shown_ids.ts";
 
 /** The plan of a configuration without faults. */
 export function checkedPlan(written: PipelineConfig | undefined): Plan {
@@ -64,7 +65,7 @@ export async function checkHosted(
     level: keyed.level,
     homes,
     warnings: [
-      ...nameWarnings(config),
+      ...nameWarnings(shownConfig(config)),
       ...keyWarnings(keyed, stored),
       ...warnings,
     ],
@@ -77,8 +78,8 @@ export function versionOf(field: string, version: bigint): number {
   throw invalidArgument(field, "must be a version of the pipeline", version);
 }
 
-function refuse(
-  { id }: PipelineConfig,
+export function refuse(
+  config: PipelineConfig,
   faults: readonly FieldViolation[],
 ): void {
   if (faults.length === 0) return;
@@ -87,7 +88,7 @@ function refuse(
   );
   throw new ConveyorError(
     Code.InvalidArgument,
-    `Cannot accept pipeline "${id}": ${texts.join("; ")}`,
+    `Cannot accept pipeline "${shownId(config)}": ${texts.join("; ")}`,
     { details: faults },
   );
 }

@@ -18,6 +18,8 @@ import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../../hosting/stages/open_gaps.ts";
 import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
 import { audit, authorOf } from "./audit.ts";
+import { Ids, storedIds } from "../../plan/shown_ids.ts";
+import { shownAnswer, shownStream, storedPlace } from "./shown_calls.ts";
 
 type SourceAdminHandlers = Required<Handlers<SourceAdminMethods>>;
 
@@ -36,9 +38,11 @@ export class SourceAdminHandler implements SourceAdminHandlers {
   ) => {
     const { signal } = context;
     const plan = await this.#planOf(pipelineId, signal);
-    const open = await this.#hosted.acceptGaps(plan, stageId, signal);
+    const storedId = Ids.storing(plan.config).stage(stageId);
+    const open = await this.#hosted.acceptGaps(plan, storedId, signal);
     audit(context, "gaps accept", { pipeline: pipelineId });
-    return { accepted: gapsByStage(open) };
+    const ids = Ids.showing(plan.config);
+    return { accepted: shownAnswer(ids, ids.keys(gapsByStage(open))) };
   };
 
   recopy: SourceAdminHandlers["recopy"] = async (
@@ -57,22 +61,30 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     { signal }: CallContext,
   ): AsyncGenerator<MessageInit<VerifyResponse>> {
     const plan = await this.#planOf(request.pipelineId, signal);
-    yield* neverIdle(this.#hosted.verify(plan, request, signal));
+    const stored = storedPlace(this.#replicated.state, request);
+    yield* shownStream(
+      plan,
+      neverIdle(this.#hosted.verify(plan, stored, signal)),
+    );
   }
 
   async *cutover(
     given: CutoverRequest,
     context: CallContext,
   ): AsyncGenerator<MessageInit<CutoverResponse>> {
-    const pipelineId = given.secondGuardedId || given.guardedId ||
+    const id = given.secondGuardedId || given.guardedId ||
       given.pipelineId;
-    const request = { ...given, pipelineId };
-    const { check, verify } = request, { signal } = context;
+    const { check, verify } = given, { signal } = context;
     if (!["", "during", "before"].includes(verify)) {
       throw invalidArgument("verify", 'must be "during" or "before"', verify);
     }
-    const plan = await this.#planOf(pipelineId, signal);
-    if (!check) audit(context, "cutover", { pipeline: pipelineId });
+    const plan = await this.#planOf(id, signal);
+    const request = storedPlace(this.#replicated.state, {
+      ...given,
+      pipelineId: id,
+    });
+    const { pipelineId } = request;
+    if (!check) audit(context, "cutover", { pipeline: id });
     const setEnabled = async (enabled: boolean): Promise<void> => {
       const author = authorOf(context);
       await this.#replicated.change(
@@ -97,12 +109,16 @@ export class SourceAdminHandler implements SourceAdminHandlers {
       gap: waiting?.gaps.summary,
       setEnabled,
     };
-    yield* neverIdle(this.#hosted.cutover(plan, request, known, signal));
+    yield* shownStream(
+      plan,
+      neverIdle(this.#hosted.cutover(plan, request, known, signal)),
+    );
   }
 
   async #planOf(pipelineId: string, signal: AbortSignal): Promise<Plan> {
     requiredString("pipeline_id", pipelineId);
     const { pipelines } = await this.#replicated.upToDate(signal);
-    return storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
+    const stored = pipelines.get(storedIds(pipelines, pipelineId).pipelineId);
+    return storedPlan(stored ?? noPipeline(pipelineId));
   }
 }

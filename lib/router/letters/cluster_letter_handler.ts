@@ -22,18 +22,18 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import {
-  type DeadLetterHandler,
   deadLetterService,
   notStored,
   type ServedMethods,
 } from "../../records/dead_letters/dead_letter_handler.ts";
 import { audit } from "../handlers/audit.ts";
 import type { LetterMover, LetterMoverParts } from "./letter_mover.ts";
+import type { OwnLetters } from "./shown_letters.ts";
 
 const { methods } = deadLetterService;
 
 export interface ClusterLetterParts extends LetterMoverParts {
-  readonly own: DeadLetterHandler;
+  readonly own: OwnLetters;
   readonly mover: LetterMover;
 }
 
@@ -46,7 +46,7 @@ interface Filtered {
 
 export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
   readonly #parts: ClusterLetterParts;
-  readonly keep: DeadLetterHandler["keep"];
+  readonly keep: OwnLetters["keep"];
 
   constructor(parts: ClusterLetterParts) {
     this.#parts = parts;

@@ -25,6 +25,7 @@ import {
   parametersIn,
 } from "../../connector/lookup/lookup_query.ts";
 import { queryEveryMs, queryOverlapMs, queryOverlapRows } from "./limits.ts";
+import type { Input } from "../../connector/input.ts";
 
 export interface TypesOptions {
   readonly types?: GivenTypes | undefined;
@@ -204,6 +205,23 @@ export function queryFacts(
     readsLatest: true,
     describes,
     lacksKeys: !key?.length,
+  };
+}
+
+/** Undefined for a source that reads all rows again in any case. The first table stands for the query. */
+export function queryInput(
+  { query, cursor, every }: GivenOptions,
+  servers: readonly string[],
+): Input | undefined {
+  if (query === undefined || !cursor && every !== undefined) return undefined;
+  const [, table = "*"] =
+    /\bfrom\s+(?:\w+\.)?(\w+)/.exec(query.toLowerCase().replace(/["`]/g, "")) ??
+      [];
+  return {
+    servers,
+    kind: "the query of",
+    names: [table],
+    selection: { query, cursor },
   };
 }
 

@@ -35,7 +35,7 @@ export async function assertEnds(
   await using router = await LocalRouter.start({
     dataDir: `${folder.path}/data`,
     creates: true,
-    reads: trial.id,
+    reads: { id: trial.id },
   });
   const places = new BorrowedPlaces(plan, router.records.host);
   const options = {

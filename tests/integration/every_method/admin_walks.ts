@@ -11,7 +11,7 @@ import { line } from "../../fixtures/routers/router_setup.ts";
 import type { Walk } from "./walk.ts";
 
 const admin = adminService.methods;
-const { listChanges, getVersion } = historyService.methods;
+const { listChanges, getVersion, previewEdit } = historyService.methods;
 const { acceptGaps, cutover, recopy, verify } = sourceAdminService.methods;
 
 export const adminWalks: readonly Walk[] = [
@@ -37,6 +37,7 @@ export const adminWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, verify, of);
       await here.refuses(Code.NotFound, cutover, of);
       await here.refuses(Code.NotFound, listChanges, of);
+      await here.refuses(Code.NotFound, previewEdit, of);
       const endless = { ...config, edges: [] };
       await here.refuses(Code.InvalidArgument, admin.createPipeline, {
         config: endless,
@@ -62,6 +63,7 @@ export const adminWalks: readonly Walk[] = [
       });
       const { changes } = await here.answers(listChanges, of);
       assertEquals(changes.map(({ kind }) => kind), ["updated", "created"]);
+      await here.answers(previewEdit, { config }, { effects: [] });
       await here.answers(getVersion, of, { version: 1n, config: { id } });
       await here.refuses(Code.NotFound, getVersion, { ...of, version: 3n });
       assertEquals(await listed(false), true);

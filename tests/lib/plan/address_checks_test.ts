@@ -1,6 +1,5 @@
-import { assert, assertEquals } from "@std/assert";
-import { movedSourceWarnings } from "../../../lib/plan/address_checks.ts";
-import { generated, logged, planFrom } from "../../fixtures/flow/plans.ts";
+import { assert } from "@std/assert";
+import { generated, planFrom } from "../../fixtures/flow/plans.ts";
 
 Deno.test("a wrong address is refused with its field, and without its secret", () => {
   for (
@@ -33,15 +32,4 @@ Deno.test("a wrong address is refused with its field, and without its secret", (
     ).join();
     assert(text.includes(expected) && !text.includes("s3cret"), text);
   }
-});
-
-Deno.test("a source with a new address gets a warning about its offsets", () => {
-  const at = (url: string) =>
-    planFrom({ in: `source: { url: "${url}" }`, out: logged });
-  assertEquals(movedSourceWarnings(at("http://a"), at("http://a")), []);
-  assert(
-    movedSourceWarnings(at("http://a"), at("http://b"))[0]!.includes(
-      "offsets reset p/in",
-    ),
-  );
 });

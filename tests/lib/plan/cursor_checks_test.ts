@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
-import { editWarnings } from "../../../lib/plan/cursor_checks.ts";
+import { lackWarnings } from "../../../lib/plan/cursor_checks.ts";
 
 const first = `id: p
 stages:
@@ -11,7 +11,7 @@ edges: [read -> out]`;
 function afterEdit(old: string, text: string, resumed = ["read"]): string {
   const [before, plan] = [first, first.replace(old, text)]
     .map((each) => readPipelines("p.yaml", each)[0]!.plan);
-  return editWarnings(before!, plan!, new Set(resumed)).join();
+  return lackWarnings(before!, plan!, new Set(resumed)).join();
 }
 
 Deno.test("an edit behind a cursor names the sink that lacks records", () => {

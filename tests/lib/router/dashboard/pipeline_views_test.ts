@@ -15,6 +15,7 @@ import { configCodec } from "../../../../proto/shared_codecs.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { planFrom, postgres } from "../../../fixtures/flow/plans.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
+import { AdminClient } from "../../../../lib/apply/admin_client.ts";
 
 Deno.test("pipelineView() links the offsets of a buffer's reader, and the overview shows its gap", async () => {
   await using cluster = await StateCluster.start(1);
@@ -99,4 +100,20 @@ Deno.test("overview() counts the tables that a mirror leaves out only until its 
     setPipelineEnabled: { pipelineId: "p", enabled: false, isCutOver: true },
   }, signal);
   assertEquals(await shown(), [[true, 0]]);
+});
+
+Deno.test("the view of a renamed pipeline has the new ids", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { calls, replicated: { state } } = cluster.node(1);
+  const stages = { b: "source: x, was: a", out: "sink: y" };
+  await new AdminClient(calls).putPipeline(
+    planFrom(stages, "b -> out", "was: old").config,
+  );
+  const survey = new Survey({ state, clock: systemClock, places: () => [] });
+  const { graph } = await pipelineView(state, survey, new Query("pipeline=p"));
+  assertEquals([graph.id, graph.stages[0]!.id, graph.edges[0]!.from], [
+    "p",
+    "b",
+    "b",
+  ]);
 });

@@ -4,7 +4,11 @@ import { Survey } from "../../../../lib/router/dashboard/survey.ts";
 
 Deno.test("Survey names an older router, and spares a large cluster", async () => {
   let nowMs = 0;
-  const pipelines = { size: 1, get: () => undefined };
+  const pipelines = {
+    size: 1,
+    get: () => undefined,
+    withRenames: new Set<string>(),
+  };
   const survey = new Survey({
     state: { pipelines },
     clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },

@@ -49,6 +49,18 @@ Deno.test("a cluster refuses a later value of an option in a new pipeline, an up
   }
 });
 
+Deno.test("a cluster refuses a rename until each member knows it", async () => {
+  await using cluster = await StateCluster.start(3, {}, [7, 7, 6]);
+  const { calls } = cluster.node(1);
+  await calls.unary(createPipeline, { config: printing("csv") });
+  const config = { ...printing("csv"), id: "beats", was: "ticks" };
+  const answer = await calls.unary(updatePipeline, {
+    pipelineId: "ticks",
+    config,
+  });
+  assertMatch(answer.message.error, refusal);
+});
+
 Deno.test("a cluster refuses a backup without a history whose pipeline has a later value of an option", async () => {
   await using from = await StateCluster.start(1);
   await using to = await StateCluster.start(3, {}, [3, 3, 2]);

@@ -1,0 +1,71 @@
+/** Answers the questions about sources that the review of an edit has. It changes nothing. */
+import { pause } from "../../base/pause.ts";
+import type { Unread } from "../../connector/input.ts";
+import type { Plan } from "../../plan/plan.ts";
+import type { PlannedStage } from "../../plan/reading.ts";
+import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
+import { unreadSettleMs, unreadStepMs } from "../limits.ts";
+import { placedStep } from "../placement/placed_step.ts";
+import {
+  type ConnectorHost,
+  type ConnectorStage,
+  requireAllowed,
+} from "./remote_driver.ts";
+import { resolveConnector } from "./secrets.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+
+export class SourceProbes {
+  readonly #host: ConnectorHost;
+
+  constructor(host: ConnectorHost) {
+    this.#host = host;
+  }
+
+  /** What the source has beyond the cursors of `stageId`. Undefined if its server does not say that. */
+  async unread(
+    plan: Plan,
+    source: ConnectorStage,
+    stageId = source.stageId,
+  ): Promise<Unread | undefined> {
+    const place = {
+      stageId: source.stageId,
+      home: this.#host.homeOf?.(source),
+    };
+    const measure = () =>
+      placedStep(
+        this.#host,
+        plan,
+        { ...source, stageId },
+        "unread",
+        hostedName(source.pipelineId, stageId),
+        unreadStepMs,
+        place,
+      ).catch(() => undefined);
+    const first = await measure();
+    const isRunning = plan.config.enabled && !this.#host.local &&
+      stageId === source.stageId;
+    if (!first?.amount || !isRunning) return first;
+    await pause(unreadSettleMs);
+    return await measure() ?? first;
+  }
+
+  /** The servers of a source with its secrets filled in. Undefined if this router lacks them. */
+  async servers(
+    { config }: Plan,
+    { id: stageId, config: written }: PlannedStage,
+  ): Promise<readonly string[] | undefined> {
+    const connector = connectorOf(written);
+    if (connector === undefined) return undefined;
+    const named = { ...connector, pipelineId: config.id, stageId };
+    return await resolveConnector(named, this.#host.grants)
+      .then(({ stage, secrets }) =>
+        requireAllowed(stage, secrets, this.#host).input?.servers
+      )
+      .catch(() => undefined);
+  }
+
+  /** True if each run of `once` reads all rows of the source, whatever its cursor says. */
+  readsAll({ facts }: PlannedStage): boolean {
+    return !!this.#host.local && !!facts.describes && !facts.readsFiles;
+  }
+}

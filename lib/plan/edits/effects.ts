@@ -1,0 +1,153 @@
+/**
+ * Decides what an edit does to data: what is read again, what is never read, and which state is left behind.
+ * `apply`, its previews, `rollback`, `delete` and served files all get their lines here.
+ */
+import { quote } from "../../base/errors.ts";
+import { lackWarnings } from "../cursor_checks.ts";
+import type { Plan } from "../plan.ts";
+import { shownId } from "../shown_ids.ts";
+import { isTwin, shareStage } from "./edit.ts";
+import type { Effect, Known } from "./effect.ts";
+import { type Source, sourcesIn } from "./inputs.ts";
+import {
+  findsPosition,
+  handoverEffect,
+  hasStarted,
+  readSame,
+  returnEffect,
+  skipOf,
+  sourceEffects,
+} from "./source_effects.ts";
+import { stageEffects, unusedEffects } from "./stage_effects.ts";
+import {
+  type PipelineConfig,
+  StageType,
+} from "../../../proto/messages/router.ts";
+
+/** A creation has no `before`, and a deletion has no `plan`. */
+export interface Change {
+  readonly before?: Plan | undefined;
+  readonly plan?: Plan | undefined;
+  /** The kept versions of the pipeline, newest first. */
+  readonly earlier?: readonly PipelineConfig[];
+  /** The pipelines that can be this one under another id: older ones for a creation, and newer ones for a deletion. */
+  readonly others?: readonly Plan[];
+  /** The same among the deleted pipelines. */
+  readonly deleted?: readonly Plan[];
+}
+
+/** Empty if the change touches no data. */
+export function effectsOf(change: Change, known: Known): readonly Effect[] {
+  const { before, plan, earlier = [] } = change;
+  if (!plan) return deletionEffects(before!, change, known);
+  if (!before) {
+    return [
+      ...creationEffects(plan, change, known),
+      ...twinEffects(plan, change),
+    ];
+  }
+  const resumed = before.stages.filter((it) => known.hasPosition(before, it));
+  return [
+    ...lateWasEffects(before.config, plan.config),
+    ...sourceEffects(before, plan, earlier, known),
+    ...stageEffects(before, plan, known),
+    ...unusedEffects(before, plan),
+    ...lackWarnings(before, plan, new Set(resumed.map(({ id }) => id)))
+      .map((text) => ({ text })),
+  ];
+}
+
+/** A pipeline that has state of its own cannot take that of a deleted one. */
+function lateWasEffects(
+  before: PipelineConfig,
+  config: PipelineConfig,
+): readonly Effect[] {
+  const { was } = config;
+  if (!was || [before.was, before.id, shownId(before)].includes(was)) return [];
+  return config.shownId ? [] : [{
+    text: `The pipeline has its own state already, so any state of ${
+      quote(was)
+    } stays left behind in spite of "was"`,
+  }];
+}
+
+function creationEffects(
+  plan: Plan,
+  { earlier = [], others = [], deleted = [] }: Change,
+  known: Known,
+): readonly Effect[] {
+  const olds = feedingSame(plan, [...others, ...deleted]);
+  return sourcesIn(plan).flatMap((source) => {
+    if (findsPosition(source, earlier, known)) {
+      // `was` asks for that position. And a deletion has removed what its source had created.
+      const isExpected = plan.config.was || source.stage.facts.creates;
+      return isExpected ? [] : [returnEffect(source)];
+    }
+    const old = olds
+      .find((each) => hasStarted(each, known) && readSame(each, source, known));
+    if (old === undefined) return [];
+    const id = shownId(old.plan.config);
+    const { text, skip } = handoverEffect(old, source, `pipeline ${quote(id)}`);
+    if (deleted.includes(old.plan)) {
+      const loss = skip ? ", so the data since the deletion is never read" : "";
+      return [{ text: text + loss }];
+    }
+    return [{
+      text,
+      // The old pipeline can still read it. Its deletion makes the gap.
+      skip: skip && { ...skip, gapAt: undefined, lasts: false },
+      advice: renameAdvice(old.plan, plan),
+    }];
+  });
+}
+
+/** A pipeline under a new id also lacks the state behind its sources. */
+function twinEffects(plan: Plan, { others = [] }: Change): readonly Effect[] {
+  const twin = others.find(({ config }) =>
+    (config.buffer || config.stages.some(({ dedupe }) => dedupe)) &&
+    isTwin(config, plan.config)
+  );
+  if (twin === undefined) return [];
+  const state = twin.config.buffer ? "buffered records" : "keys of dedupe";
+  return [{
+    text: `Pipeline ${
+      quote(shownId(twin.config))
+    } has the same source and sink, and its ${state} are left behind there`,
+    advice: renameAdvice(twin, plan),
+  }];
+}
+
+function renameAdvice(old: Plan, { config }: Plan): string {
+  const id = shownId(old.config);
+  return `If this is a rename, keep ${
+    quote(id)
+  }, and add "was: ${id}" to the new file. If both exist already, first run: conveyor delete ${
+    shownId(config)
+  } --force`;
+}
+
+/** The sources of the pipelines that share a sink with `plan`. */
+function feedingSame(plan: Plan, others: readonly Plan[]): readonly Source[] {
+  return others
+    .filter(({ config }) => shareStage(config, plan.config, StageType.Sink))
+    .flatMap(sourcesIn);
+}
+
+/** A cursor outlives its pipeline. So data is lost only with a slot, or if an heir has started after it. */
+function deletionEffects(
+  before: Plan,
+  { others = [] }: Change,
+  known: Known,
+): readonly Effect[] {
+  const heirs = feedingSame(before, others).filter(({ input }) =>
+    input.startsAtEnd
+  );
+  return sourcesIn(before).flatMap((old) => {
+    const heir = heirs.find((each) => readSame(old, each, known));
+    const { holdsLog, creates } = old.stage.facts;
+    if (!hasStarted(old, known) || !heir && !holdsLog) return [];
+    const gapAt = heir &&
+      { pipelineId: heir.plan.config.id, stageId: heir.stage.id };
+    return [{ skip: skipOf(old, { gapAt, ...creates && { place: creates } }) }];
+  });
+}

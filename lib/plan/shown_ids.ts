@@ -1,0 +1,172 @@
+/**
+ * Translates between the two ids of a renamed pipeline or stage. A rename moves no state: the routers store and
+ * run the pipeline under the id that has the state, and only operators see the new one.
+ *
+ * The file says `{ id: orders, was: read }`, with the edge `orders -> out`.
+ * The routers store `{ id: read, shown_id: orders, was: read }`, with the edge `read -> out`.
+ * So the cursor, the slot and the idempotency keys still come from `p/read`.
+ * `status` shows `orders`, and `offsets reset p/orders` resets `p/read`.
+ */
+import type { PipelineConfig } from "../../proto/messages/router.ts";
+import { quote } from "../base/errors.ts";
+import {
+  hostedName,
+  storedConfig,
+} from "../metadata/state/pipeline_outline.ts";
+import type { PipelinesView } from "../metadata/state/pipelines.ts";
+import {
+  readerSuffix,
+  sourceIdsOf,
+  writerSuffix,
+} from "../records/pipeline/buffer_stages.ts";
+
+/** A stored pipeline or stage. */
+export type Identified = Pick<PipelineConfig, "id" | "shownId" | "was">;
+
+export function shownId({ id, shownId }: Identified): string {
+  return shownId ?? id;
+}
+
+/** A stored pipeline as its file has it. */
+export function shownConfig(stored: PipelineConfig): PipelineConfig {
+  const shown = <Part extends Identified>(part: Part): Part => {
+    const { shownId: id = part.id, ...rest } = part;
+    return { ...rest, id } as Part;
+  };
+  return withStages(shown(stored), stored.stages.map(shown));
+}
+
+/** Replaces each stage by the one at its index. Edges and rules follow the new ids. */
+export function withStages(
+  config: PipelineConfig,
+  stages: PipelineConfig["stages"],
+): PipelineConfig {
+  const ids = new Map(config.stages.map(({ id }, at) => [id, stages[at]!.id]));
+  const idOf = (id: string): string => ids.get(id) ?? id;
+  return {
+    ...config,
+    stages: stages.map((stage) => ({
+      ...stage,
+      routingRules: stage.routingRules.map((rule) => ({
+        ...rule,
+        targetStages: rule.targetStages.map(idOf),
+      })),
+    })),
+    edges: config.edges.map((edge) => ({
+      ...edge,
+      fromStage: idOf(edge.fromStage),
+      toStage: idOf(edge.toStage),
+    })),
+  };
+}
+
+/** The ids of one pipeline in one direction. An id that it does not know stays. */
+export class Ids {
+  readonly pipelineId: string;
+  /** True if nothing was renamed. */
+  readonly areSame: boolean;
+  readonly #from: string;
+  readonly #stages: ReadonlyMap<string, string>;
+
+  constructor(from: string, to = from, stages: readonly Pair[] = []) {
+    this.#from = from;
+    this.pipelineId = to;
+    this.areSame = from === to && stages.length === 0;
+    this.#stages = new Map(stages);
+  }
+
+  /** From stored ids to shown ones. */
+  static showing(stored: PipelineConfig): Ids {
+    return new Ids(stored.id, shownId(stored), renamedStages(stored));
+  }
+
+  /** From shown ids to stored ones. */
+  static storing(stored: PipelineConfig): Ids {
+    const stages = renamedStages(stored).map(([a, b]): Pair => [b, a]);
+    return new Ids(shownId(stored), stored.id, stages);
+  }
+
+  readonly stage = (id: string): string => this.#stages.get(id) ?? id;
+
+  /** For a map by stage id. */
+  keys<Value>(
+    byStage: Readonly<Record<string, Value>> = {},
+  ): Record<string, Value> {
+    return Object.fromEntries(
+      Object.entries(byStage).map(([id, value]) => [this.stage(id), value]),
+    );
+  }
+
+  /** For a message. It changes `stage "ID"`, `pipeline "ID"`, and the commands that the message advises. */
+  readonly text = (message: string): string =>
+    message.replace(
+      /(?<=\b[Ss]tage ")[^"]+(?=")/g,
+      this.stage,
+    ).replace(
+      /(?<=\b[Pp]ipeline )"[^"]+"/g,
+      (id) => id === quote(this.#from) ? quote(this.pipelineId) : id,
+    ).replace(
+      /(?<=\bconveyor (?:gaps accept|offsets reset|recopy|verify|cutover|status|enable|delete) )[^\s"]*[^\s".,;]/g,
+      (word) =>
+        word.startsWith(`${this.#from}/`)
+          ? hostedName(
+            this.pipelineId,
+            this.stage(word.slice(this.#from.length + 1)),
+          )
+          : word === this.#from
+          ? this.pipelineId
+          : word,
+    );
+}
+
+type Pair = readonly [from: string, to: string];
+
+/** The stages of a buffer have the id of their source. */
+function renamedStages(stored: PipelineConfig): readonly Pair[] {
+  const buffered = stored.buffer && sourceIdsOf(stored);
+  return stored.stages.filter(({ shownId }) => shownId).flatMap((
+    { id, shownId },
+  ) =>
+    (buffered?.has(id) ? ["", writerSuffix, readerSuffix] : [""])
+      .map((suffix): Pair => [id + suffix, shownId + suffix])
+  );
+}
+
+/** Each sample of a metric asks for the ids of its pipeline. */
+const configs = new WeakMap<Uint8Array, PipelineConfig>();
+
+function configIn(bytes: Uint8Array): PipelineConfig {
+  const config = configs.get(bytes) ?? storedConfig(bytes)!;
+  configs.set(bytes, config);
+  return config;
+}
+
+/** The ids that operators see for the pipeline with this stored id. */
+export function shownIds(
+  pipelines: Pick<PipelinesView, "get" | "withRenames">,
+  storedId: string,
+): Ids {
+  const pipeline = pipelines.get(storedId);
+  return pipeline && pipelines.withRenames.has(storedId)
+    ? Ids.showing(configIn(pipeline.config))
+    : new Ids(storedId);
+}
+
+/** The stored ids for a pipeline that an operator names. A stored id from a log works too. */
+export function storedIds(pipelines: PipelinesView, id: string): Ids {
+  const pipeline = pipelines.shownAs(id);
+  return pipeline && pipelines.withRenames.has(pipeline.pipelineId)
+    ? Ids.storing(configIn(pipeline.config))
+    : new Ids(id);
+}
+
+/** For `PIPELINE/STAGE`. The id of any other source stays. */
+export function storedSourceId(
+  pipelines: PipelinesView,
+  sourceId: string,
+): string {
+  const at = sourceId.lastIndexOf("/");
+  if (at < 0) return sourceId;
+  const ids = storedIds(pipelines, sourceId.slice(0, at));
+  return hostedName(ids.pipelineId, ids.stage(sourceId.slice(at + 1)));
+}

@@ -1,0 +1,154 @@
+/** Gathers what `effectsOf` needs, asks the servers what an edit skips, and stores that as gaps. */
+import { messageOf } from "../../base/errors.ts";
+import type { Unread } from "../../connector/input.ts";
+import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
+import { hasCursor } from "../../hosting/stages/replicated_cursors.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import type { State } from "../../metadata/state/state.ts";
+import {
+  type Effect,
+  type Known,
+  lineOf,
+  lossText,
+  type Skip,
+} from "../../plan/edits/effect.ts";
+import { type Change, effectsOf } from "../../plan/edits/effects.ts";
+import { inputOf, sourcesIn } from "../../plan/edits/inputs.ts";
+import { sourceNameOf } from "../../plan/edits/stage_effects.ts";
+import type { Plan } from "../../plan/plan.ts";
+import type { PlannedStage } from "../../plan/reading.ts";
+import { progressName } from "../../records/flow/admission/progress_name.ts";
+
+export interface ReviewParts {
+  readonly state: State;
+  readonly hosted: Pick<HostedLifecycle, "gaps" | "probes">;
+  /** The number of dead letters in the whole cluster, by stage id. */
+  readonly letters: (
+    pipelineId: string,
+  ) => Promise<ReadonlyMap<string, number>>;
+}
+
+/** Begins the gap of a stage that an edit has removed. Its return mends that gap. */
+const removalText = "An edit has removed the stage";
+
+export class EditReview {
+  readonly #parts: ReviewParts;
+  readonly #change: Change;
+  readonly #effects: readonly Effect[];
+  readonly #losses = new Map<Effect, string>();
+  readonly #failures: string[] = [];
+
+  private constructor(parts: ReviewParts, change: Change, known: Known) {
+    this.#parts = parts;
+    this.#change = change;
+    this.#effects = effectsOf(change, known);
+  }
+
+  /** It changes nothing. It must come before the change, after which a source overwrites its cursor. */
+  static async of(change: Change, parts: ReviewParts): Promise<EditReview> {
+    const review = new EditReview(parts, change, await knownOf(change, parts));
+    await review.#measure(review.#effects);
+    return review;
+  }
+
+  get lines(): readonly string[] {
+    const lines = this.#effects
+      .flatMap((effect) => lineOf(effect, this.#losses.get(effect)) ?? []);
+    return [...new Set([...lines, ...this.#failures])];
+  }
+
+  /** The step right after the change is stored. */
+  async stored(signal: AbortSignal): Promise<void> {
+    await this.#keepGaps(this.#effects);
+    await this.#closeGaps(signal).catch((error) =>
+      this.#failures.push(`Cannot close mended gaps: ${messageOf(error)}`)
+    );
+  }
+
+  /** The step after the new sources have started. Data that came until then is skipped too. */
+  async started(): Promise<void> {
+    const open = this.#effects
+      .filter((effect) => effect.skip?.lasts && !this.#losses.has(effect));
+    await this.#measure(open);
+    await this.#keepGaps(open);
+  }
+
+  async #measure(effects: readonly Effect[]): Promise<void> {
+    await Promise.all(effects.map(async (effect) => {
+      const { skip } = effect;
+      const loss = skip && lossText(skip, await this.#skipped(skip));
+      if (loss) this.#losses.set(effect, loss);
+    }));
+  }
+
+  async #skipped({ plan, source, heirId }: Skip): Promise<Unread | undefined> {
+    const { probes } = this.#parts.hosted;
+    const unread = await probes.unread(plan, source);
+    if (!unread?.amount || heirId === undefined) return unread;
+    const ofHeir = await probes.unread(plan, source, heirId);
+    if (unread.isPartial && ofHeir?.isPartial) return undefined;
+    return ofHeir && { ...unread, amount: unread.amount - ofHeir.amount };
+  }
+
+  async #keepGaps(effects: readonly Effect[]): Promise<void> {
+    for (const effect of effects) {
+      const loss = this.#losses.get(effect), stage = effect.skip?.gapAt;
+      if (!loss || !stage) continue;
+      const { plan } = this.#change;
+      const cause = !plan
+        ? "The pipeline that read this data before was deleted"
+        : hasStage(plan, stage.stageId)
+        ? "An edit has changed the source"
+        : removalText;
+      await this.#parts.hosted.gaps.keep(stage, 0, {
+        id: crypto.randomUUID(),
+        what: `${cause}. ${loss}`,
+        wayOut: effect.advice ?? "",
+        onGap: "continue",
+        sparesMirrors: true,
+      }).catch((error) =>
+        this.#failures.push(`Cannot store the gap: ${messageOf(error)}`)
+      );
+    }
+  }
+
+  async #closeGaps(signal: AbortSignal): Promise<void> {
+    const { before, plan } = this.#change, { gaps } = this.#parts.hosted;
+    const resumed = this.#effects.flatMap(({ resumes }) => resumes ?? []);
+    if (!before || !plan || resumed.length === 0) return;
+    const open = await gaps.open(plan.config.id, "", signal);
+    const mended = open.filter(({ stageId, gaps: { count, latest } }) =>
+      resumed.includes(stageId) && count === 1n &&
+      latest[0]!.what.startsWith(removalText)
+    );
+    await gaps.accept(mended, signal);
+  }
+}
+
+function hasStage({ stages }: Plan, stageId: string): boolean {
+  return stages.some(({ id }) => id === stageId);
+}
+
+async function knownOf(
+  { before, plan }: Change,
+  { state, hosted: { probes }, letters }: ReviewParts,
+): Promise<Known> {
+  const servers = new Map<PlannedStage, readonly string[] | undefined>();
+  for (const each of before && plan ? [before, plan].flatMap(sourcesIn) : []) {
+    servers.set(each.stage, await probes.servers(each.plan, each.stage));
+  }
+  const removes = plan && before?.stages.some(({ id }) => !hasStage(plan, id));
+  const counts = removes ? await letters(plan.config.id) : undefined;
+  const hasOffsets = (name: string): boolean =>
+    state.offsets.list(name, { first: 0, count: 1 }).length > 0;
+  return {
+    serversOf: (stage) => servers.get(stage) ?? inputOf(stage)!.servers,
+    lettersAt: (stageId) => counts?.get(stageId) ?? 0,
+    hasPosition({ config: { id } }, stage) {
+      const name = sourceNameOf(stage), own = hostedName(id, stage.id);
+      if (name) return hasOffsets(name) || hasOffsets(progressName(name, id));
+      if (stage.config.address) return hasOffsets(own);
+      return !probes.readsAll(stage) && hasCursor(state, own);
+    },
+  };
+}

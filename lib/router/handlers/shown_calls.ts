@@ -1,0 +1,180 @@
+/**
+ * Puts the ids that operators see around the services, which know only stored ids. Routers send each other
+ * stored ids in tails and traces, so those calls pass unchanged.
+ */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { PipelineStatus } from "../../../proto/messages/router.ts";
+import { ConveyorError } from "../../base/errors.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import type { Metric, MetricSource } from "../../monitor/sample.ts";
+import type { CallContext } from "../../net/rpc/handler.ts";
+import {
+  Ids,
+  shownIds,
+  storedIds,
+  storedSourceId,
+} from "../../plan/shown_ids.ts";
+import type { ClusterTraces } from "../cluster_traces.ts";
+import type { CheckpointHandler } from "./checkpoint_handler.ts";
+import type { TailHandler } from "./tail_handler.ts";
+import type { Plan } from "../../plan/plan.ts";
+
+/** A restore replaces the parts of the state, so they are read at each call. */
+export interface HasPipelines {
+  readonly pipelines: PipelinesView;
+}
+
+interface Place {
+  readonly pipelineId?: string | undefined;
+  readonly stageId?: string | undefined;
+}
+
+export function shownPlace<Named extends Place>(
+  { pipelines }: HasPipelines,
+  place: Named,
+): Named {
+  return placeIn(shownIds(pipelines, place.pipelineId ?? ""), place);
+}
+
+export function storedPlace<Named extends Place>(
+  { pipelines }: HasPipelines,
+  place: Named,
+): Named {
+  return placeIn(storedIds(pipelines, place.pipelineId ?? ""), place);
+}
+
+function placeIn<Named extends Place>(ids: Ids, place: Named): Named {
+  return {
+    ...place,
+    ...place.pipelineId && { pipelineId: ids.pipelineId },
+    ...place.stageId && { stageId: ids.stage(place.stageId) },
+  };
+}
+
+/** An answer about one pipeline, with shown ids in each `stageId` and in its texts. */
+export function shownAnswer<Answer>(ids: Ids, answer: Answer): Answer {
+  const shown = (value: unknown, name = ""): unknown => {
+    if (typeof value === "string") {
+      return name === "stageId" ? ids.stage(value) : ids.text(value);
+    }
+    if (Array.isArray(value)) return value.map((each) => shown(each));
+    if (!value || typeof value !== "object" || ArrayBuffer.isView(value)) {
+      return value;
+    }
+    return Object.fromEntries(
+      Object.entries(value).map(([key, each]) => [key, shown(each, key)]),
+    );
+  };
+  return ids.areSame ? answer : shown(answer) as Answer;
+}
+
+/** The same for a stream of answers, and for its error. */
+export async function* shownStream<Answer>(
+  { config }: Plan,
+  answers: AsyncIterable<Answer>,
+): AsyncGenerator<Answer> {
+  const ids = Ids.showing(config);
+  try {
+    for await (const answer of answers) yield shownAnswer(ids, answer);
+  } catch (cause) {
+    if (ids.areSame || !(cause instanceof ConveyorError)) throw cause;
+    const { code, message, details } = cause;
+    throw new ConveyorError(code, ids.text(message), { details, cause });
+  }
+}
+
+export function shownStatus(
+  ids: Ids,
+  status: MessageInit<PipelineStatus>,
+): MessageInit<PipelineStatus> {
+  if (ids.areSame) return status;
+  return shownAnswer(ids, {
+    ...status,
+    stageStatuses: ids.keys(status.stageStatuses),
+    sidecarStatuses: ids.keys(status.sidecarStatuses),
+    gaps: ids.keys(status.gaps),
+    mirrors: ids.keys(status.mirrors),
+    lags: ids.keys(status.lags),
+    deadLetters: ids.keys(status.deadLetters),
+  });
+}
+
+export function shownMetrics(
+  state: HasPipelines,
+  source: MetricSource,
+): MetricSource {
+  const shown = (metric: Metric): Metric => ({
+    ...metric,
+    samples: metric.samples.map((sample) => {
+      const { pipeline = "", stage } = sample.labels;
+      if (!state.pipelines.withRenames.has(pipeline)) return sample;
+      const ids = shownIds(state.pipelines, pipeline);
+      const labels = {
+        ...sample.labels,
+        pipeline: ids.pipelineId,
+        ...stage && { stage: ids.stage(stage) },
+      };
+      return { ...sample, labels };
+    }),
+  });
+  return () => Array.from(source(), shown);
+}
+
+export function shownTails(
+  replicated: ReplicatedState,
+  tails: TailHandler,
+): Pick<TailHandler, "tail"> {
+  return {
+    async *tail(request, context) {
+      const stored = request.thisRouterOnly
+        ? request
+        : storedPlace(await replicated.upToDate(context.signal), request);
+      yield* tails.tail(stored, context);
+    },
+  };
+}
+
+export function shownTraces(
+  state: HasPipelines,
+  traces: ClusterTraces,
+): Pick<ClusterTraces, "traceRecord"> {
+  return {
+    async traceRecord(request, context) {
+      if (request.local) return await traces.traceRecord(request, context);
+      const sourceId = storedSourceId(state.pipelines, request.sourceId);
+      const trace = await traces.traceRecord({ ...request, sourceId }, context);
+      const places = trace.places?.map((each) => shownPlace(state, each));
+      return { ...trace, places };
+    },
+  };
+}
+
+/** The methods behind `offsets`. */
+export function shownOffsets(
+  replicated: ReplicatedState,
+  handler: CheckpointHandler,
+): Pick<CheckpointHandler, keyof CheckpointHandler> {
+  const bySource = <Request extends { readonly sourceId: string }, Answer>(
+    method: (request: Request, call: CallContext) => Answer | Promise<Answer>,
+  ) =>
+  async (request: Request, call: CallContext): Promise<Answer> => {
+    if (!request.sourceId.includes("/")) return await method(request, call);
+    const { pipelines } = await replicated.upToDate(call.signal);
+    const sourceId = storedSourceId(pipelines, request.sourceId);
+    return await method({ ...request, sourceId }, call);
+  };
+  return {
+    ...handler,
+    getSourceOffset: bySource(handler.getSourceOffset),
+    resetSourceOffset: bySource(handler.resetSourceOffset),
+    resetSourceToTime: bySource(handler.resetSourceToTime),
+    skipRefusedRecords: bySource(handler.skipRefusedRecords),
+    getWatermark: bySource(handler.getWatermark),
+    getPipelineCheckpoints: (request, call) =>
+      handler.getPipelineCheckpoints(
+        storedPlace(replicated.state, request),
+        call,
+      ),
+  };
+}

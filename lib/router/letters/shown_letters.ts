@@ -1,0 +1,65 @@
+/** The dead letters of this router, under the ids that operators see. The store keeps the stored ids. */
+import type { DeadLetterFilter } from "../../../proto/messages/dead_letters.ts";
+import { lettersService } from "../../../proto/services.ts";
+import { invalidArgument, quote } from "../../base/errors.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
+import type { DeadLetterHandler } from "../../records/dead_letters/dead_letter_handler.ts";
+import {
+  type HasPipelines,
+  shownPlace,
+  storedPlace,
+} from "../handlers/shown_calls.ts";
+
+export type OwnLetters = Pick<DeadLetterHandler, keyof DeadLetterHandler>;
+
+const letterCodec = lettersService.methods.get.response;
+
+export function shownLetters(state: HasPipelines, own: OwnLetters): OwnLetters {
+  const stored = <
+    Request extends { readonly filter?: DeadLetterFilter | undefined },
+  >(request: Request): Request => ({
+    ...request,
+    filter: request.filter && storedFilter(state, request.filter),
+  });
+  const shown = (bytes: Uint8Array): Uint8Array =>
+    state.pipelines.withRenames.size === 0
+      ? bytes
+      : letterCodec.encode(shownPlace(state, letterCodec.decode(bytes)));
+  return {
+    keep: own.keep,
+    get: async (request) => shown(await own.get(request)),
+    async *list(request, context) {
+      for await (const bytes of own.list(stored(request), context)) {
+        yield shown(bytes);
+      }
+    },
+    async *search(request, context) {
+      for await (const { groups } of own.search(stored(request), context)) {
+        yield { groups: groups.map((each) => shownPlace(state, each)) };
+      }
+    },
+    replay: (request, context) => own.replay(stored(request), context),
+    discard: (request) => own.discard(stored(request)),
+    async stats(request) {
+      const stats = await own.stats(stored(request));
+      const counts = stats.counts?.map((each) => shownPlace(state, each));
+      return { ...stats, counts };
+    },
+  };
+}
+
+/** A filter has one stage id, which can have another stored id in each pipeline. */
+function storedFilter(
+  state: HasPipelines,
+  filter: DeadLetterFilter,
+): DeadLetterFilter {
+  const { pipelines } = state, { pipelineId, stageId } = filter;
+  const isUnclear = !pipelineId &&
+    pipelines.withRenames.values().some((each) =>
+      storedPlan(pipelines.get(each)!).config.stages
+        .some(({ id, shownId }) => shownId && [id, shownId].includes(stageId))
+    );
+  if (!isUnclear) return storedPlace(state, filter);
+  const rule = `must be set, because a stage ${quote(stageId)} was renamed`;
+  throw invalidArgument("filter.pipeline_id", rule, pipelineId);
+}

@@ -1,0 +1,43 @@
+/** Bugs that let an edit skip data in silence, or let a rename lose its state. */
+import type { Mutant } from "./mutant.ts";
+
+function inPlan(
+  name: string,
+  module: string,
+  from: string,
+  to: string,
+): Mutant {
+  const job = `lib/plan/edits/${module}`;
+  return { name, job, edits: [{ file: `${job}.ts`, from, to }] };
+}
+
+export const editMutants: readonly Mutant[] = [
+  inPlan("an edit ignores was", "renames", "claim(formerId);", ""),
+  inPlan(
+    "an edit that is a rollback follows the present ids",
+    "renames",
+    "past.restored?.stages ?? []",
+    "[]",
+  ),
+  inPlan(
+    "an edit runs a renamed pipeline twice",
+    "edit",
+    "if (same || former) return undefined;",
+    "if (id) return undefined;",
+  ),
+  inPlan(
+    "an edit starts at the end without a gap",
+    "source_effects",
+    "skip: skipOf(old, { lasts: true })",
+    "skip: undefined",
+  ),
+  {
+    name: "an edit takes a slot for empty",
+    job: "connectors/postgres/renames",
+    edits: [{
+      file: "lib/builtin/postgres/changes/unread.ts",
+      from: "if (!found) return",
+      to: "if (!found?.active) return",
+    }],
+  },
+];
