@@ -40,7 +40,7 @@ export const driver: SourceDriver<PollOptions> = {
 const retries = resolveRetryPolicy({ maxBackoffMs: functionPollBackoffMsMax });
 
 interface Position {
-  /** Counts the moves, so that a later poll with the same records gives them other idempotency keys. */
+  /** Rises with each move, so that a later poll with the same records gives them other idempotency keys. */
   readonly step: number;
   /** The function's own cursor, as JSON. */
   readonly cursor: string;
@@ -120,10 +120,7 @@ class Poller implements Reader {
       if (count > 0) open++;
       const hasMoved = cursor !== undefined && cursor !== position.cursor;
       if (hasMoved || isDone && open > 0) {
-        position = {
-          step: position.step + 1,
-          cursor: cursor ?? position.cursor,
-        };
+        position = moved(position, cursor ?? position.cursor);
         open = this.#failures = 0;
       }
       const after = textOf(position);
@@ -134,6 +131,15 @@ class Poller implements Reader {
       if (isDone) return position;
     }
   }
+}
+
+/**
+ * Without a cursor, only the step tells two polls apart. A restore of the router takes a count back, so that step is
+ * a time in ms. With a cursor, a page that is fetched again must get the same step.
+ */
+function moved({ step }: Position, cursor: string): Position {
+  const least = cursor === "" ? Math.floor(systemClock.nowMs()) : 0;
+  return { step: Math.max(step + 1, least), cursor };
 }
 
 function textOf({ step, cursor }: Position): string {

@@ -18,6 +18,7 @@ import {
   advanceCursor,
   type CursorStore,
   firstNumber,
+  numberAfter,
   type SavedCursor,
 } from "./cursor_store.ts";
 import {
@@ -89,7 +90,9 @@ export class CursorRead {
     const latest = await store.load(sourceId, partition);
     const epoch = await store.epoch(sourceId, partition);
     const cursor = latest?.epoch === epoch ? latest.cursor : undefined;
-    const reserved = latest?.reserved ?? firstNumber;
+    const reserved = latest
+      ? numberAfter(latest.reserved, systemClock.nowMs())
+      : firstNumber;
     return new CursorRead(parts, { cursor, reserved, epoch }, latest);
   }
 

@@ -1,6 +1,7 @@
 /** Stores the cursors of a source: one checkpoint for each partition. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { SaveCheckpointRequest } from "../../../proto/messages/checkpoint.ts";
+import { cursorNumbers } from "./limits.ts";
 
 /** The first sequence number of a partition. */
 export const firstNumber = 1n;
@@ -13,6 +14,16 @@ export interface SavedCursor {
   readonly reserved: bigint;
   /** The epoch of the partition's offset. It changes when an operator resets the partition. */
   readonly epoch: number;
+}
+
+/**
+ * The first number of a read, if earlier reads have reserved those below `reserved`. After a restore, forgotten reads
+ * have used higher ones. So a read begins at the time in µs, which is above them. Quick restarts can take `reserved`
+ * ahead of the time. The time then sets apart two reads that follow the same checkpoint.
+ */
+export function numberAfter(reserved: bigint, nowMs: number): bigint {
+  const nowUs = BigInt(Math.floor(nowMs)) * 1_000n;
+  return nowUs > reserved ? nowUs : reserved + nowUs % cursorNumbers;
 }
 
 export interface CursorStore {

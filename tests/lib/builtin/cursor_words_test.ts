@@ -20,6 +20,7 @@ Deno.test("wordsOf() says where a connector resumes", () => {
       "after 3 whole objects, and 7 lines of the next",
     "s3:abc -1 ": "after 0 whole objects",
     'function:3:"secret"': "after page 3",
+    "function:1798761600000:": "after the poll of 2027-01-01T00:00:00Z",
     "generate:12": "after record 12",
   };
   for (const [cursor, words] of Object.entries(expected)) {

@@ -11,6 +11,7 @@ import {
 } from "../../../lib/records/flow/acks/rejection.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { AckStatus, type RecordAck } from "../../../proto/messages/source.ts";
+import { atTime } from "../../fixtures/time/at_time.ts";
 
 class MemoryCursors implements CursorStore {
   saved: SavedCursor | undefined;
@@ -40,7 +41,9 @@ async function replica(store: CursorStore, source = letters, position = 0n) {
     positions: new Map([[0, position]]),
     signal: new AbortController().signal,
   });
-  const ids = ((await pull.next()).value as Record[]).map(({ id }) => id!);
+  // At this time, a read begins right behind the reserved numbers.
+  const { value } = await atTime(0, () => pull.next());
+  const ids = (value as Record[]).map(({ id }) => id!);
   return {
     pull,
     sent: ids.map((id) =>
