@@ -154,6 +154,8 @@ export interface Recopy {
    * list asks only for the notice of the table.
    */
   readonly keys?: readonly (readonly string[])[];
+  /** From a mirror: its target has this position, so the copy must begin above it. */
+  readonly above?: { readonly origin: string; readonly position: string };
 }
 
 /** The steps of a driver that an operator's command starts. Each closes what it opens. */

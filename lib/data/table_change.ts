@@ -198,6 +198,11 @@ export function positionText(commit: bigint, nth: number): string {
 /** The changes of one transaction share this many digits at the start of their positions. */
 export const commitDigits = 16;
 
+/** Zero for an empty position. */
+export function commitIn(position: string): number {
+  return Number(`0x0${position.slice(0, commitDigits)}`);
+}
+
 /**
  * A number below 2^63 that never goes down. Late changes of a large transaction share it. Commits are
  * at least 32 bytes apart in the log, which leaves 15 bits for the changes of each.

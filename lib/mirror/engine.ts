@@ -36,6 +36,7 @@ import type {
   TableStart,
   TableWriter,
 } from "./target.ts";
+import { reachedAt } from "./target_lead.ts";
 
 type Writers = Map<SourceTable, TableWriter>;
 
@@ -157,6 +158,7 @@ export class MirrorEngine {
         // A crash can come between the commit of a copy's start and `#keep`.
         if (notice?.kind !== "copy") continue;
         await this.#load(changes);
+        await this.session.lead.checkCopy(changes, () => target.position ?? "");
         this.#beganCopy(changes);
         continue;
       }
@@ -316,11 +318,15 @@ export class MirrorEngine {
   }
 
   async #follow(changes: ChangeCursor, copy: TableCopy): Promise<void> {
-    const notice = changes.notice!;
+    const notice = changes.notice!, { lead } = this.session;
+    const reached = (isExact: boolean): Promise<string> =>
+      reachedAt(this.target, copy, changes.table.origin, isExact);
     switch (notice.kind) {
       case "table":
+        await lead.checkTable(changes, await reached(false));
         return await this.#fit(changes, copy, notice);
       case "copy":
+        await lead.checkCopy(changes, () => reached(true));
         await copy.beginCopy?.(changes);
         return this.#beganCopy(changes);
       case "copied":

@@ -105,3 +105,7 @@ export const verifyResponseRows = 200;
 export const cutoverBusyKeysMax = 10_000;
 /** Names that a message of `cutover` or `delete` lists. It counts the others. */
 export const listedNamesMax = 20;
+/** After a gap, positions go on this many commits later. A target can be ahead of the cursor, but not by this much. */
+export const mirrorGapCommits = 2 ** 38;
+/** The starts of copies that a mirror remembers. If an older one comes again, its table is copied again. */
+export const mirrorCheckedCopiesMax = 10_000;

@@ -4,6 +4,7 @@ import type { StageContext } from "../connector/contract.ts";
 import type { SourceTable } from "../data/table_change.ts";
 import { History } from "./history.ts";
 import type { MirrorOptions } from "./options.ts";
+import { TargetLead } from "./target_lead.ts";
 import { Waits } from "./waits.ts";
 
 export class MirrorSession {
@@ -24,6 +25,7 @@ export class MirrorSession {
     readonly stage: StageContext,
     readonly history: History = new History(stage),
     readonly waits: Waits = new Waits(stage),
+    readonly lead: TargetLead = new TargetLead(stage),
   ) {
     this.name = `${stage.pipelineId}/${stage.stageId}`;
     this.replacesRows = replace_rows;

@@ -65,6 +65,10 @@ export interface MirrorTarget {
   ): Promise<"done" | "copy">;
   /** True if the target is known to have the record at the cursor. Any other repeat must be harmless. */
   hasPassed?(changes: ChangeCursor): boolean;
+  /** True if the table at the cursor has later changes. It may be slow. @default `hasPassed` */
+  isAhead?(changes: ChangeCursor): Promise<boolean>;
+  /** During `write`: the position below which `hasPassed` is true. */
+  readonly position?: string;
   /** Is asked during a long step without answers. True if the server says that it works on it, and waits for no lock. */
   isWorking?(): Promise<boolean>;
   /** Is called if a write gets no answer in time. The server may still carry it out. */
@@ -80,6 +84,11 @@ export interface TableCopy {
   readonly isOwn: boolean;
   /** The message for a place that belongs to another mirror or table. */
   readonly otherOwner: string | undefined;
+  /**
+   * For a place that skips records by positions of its own: the highest one of this origin, or an empty text. Unless
+   * `isExact`, it asks no server, and can be as old as the start of the last copy.
+   */
+  reached?(origin: string, isExact: boolean): Soon<string>;
   /** The message for a place with rows that no mirror wrote. */
   foreignRows(): Soon<string | undefined>;
   /** Describes a loss of rows that the source does not send again. The sentence has no full stop. */

@@ -17,6 +17,7 @@ import type { MirrorOptions } from "./options.ts";
 import { MirrorSession } from "./session.ts";
 import { mirrorStop, Overtaken, TableWait } from "./stops.ts";
 import type { MirrorTarget } from "./target.ts";
+import { TargetLead } from "./target_lead.ts";
 import { Waits } from "./waits.ts";
 import { WholeTransactions } from "./whole/whole_transactions.ts";
 
@@ -30,9 +31,10 @@ export function mirrorWriter(
   connect: (session: MirrorSession) => MirrorTarget,
 ): Writer {
   const history = new History(stage), waits = new Waits(stage);
+  const lead = new TargetLead(stage);
   let inTurnUntilMs = 0;
   const open = (): Engine => {
-    const session = new MirrorSession(options, stage, history, waits);
+    const session = new MirrorSession(options, stage, history, waits, lead);
     session.inTurnUntilMs = inTurnUntilMs;
     const target = connect(session), plain = new MirrorEngine(session, target);
     const next = target.shelf

@@ -5,6 +5,7 @@
 import { connectorMutants } from "./connectors.ts";
 import { diskMutants } from "./disks.ts";
 import { editMutants } from "./edits.ts";
+import { counterMutants } from "./counters.ts";
 import { handoverMutants } from "./handover.ts";
 import { keptMutants } from "./kept.ts";
 import { leakMutants } from "./leaks.ts";
@@ -32,6 +33,7 @@ export const mutants: readonly Mutant[] = [
   ...leakMutants,
   ...connectorMutants,
   ...mirrorMutants,
+  ...counterMutants,
   ...wholeMutants,
   ...cutoverMutants,
   ...mysqlCutoverMutants,

@@ -7,6 +7,7 @@ import type {
   StageName,
 } from "../../connector/contract.ts";
 import type { SinksBehind } from "../../connector/facts.ts";
+import { saveFloor } from "../../mirror/backfill/floor.ts";
 import { mirrorFeeds } from "../../plan/hosted_stages.ts";
 import { sendsBlocks } from "../../plan/block_paths.ts";
 import {
@@ -62,8 +63,11 @@ export function feedOf(
     it.stageId === mirrorSource(plan, stageId)
   );
   return {
-    recopy: async (wanted) =>
-      source ? await placedStep(host, plan, source, "recopy", wanted) : [],
+    recopy: async ({ above, ...wanted }) => {
+      if (!source) return [];
+      if (above) await saveFloor(host.memoryOf(source), above);
+      return await placedStep(host, plan, source, "recopy", wanted);
+    },
     isDirect: () =>
       Promise.resolve(
         path.filter(({ id }) =>

@@ -21,6 +21,7 @@ import { chunkBytesMax, copyStepTimeoutMs } from "../limits.ts";
 import { ChangeMarks } from "./change_marks.ts";
 import { Commits, commitTable, type Reached } from "./commits.ts";
 import type { Arrival, Copier, Forms, Pause, Read } from "./copier.ts";
+import { floorWarning, liftedState } from "./floor.ts";
 import {
   afterRead,
   begin,
@@ -228,7 +229,14 @@ export abstract class MirrorRead<F extends Forms> {
     announced: ReadonlySet<number>,
     place: Place,
   ): Promise<void> {
-    const { copier } = this;
+    const { copier, stage: { memory, log } } = this;
+    const lifted = await liftedState(memory, copier.state, place.position);
+    if (lifted) {
+      log.warn(floorWarning);
+      // The next step has the new positions.
+      copier.state = lifted;
+      return;
+    }
     const jobs = nextGroup(copier.state, (id) => settled.get(id)?.rows);
     const tables = jobs.filter((job) => !job.partition)
       .map((job) => copier.describe(settled.get(job.table)!));

@@ -5,7 +5,12 @@
  */
 import type { TableName } from "../../connector/contract.ts";
 import type { Backlog } from "../../connector/inspection.ts";
-import { againKeysMax, copyGroupRows, copyGroupTables } from "../limits.ts";
+import {
+  againKeysMax,
+  copyGroupRows,
+  copyGroupTables,
+  mirrorGapCommits,
+} from "../limits.ts";
 
 /** `Seen` is what a source must remember of a table to notice its migrations. */
 export interface CopyProgress<Seen = unknown> {
@@ -13,6 +18,8 @@ export interface CopyProgress<Seen = unknown> {
   readonly origin: string;
   /** Is added to each place in the server's log, so that positions also rise after a restore. */
   readonly offset: number;
+  /** The part of `offset` that was added to get above a target, and not for a gap. */
+  readonly lifted?: number | undefined;
   /** Names the pipeline whose mirrors know the details in `tables`. A cursor outlives its pipeline. */
   readonly pipeline?: string | undefined;
   /** The tables that are copied, or that are in `queue` or `running`, by id. */
@@ -67,8 +74,7 @@ export function afterGap<State extends CopyProgress>(
   state: State,
   lost: number,
 ): State {
-  // A sink can be ahead of the cursor, but not by this much.
-  const offset = state.offset + Math.max(0, lost) + 2 ** 38;
+  const offset = state.offset + Math.max(0, lost) + mirrorGapCommits;
   return withCopies({ ...state, ...firstState(state.origin), offset }, []);
 }
 

@@ -88,7 +88,8 @@ export class Migrator {
     // The value of a new column has not passed the functions.
     const needsCopy = plan.needsCopy ||
       steps.some(({ kind }) => kind === "add column") &&
-        await this.#session.stage.feed?.isDirect() === false;
+        await this.#session.stage.feed?.isDirect() === false ||
+      steps.length > 0 && await this.#isAhead(changes);
     const open = steps.length > 0 || holder || needsCopy
       ? { table, notice, steps, needsCopy, displaced: holder?.id }
       : undefined;
@@ -107,6 +108,13 @@ export class Migrator {
       `Excluded columns may still have values at the target, if an earlier version sent them. To empty them, run: conveyor recopy ${pipelineId}`,
       { table: tableLabel(table), columns: unchecked.join(", ") },
     );
+  }
+
+  /** After a restore of the router, steps run again. They can undo later changes, which the target then skips as repeats. */
+  async #isAhead(changes: ChangeCursor): Promise<boolean> {
+    const target = this.#target;
+    return await target.isAhead?.(changes) ?? target.hasPassed?.(changes) ??
+      false;
   }
 
   /** The tables that have become partitions. A target may reuse their names for the partitions. */

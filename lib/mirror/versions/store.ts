@@ -104,6 +104,8 @@ export interface Claim {
   readonly offset: string;
   /** True once a copy has begun in this origin. */
   readonly hasCopy: boolean;
+  /** The highest position at which a copy has begun. Routers up to 4a8bf918 do not set it. */
+  readonly since?: string | undefined;
   /** The fields that a function has added. Unlike a dropped column, a missing one is NULL. */
   readonly fields?: readonly string[] | undefined;
   /** The columns of the key, as the target has them. */

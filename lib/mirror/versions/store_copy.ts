@@ -2,10 +2,11 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, hasCode, messageOf } from "../../base/errors.ts";
 import type { TableName } from "../../connector/contract.ts";
-import type {
-  RowSet,
-  SourceTable,
-  TableNotice,
+import {
+  positionText,
+  type RowSet,
+  type SourceTable,
+  type TableNotice,
 } from "../../data/table_change.ts";
 import { withFields } from "../changes/rows.ts";
 import type { ChangeCursor } from "../cursor.ts";
@@ -84,6 +85,15 @@ export class StoreCopy implements TableCopy, StoreTable {
       `Empty it, change the option "${store.noun}", or set replace_rows: true`;
   }
 
+  async reached(origin: string, isExact: boolean): Promise<string> {
+    const claim = this.#claim;
+    if (claim?.origin !== origin || !claim.hasCopy) return "";
+    if (!isExact) return claim.since ?? "";
+    const version = await this.#parent.store.highestVersion(this.target) ?? 0n;
+    const position = greater(version - BigInt(claim.offset), 0n);
+    return positionText(position >> 32n, Number(position & 0xffff_ffffn));
+  }
+
   /** A new copy makes up for lost changes. */
   async loss(
     { table, notice, isCopied }: ChangeCursor,
@@ -121,11 +131,13 @@ export class StoreCopy implements TableCopy, StoreTable {
     if (this.#claim!.isBuilt) await this.#slowly(this.#swapIn(table));
   }
 
-  beginCopy({ table }: ChangeCursor): Promise<void> {
+  beginCopy({ table, position }: ChangeCursor): Promise<void> {
+    const { since = "" } = this.#claim!;
     this.#parent.marks.forget(table);
     return this.#fit(table, {
       ...this.#claim!,
       hasCopy: true,
+      since: greater(since, position),
       awaitsCopy: undefined,
     });
   }
@@ -296,6 +308,6 @@ export class StoreCopy implements TableCopy, StoreTable {
   }
 }
 
-function greater(a: bigint, b: bigint): bigint {
+function greater<T extends bigint | string>(a: T, b: T): T {
   return a > b ? a : b;
 }

@@ -18,6 +18,7 @@ import { checkMirror } from "../owners.ts";
 import { MirrorSession } from "../session.ts";
 import { TableWait } from "../stops.ts";
 import type { MirrorTarget, TableCopy } from "../target.ts";
+import { reachedAt } from "../target_lead.ts";
 import type { Shelf } from "../whole/shelf.ts";
 import { mirrorWriter } from "../writer.ts";
 import { Marks } from "./marks.ts";
@@ -168,6 +169,15 @@ export class StoreTarget implements MirrorTarget {
       if (this.#hasDeleted) await deletes?.advance(name, origin, this.#reached);
     };
     await this.#atomically(work);
+  }
+
+  get position(): string {
+    return this.#logged;
+  }
+
+  async isAhead({ table, position }: ChangeCursor): Promise<boolean> {
+    const copy = await this.find(table);
+    return position < await reachedAt(this, copy, table.origin, true);
   }
 
   hasPassed(changes: ChangeCursor): boolean {

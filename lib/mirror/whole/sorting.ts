@@ -39,6 +39,8 @@ export interface Sorted {
   unfinished: number[];
   open?: OpenTransaction;
   hasTableNotice?: true;
+  /** Each start of a copy that was left out as a repeat, with the position that it was below. */
+  lateCopies?: (readonly [index: number, reached: string])[];
   /** The sorted records. The next one has another origin, or lacks its metadata. */
   count: number;
 }
@@ -80,6 +82,8 @@ export function sortRecords(
       else encoder.encodeInto(position, batch.bytes.subarray(positionAt));
       (isKept ? sorted.ahead : sorted.whole).push(i);
       sorted.hasTableNotice = true;
+    } else if (order === "repeat" && notice?.kind === "copy") {
+      (sorted.lateCopies ??= []).push([i, new TextDecoder().decode(highest)]);
     } else if (order !== "repeat" && notice?.kind !== "commit") {
       (isOpen ? sorted.unfinished : sorted.whole).push(i);
       takenAt = positionAt;

@@ -32,6 +32,7 @@ export class WholeTransactions {
 
   /** Resolves when each record is durable, in its table or on the shelf. */
   async write(all: BatchView, timeoutMs: number): Promise<void> {
+    const { lead } = this.#engine.session;
     for (let batch = all; batch.count > 0;) {
       const changes = new ChangeCursor(batch, timeoutMs).moveTo(0);
       const { origin } = changes.table, kept = this.#kept;
@@ -42,6 +43,9 @@ export class WholeTransactions {
         sorted = sortRecords(batch, origin, kept.open);
       }
       await this.#follow(changes, sorted);
+      for (const [i, reached] of sorted.lateCopies ?? []) {
+        await lead.checkCopy(changes.moveTo(i), () => reached);
+      }
       batch = batch.slice(sorted.count, batch.count);
     }
     // In a backlog, the next batch needs the memory again.

@@ -1,6 +1,7 @@
 /** The situations that every mirror must pass behind a real source. A new entry runs for all targets. */
 import { assertEquals, assertMatch } from "@std/assert";
 import type { Mirror } from "./mirror.ts";
+import { restoreSituations } from "./restore_situations.ts";
 import { needed } from "./subject.ts";
 
 type Situation = (mirror: Mirror) => Promise<void>;
@@ -249,6 +250,8 @@ export const mirrorSituations = {
     }
     await mirror.equal("items");
   },
+
+  ...restoreSituations,
 } satisfies { readonly [name: string]: Situation };
 
 /** Creates `items` with 1,500 rows and 3 MB, which is more than one chunk. */

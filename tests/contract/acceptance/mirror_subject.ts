@@ -24,6 +24,8 @@ export interface SourceSchema extends AsyncDisposable {
   /** Runs statements of standard SQL in one transaction. Their tables have no schema. */
   run(statements: string): Promise<unknown>;
   read(table: string): Promise<{ columns: string[]; rows: Texts[] }>;
+  /** Removes all unread changes from the server's log. */
+  loseLog(): Promise<unknown>;
   /** Changes the type of a column to `bigint`. */
   widen(table: string, column: string): Promise<unknown>;
   /** Replaces the primary key. */

@@ -45,6 +45,7 @@ async function openSchema(
         ),
       };
     },
+    loseLog: () => server.purge(),
     widen: (table, column) =>
       run(`alter table ${table} modify ${column} bigint`),
     rekey: (table, columns) =>

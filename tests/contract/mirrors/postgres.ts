@@ -5,6 +5,7 @@ import {
   postgresMissing,
   PostgresServer,
 } from "../../connectors/servers/postgres.ts";
+import { until } from "../../fixtures/time/until.ts";
 import type {
   Copies,
   MirrorSource,
@@ -40,6 +41,11 @@ async function openSchema(
         columns: rows.columns.map(({ name }) => name),
         rows: rows.map((row) => row.map((value) => value?.toString() ?? null)),
       };
+    },
+    async loseLog() {
+      const slots = "from pg_replication_slots";
+      await until(async () => !(await run(`select ${slots} where active`))[0]);
+      await run(`select pg_drop_replication_slot(slot_name) ${slots}`);
     },
     widen: (table, column) =>
       run(`alter table ${table} alter ${column} type bigint`),

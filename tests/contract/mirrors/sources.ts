@@ -8,7 +8,7 @@ const second = fromMySql(Deno.args.includes("mariadb") ? "mariadb" : "mysql");
 export const mirrorSources: readonly MirrorSource[] = [
   fromPostgres,
   // The gate has no time for a second source.
-  Deno.args.includes("from mysql")
+  Deno.args.some((it) => it.endsWith("from mysql"))
     ? second
     : { ...second, missing: 'it needs the argument "from mysql"' },
 ];

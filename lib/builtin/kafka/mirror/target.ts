@@ -263,6 +263,12 @@ class TopicCopy implements TableCopy {
       'Change the option "topic", or delete the topic if that copy has ended';
   }
 
+  reached(origin: string): string {
+    const checksum = checksumOf(origin);
+    return this.#topic?.partitions.filter((each) => each.origin === checksum)
+      .map(({ position }) => position).sort().at(-1) ?? "";
+  }
+
   foreignRows(): string | undefined {
     if (!this.#topic?.hasForeignMessages) return undefined;
     return `The topic ${

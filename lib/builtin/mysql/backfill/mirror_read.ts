@@ -65,7 +65,7 @@ export class MySqlRead extends MirrorRead<MySqlForms> {
     );
     this.#db = db;
     this.#changed = new ChangedValues(stage);
-    this.#positions = new StepPositions(stage.memory);
+    this.#positions = new StepPositions(stage);
     this.#delivered = new Delivered(stage.memory);
   }
 

@@ -2,16 +2,25 @@
  * Gives records their positions. A change has the number of its transaction. The steps of a copy lie between two
  * transactions, and on an idle server many lie between the same two. So they are counted. The cluster has each count
  * before a target sees it, because a target that is ahead of the cursor would skip a lower one.
+ *
+ * A restore of the router takes the stored count back. So a count is at least the time in ms.
  */
+import { systemClock } from "../../../base/clock.ts";
 import { positionText } from "../../../data/table_change.ts";
-import type { StageMemory } from "../../../connector/contract.ts";
+import type { StageContext } from "../../../connector/contract.ts";
+import { isLevelOpen } from "../../../connector/sink/router_level.ts";
 import type { CopyState } from "./copy_state.ts";
 
 /** The commits from one transaction to the next. The versions of its changes need the first 32. */
 const commitsApart = 1_024, firstOfSteps = 32;
 /** `versionOf` keeps this many counts of a commit apart from the next commit. */
 const countsInCommit = 1_024;
+/** Routers up to 4a8bf918 count from 1 up to this. A higher count is a time. */
 const countMax = (commitsApart - firstOfSteps) * countsInCommit - 1;
+/** `versionOf` is the same from this place of a commit on. Times use only such places, so their versions never go down. */
+const firstOfTimes = 2 ** 15, timesInCommit = 2 ** 32 - firstOfTimes;
+/** The last time whose version is below that of the next transaction, with room to count on. It is in the year 2100. */
+const timeMax = (commitsApart - 2 * firstOfSteps - 1) * timesInCommit;
 const lastName = "last-step";
 
 /** The stored form. Later versions must read it. */
@@ -22,11 +31,11 @@ export function commitOf({ offset }: CopyState, transaction: number): number {
 }
 
 export class StepPositions {
-  readonly #memory: StageMemory | undefined;
+  readonly #stage: Pick<StageContext, "memory">;
   #last: Last = ["", 0, 0];
 
-  constructor(memory: StageMemory | undefined) {
-    this.#memory = memory;
+  constructor(stage: Pick<StageContext, "memory">) {
+    this.#stage = stage;
   }
 
   /** The commit of the last step that was counted. */
@@ -35,7 +44,9 @@ export class StepPositions {
   }
 
   async load({ origin }: CopyState): Promise<void> {
-    const last: Last = JSON.parse(await this.#memory?.load(lastName) ?? "[]");
+    const last: Last = JSON.parse(
+      await this.#stage.memory?.load(lastName) ?? "[]",
+    );
     if (last[0] === origin) this.#last = last;
   }
 
@@ -48,16 +59,24 @@ export class StepPositions {
     const commit = commitOf(state, transaction);
     let count = commit === this.#last[1] ? this.#last[2] : 0;
     if (rises) {
-      this.#last = [
-        state.origin,
-        commit,
-        count = Math.min(count + 1, countMax),
-      ];
-      await this.#memory?.save(lastName, JSON.stringify(this.#last));
+      count = await this.#countAfter(count);
+      this.#last = [state.origin, commit, count];
+      await this.#stage.memory?.save(lastName, JSON.stringify(this.#last));
     }
+    const [first, inCommit] = count > countMax
+      ? [firstOfTimes, timesInCommit]
+      : [0, countsInCommit];
     return positionText(
-      BigInt(commit + firstOfSteps + Math.floor(count / countsInCommit)),
-      count % countsInCommit,
+      BigInt(commit + firstOfSteps + Math.floor(count / inCommit)),
+      first + count % inCommit,
     );
+  }
+
+  async #countAfter(count: number): Promise<number> {
+    if (count <= countMax && !await isLevelOpen(7, this.#stage)) {
+      return Math.min(count + 1, countMax);
+    }
+    const nowMs = Math.min(Math.floor(systemClock.nowMs()), timeMax);
+    return Math.max(count + 1, nowMs);
   }
 }

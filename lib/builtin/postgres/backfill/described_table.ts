@@ -50,7 +50,7 @@ export function describeTable(
     origin: state.origin,
     // After a gap, the server may be another one, with other ids.
     id: numbers && rulesOf(options, state).followsRenames
-      ? `${id}/${state.offset}`
+      ? `${id}/${state.offset - (state.lifted ?? 0)}`
       : undefined,
     database: database.slice(database.indexOf("/") + 1),
     schema,

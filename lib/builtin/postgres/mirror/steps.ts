@@ -137,7 +137,9 @@ async function renameColumn(
     await alteration.attempt(rename(name, from, to));
   }
   alteration.state = withColumnRenamed(alteration.state, from, to);
-  return isOldKey(alteration, from) ? "copy" : "done";
+  // After a restore of the router, the column that was set aside has the values.
+  const wasTaken = columnOf(table, from) && columnOf(table, to);
+  return wasTaken || isOldKey(alteration, from) ? "copy" : "done";
 }
 
 async function retype(

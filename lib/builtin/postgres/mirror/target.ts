@@ -312,6 +312,10 @@ export class PostgresTarget implements MirrorTarget {
     return this.session.takeTime(step, work);
   }
 
+  get position(): string {
+    return this.transactions!.position;
+  }
+
   hasPassed(): boolean {
     return this.transactions!.hasPassed();
   }

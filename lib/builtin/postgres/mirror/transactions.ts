@@ -82,6 +82,12 @@ export class Transactions {
     }
   }
 
+  /** Includes the open transaction. */
+  get position(): string {
+    const at = this.#lastPositionAt;
+    return at ? this.changes.positionIn(at) : this.#target.ledger.position;
+  }
+
   /** A buffer can repeat records in the middle of a batch. */
   hasPassed(): boolean {
     return this.#lastPositionAt === 0

@@ -79,3 +79,10 @@ Deno.test("the sorting ends at another origin", () => {
     2,
   );
 });
+
+Deno.test("the start of a copy below the kept transaction is named with that position", () => {
+  const c = new Changes("a"), copy = batchOf(c.start().map(recordOf));
+  const { open } = sort(rowsOf(c, 2).slice(0, 2));
+  const { lateCopies } = sortRecords(copy, "first", open);
+  assertEquals(lateCopies, [[1, open!.position]]);
+});

@@ -1,0 +1,83 @@
+/**
+ * Notices that a target has positions which its source has forgotten, as after a restore of the router. Such a
+ * target would skip new records as repeats.
+ *
+ * A snapshot has the source at position 100. The source then passes a gap, and the target gets to 900. After the
+ * restore, a copy begins at 120. The mirror sends 900 to the source, which goes on above it and copies all tables.
+ *
+ * Only the source can tell whether it has forgotten a position. If it has not, it copies just the one table again.
+ */
+import type { StageContext } from "../connector/contract.ts";
+import { isLevelOpen } from "../connector/sink/router_level.ts";
+import { commitIn } from "../data/table_change.ts";
+import type { ChangeReader } from "./changes/change_reader.ts";
+import { mirrorCheckedCopiesMax, mirrorGapCommits } from "./limits.ts";
+import { idOf } from "./migrations/descriptions.ts";
+import type { MirrorTarget, TableCopy } from "./target.ts";
+
+type Place = Pick<ChangeReader, "table" | "position">;
+
+/** Outlives the sessions of its writer. */
+export class TargetLead {
+  readonly #stage: StageContext;
+  /** The copies that were checked, the oldest first. A retry finds the target ahead of them. */
+  readonly #checked = new Set<string>();
+  /** The highest commit that the source has got. */
+  #reported = { origin: "", commit: 0 };
+
+  constructor(stage: StageContext) {
+    this.#stage = stage;
+  }
+
+  /** A source never sends the start of a copy twice, so the target must not be ahead of it. */
+  async checkCopy(
+    { table, position }: Place,
+    reached: () => string | Promise<string>,
+  ): Promise<void> {
+    const checked = this.#checked;
+    const name = `${table.origin} ${idOf(table)} ${position}`;
+    if (checked.has(name)) return;
+    const above = await reached();
+    if (above > position) await this.#report({ table, position: above });
+    if (checked.add(name).size > mirrorCheckedCopiesMax) {
+      checked.delete(checked.values().next().value!);
+    }
+  }
+
+  /** A read can repeat changes, but only a gap takes the target this far ahead. One report serves all tables. */
+  async checkTable({ table, position }: Place, reached: string): Promise<void> {
+    const { origin, commit } = this.#reported;
+    const known = Math.max(
+      commitIn(position),
+      origin === table.origin ? commit : 0,
+    );
+    if (commitIn(reached) - known < mirrorGapCommits / 2) return;
+    await this.#report({ table, position: reached });
+  }
+
+  async #report({ table, position }: Place): Promise<void> {
+    const stage = this.#stage, { origin, id, schema, name } = table;
+    const commit = commitIn(position);
+    // Such a version is from another writer, and no position could follow it.
+    if (!Number.isSafeInteger(2 * commit)) return;
+    // A source of an earlier version would begin each new copy too low again.
+    if (!await isLevelOpen(7, stage)) return;
+    await stage.feed?.recopy({
+      tables: [],
+      table: { id, schema, name },
+      above: { origin, position },
+    });
+    this.#reported = { origin, commit };
+  }
+}
+
+/** The position below which the target may skip a record of this copy. */
+export async function reachedAt(
+  { position = "" }: MirrorTarget,
+  copy: TableCopy,
+  origin: string,
+  isExact: boolean,
+): Promise<string> {
+  const own = await copy.reached?.(origin, isExact) ?? "";
+  return own > position ? own : position;
+}

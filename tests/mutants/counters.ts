@@ -1,0 +1,64 @@
+/** Bugs that make a target drop new data after a restore of the router. */
+import type { Mutant } from "./mutant.ts";
+
+export const counterMutants: readonly Mutant[] = [{
+  name: "restored mirror from mysql counts its steps again",
+  job: "lib/builtin/mysql/backfill/positions",
+  edits: [{
+    file: "lib/builtin/mysql/backfill/positions.ts",
+    from: "Math.max(count + 1, nowMs)",
+    to: "count + 1",
+  }],
+}, {
+  name: "restored mirror stays below its target",
+  job: "contract/connectors/postgres",
+  args: ["router after gaps"],
+  edits: [{
+    file: "lib/mirror/target_lead.ts",
+    from: "if (!await isLevelOpen(7, stage)) return;",
+    to: "if (stage) return;",
+  }],
+}, {
+  name: "restored mirror begins a copy below its target",
+  job: "lib/mirror/target_lead",
+  edits: [{
+    file: "lib/mirror/target_lead.ts",
+    from: "if (above > position)",
+    to: "if (false)",
+  }],
+}, {
+  name: "restored mirror overlooks a target that is a gap ahead",
+  job: "lib/mirror/target_lead",
+  edits: [{
+    file: "lib/mirror/target_lead.ts",
+    from: "mirrorGapCommits / 2",
+    to: "Infinity",
+  }],
+}, {
+  name: "restored mirror repeats a migration without a copy",
+  job: "contract/connectors/sqlite",
+  args: ["router after migrations, from mysql", "mariadb"],
+  edits: [{
+    file: "lib/mirror/migrations/migrator.ts",
+    from: "await this.#isAhead(changes)",
+    to: "false",
+  }],
+}, {
+  name: "restored source uses its sequence numbers again",
+  job: "connectors/hosting/restore",
+  filter: "a webhook",
+  edits: [{
+    file: "lib/connector/cursor/cursor_read.ts",
+    from: "numberAfter(latest.reserved, systemClock.nowMs())",
+    to: "latest.reserved",
+  }],
+}, {
+  name: "restored function counts its polls again",
+  job: "connectors/hosting/restore",
+  filter: "a poll",
+  edits: [{
+    file: "lib/builtin/function/source.ts",
+    from: "Math.max(step + 1, least)",
+    to: "step + 1",
+  }],
+}];
