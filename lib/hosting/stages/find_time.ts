@@ -12,6 +12,7 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { hostedStages } from "../../plan/hosted_stages.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { shownId } from "../../plan/shown_ids.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
 import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
 import { placedStep } from "../placement/placed_step.ts";
@@ -102,8 +103,9 @@ function futureWarning(time: string, ms: number): string | undefined {
 
 /** A buffer remembers keys only while its pipeline runs. */
 function bufferWarning(
-  { config: { id, buffer, enabled } }: Plan,
+  { config }: Plan,
 ): string | undefined {
-  if (!buffer || !enabled) return undefined;
+  if (!config.buffer || !config.enabled) return undefined;
+  const id = shownId(config);
   return `The buffer drops the repeats of records that it got in the last two minutes. To deliver those too, run "conveyor disable ${id} --drain", this reset, and "conveyor enable ${id}"`;
 }

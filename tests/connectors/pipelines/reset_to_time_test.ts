@@ -77,12 +77,38 @@ testOrSkip(kafkaMissing ?? natsMissing, "a reset to a time", async (t) => {
     },
   );
 
+  await t.step(
+    "does what an edit of since advises, also after a rename",
+    async () => {
+      await cluster.apply(pipeline("s", { topic: "orders" }));
+      await arrive(all);
+      const file = `${cluster.folder}/edited.yaml`;
+      for (
+        const [since, wanted] of [[time, later], [
+          "2020-01-31T08:00:00+02:00",
+          all,
+        ]] as const
+      ) {
+        await Deno.writeTextFile(
+          file,
+          pipeline("t", { topic: "orders", since }, { was: "s" }),
+        );
+        const said = await ctl(`apply -f ${file}`);
+        await ctl(/conveyor (offsets reset t.in .*--yes)/.exec(said)![1]!);
+        await arrive(wanted);
+      }
+      await ctl("delete t --force");
+    },
+  );
+
   await t.step("passes a buffer by the steps of its warning", async () => {
     await using nats = await NatsServer.start();
     const buffer = { jetstream: { servers: [nats.address], stream: "b" } };
     const reset = `offsets reset b/in --to ${time} --yes`;
-    await cluster.apply(pipeline("b", { topic: "orders" }, { buffer }));
+    const source = { topic: "orders" };
+    await cluster.apply(pipeline("a", source, { buffer }));
     await arrive(all);
+    await cluster.apply(pipeline("b", source, { buffer, was: "a" }));
     const [, first, last] = /"conveyor (.*)", this reset, and "conveyor (.*)"/
       .exec(await ctl(reset))!;
     for (const line of [first!, reset, last!]) await ctl(line);
