@@ -85,6 +85,9 @@ export class RecordNumbers {
     const sending = this.#turn.then(() => this.#send(records));
     this.#turn = sending.then(() => {}, () => {});
     const outcomes = [...await (await sending).outcomes];
+    if (outcomes.every(({ status }) => status === AckStatus.Accepted)) {
+      return outcomes;
+    }
     const rejected = outcomes.filter(({ status }) =>
       status === AckStatus.Rejected
     );

@@ -125,7 +125,8 @@ export async function startRecords(
     deadLetters: letters,
     keys,
     producers,
-    noteTurn: new StoredTurns(replicated, identity.clusterId).note,
+    noteTurn: new StoredTurns(replicated, () =>
+      node.store.identity.clusterId).note,
     offsets: {
       committed: (...partition) => state.position(...partition),
       commit: (positions) => pulls.commit(positions),

@@ -22,9 +22,10 @@ const codec = codecNamed<StoredTurn>("conveyor.checkpoint.StoredTurn");
 
 export class StoredTurns {
   readonly #replicated: ReplicatedState;
-  readonly #clusterId: string;
+  readonly #clusterId: () => string;
 
-  constructor(replicated: ReplicatedState, clusterId: string) {
+  /** A recovery changes the result of `clusterId` while the router runs. */
+  constructor(replicated: ReplicatedState, clusterId: () => string) {
     this.#replicated = replicated;
     this.#clusterId = clusterId;
   }
@@ -58,7 +59,11 @@ export class StoredTurns {
     const last = stored && codec.decode(stored.data);
     const committed = offsets.get(sourceId, partition);
     const next = committed ? sequenceAfter(committed.offset) : 0n;
-    const turn = turnAfter(request, { last, next, clusterId: this.#clusterId });
+    const turn = turnAfter(request, {
+      last,
+      next,
+      clusterId: this.#clusterId(),
+    });
     const hasRoom = stored || checkpoints.size < turnCheckpointsMax;
     if (turn === undefined || turn === last || !hasRoom) return turn;
     await this.#replicated.change(`note a producer of source "${sourceId}"`, {

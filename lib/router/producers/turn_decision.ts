@@ -81,8 +81,9 @@ function continued(
   last: StoredTurn,
   { clusterId }: PartitionPast,
 ): StoredTurn {
-  // A crash may have lost the offset of all records before the first one.
-  const mayLack = last.isOpen && last.processId !== processId;
+  // A crash or a recovery may have lost the offset of all records before the first one.
+  const mayLack = last.isOpen && last.processId !== processId ||
+    last.clusterId !== clusterId;
   return {
     ...last,
     processId,
@@ -126,9 +127,10 @@ function doubtOf(
   { last, clusterId }: PartitionPast,
 ): string {
   if (first < ownFrom) return doubts.used(partition, first);
-  // A process knows all numbers of its own turns.
-  if (last === undefined || last.processId === processId) return "";
+  if (last === undefined) return "";
   if (last.clusterId !== clusterId) return doubts.restored(partition);
+  // A process knows all numbers of its own turns.
+  if (last.processId === processId) return "";
   return last.isOpen ? doubts.open(partition) : "";
 }
 

@@ -75,6 +75,12 @@ Deno.test("turnAfter() doubts each number that may have been used", () => {
       isOffered: false,
       mayBeOffered: true,
     }],
+    "a recovery without a restart": [doubts.restored(0), end, {
+      ...bob(51n),
+      processId: "a",
+      turn: 2n,
+      clusterId: "c+1",
+    }],
     "a reset": [doubts.used(0, 1n), end, bob(1n, 0n)],
     "a recovery": [doubts.restored(0), end, { ...bob(51n), clusterId: "c+1" }],
     "a producer in between": [doubts.used(0, 51n), end, pass, ann(51n, 60n)],
