@@ -31,6 +31,7 @@ export const relayedKey = "conveyor-relayed";
 
 /**
  * Trailer of a refused Hello. With "replaced", a recovery has replaced the sender's cluster. With
- * "other", the two routers have different histories, and an operator must choose one.
+ * "other", the two routers have different histories, and an operator must choose one. With "lost", the
+ * sender became a member in a history that the leader does not have.
  */
 export const historyKey = "conveyor-history";

@@ -38,6 +38,8 @@ test("a fixed member joins two restored ones, and its lost pipeline is a gap wit
   await cluster.restart(nodes, {});
   await cluster.apply(pipelineNamed("later"));
   await assertKnows(survivor, "later");
+  const fourth = cluster.newcomer(4);
+  await fourth.start().line("Node has its vote");
   await killAll(nodes);
   for (const { dataDir } of [one, two]) copy(`${dataDir}-old`, dataDir);
   await cluster.restart([one, two], {});
@@ -67,6 +69,10 @@ test("a fixed member joins two restored ones, and its lost pipeline is a gap wit
     two.process.lines.filter((line) => /ERROR|history/.test(line)),
     [],
   );
+
+  // The restored routers have never heard of this member. Its lost pipeline is back already.
+  await fourth.start().line("Node has its vote");
+  await fourth.ready();
   assertEquals(await gaps(), []);
 });
 

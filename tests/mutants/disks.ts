@@ -18,6 +18,12 @@ function caughtBy(job: string, filter: string, ...bugs: Bug[]): Mutant[] {
 const pods = "simulation/pods/copies";
 
 export const diskMutants: readonly Mutant[] = [
+  ...caughtBy("integration/disk_copies", "a fixed member", [
+    "a member of the lost history stays out",
+    `${consensus}/raft_peer`,
+    "hasLost ?",
+    "false ?",
+  ]),
   ...caughtBy(pods, "one older disk", [
     "request ids come again",
     `${consensus}/metadata_node`,
@@ -65,11 +71,6 @@ export const diskMutants: readonly Mutant[] = [
     "router/members/steward",
     "if (stillRuns) {",
     "if (false) {",
-  ], [
-    "a drill takes the place of a member that restarts",
-    "router/members/steward",
-    "known.includes(url)",
-    "true",
   ]),
   ...caughtBy(`lib/${consensus}/raft_peer`, "receive()", [
     "a leader without applied entries is followed",

@@ -10,6 +10,7 @@ import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { inboxMessagesMax, inboxSliceMessages } from "../limits.ts";
 import { log } from "../../base/log.ts";
+import { historyKey } from "../../base/metadata_keys.ts";
 import { membersOf } from "../raft/membership.ts";
 import { RaftNode } from "../raft/node.ts";
 import { waitsForPersist } from "../raft/message.ts";
@@ -178,7 +179,10 @@ export class Driver<Event> implements TransportEvents {
     this.#report(() => this.#node.reportSnapshot(nodeId, ok));
   }
 
-  refused(_nodeId: number, error: ConveyorError): void {
+  refused(nodeId: number, error: ConveyorError): void {
+    if (error.metadata[historyKey]?.[0] === "lost" && this.#role.lead === 0) {
+      return this.fail(new OtherHistoryError(nodeId));
+    }
     const isFinal =
       // The disk lost acknowledged data, or the node was removed. No peer will admit it again.
       error.code === Code.DataLoss ||

@@ -4,6 +4,7 @@
  * refused permanently.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { historyKey } from "../../base/metadata_keys.ts";
 import { pause } from "../../base/pause.ts";
 import { recoveryPollMs } from "../limits.ts";
 import { membersOf } from "../raft/membership.ts";
@@ -82,9 +83,12 @@ export class RaftPeer<Event> implements RaftPeerPort {
       memberAt > this.#driver.applied;
     // A node that does not know the members yet admits every node.
     if (member === undefined && members.list().length > 0 && !isNewer) {
+      // A node that has joined in a lost history gets no heartbeat from which it could learn that.
+      const hasLost = differs && status.role === "leader";
       throw new ConveyorError(
         Code.NotFound,
         `Cannot talk to node ${nodeId}: it is not a member of the cluster`,
+        { metadata: hasLost ? { [historyKey]: ["lost"] } : {} },
       );
     }
     if (level < this.#replicated.level) {

@@ -131,10 +131,6 @@ export class Steward {
         `it is a copy of node ${nodeId}, which runs at ${home}`,
       );
     }
-    const known = [...seat.founders, ...this.#present.map((it) => it.address)];
-    if (!there.founders.some((url) => known.includes(url))) {
-      throw refusal(address, "its founders name no router of this cluster");
-    }
   }
 
   /** An empty directory has forgotten the votes of the member at its address, so it gets a new id. */

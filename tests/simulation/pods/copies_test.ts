@@ -22,10 +22,14 @@ function writesOf({ up }: Pod): string {
   return up?.machine.get("writes") ?? "";
 }
 
-async function serves(site: Site, pods: readonly Pod[]): Promise<void> {
+async function serves(
+  site: Site,
+  pods: readonly Pod[],
+  ms = 60_000,
+): Promise<void> {
   for (const pod of pods) pod.start();
   const areReady = () => pods.every(({ up }) => up?.isReady);
-  await site.pass(60_000, areReady);
+  await site.pass(ms, areReady);
   assert(areReady(), "the routers do not become ready");
 }
 
@@ -60,7 +64,8 @@ testSeeds(
       await restart(site, [pod]);
       await write(site, pod, count);
       restore();
-      await serves(site, [pod]);
+      // Later, the next snapshot of the leader would bring it back too.
+      await serves(site, [pod], 4_000);
       await write(site, pod);
       assertEquals(pod.up!.identity.nodeId, pod.number);
     }
@@ -106,7 +111,9 @@ testSeeds(
   async (site) => {
     await heals(site, site.founders);
     const [survivor, ...others] = site.founders, restore = snapshot(others);
-    for (let time = 0; time < 4; time++) {
+    // The others ask for votes first.
+    survivor!.process!.clock.setRate(0.6);
+    for (let time = 0; time < 8; time++) {
       await write(site, survivor!);
       restore();
       await site.pass(3_000);
