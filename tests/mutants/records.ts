@@ -139,7 +139,7 @@ export const recordMutants: readonly Mutant[] = [{
   name:
     "producers: flow drops an offered number that another producer has used",
   job: "integration/producers",
-  filter: "overtaken producer at a router",
+  filter: "an overtaken producer",
   edits: [{
     file: "lib/records/flow/acks/partition_window.ts",
     from: " && !isNew",
@@ -211,8 +211,8 @@ export const recordMutants: readonly Mutant[] = [{
   job: "lib/router/producers/turn_decision",
   edits: [{
     file: "lib/router/producers/turn_decision.ts",
-    from: "last.clusterId !== clusterId",
-    to: "false",
+    from: "if (last.clusterId !== clusterId)",
+    to: "if (false)",
   }],
 }, {
   name: "flow keeps a batch that arrives after the end of its stream",
