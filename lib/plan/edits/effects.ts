@@ -89,6 +89,10 @@ function creationEffects(
     const id = shownId(old.plan.config);
     const { text, skip } = handoverEffect(old, source, `pipeline ${quote(id)}`);
     if (deleted.includes(old.plan)) {
+      // A named slot or group decides where the source starts, if it still exists.
+      if (old.input.keeper && old.input.keeper === source.input.keeper) {
+        return [];
+      }
       const loss = skip ? ", so the data since the deletion is never read" : "";
       return [{ text: text + loss }];
     }
@@ -126,9 +130,9 @@ function renameAdvice(old: Plan, { config }: Plan): string {
   } --force`;
 }
 
-/** The sources of the pipelines that share a sink with `plan`. */
+/** The sources of the other pipelines that share a sink with `plan`. */
 function feedingSame(plan: Plan, others: readonly Plan[]): readonly Source[] {
-  return others
+  return others.filter(({ config }) => config.id !== plan.config.id)
     .filter(({ config }) => shareStage(config, plan.config, StageType.Sink))
     .flatMap(sourcesIn);
 }

@@ -38,3 +38,12 @@ Deno.test("a pipeline under a new id lacks the keys of dedupe", () => {
     /keys of dedupe are left behind/,
   );
 });
+
+Deno.test("a pipeline that is created again is no rename of itself", () => {
+  const old = planWith({ a: changes });
+  assertEquals(linesOf({ plan: old, deleted: [old] }), "");
+  assertMatch(
+    linesOf({ plan: old.named("q"), deleted: [old] }),
+    /since the deletion is never read$/,
+  );
+});
