@@ -184,7 +184,7 @@ export const recordMutants: readonly Mutant[] = [{
 }, {
   name: "producers: restore forgets the numbers of producers",
   job: "integration/producers",
-  filter: "after a restore",
+  filter: "a producer is warned after",
   edits: [{
     file: "lib/router/handlers/backup_handler.ts",
     from: ", turnKeysPrefix]",
