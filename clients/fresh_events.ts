@@ -15,6 +15,8 @@ import type { RecordOutcome } from "./push_ledger.ts";
 import type { NumberedPush, RecordNumbers } from "./record_numbers.ts";
 
 const keyBytes = 16;
+/** Each push fills it again. A new buffer costs more than its random bytes. */
+const random = new Uint8Array(keyBytes - 4);
 
 type Batch = readonly MessageInit<Record>[];
 type Outcomes = readonly RecordOutcome[];
@@ -41,20 +43,20 @@ export class FreshEvents {
     this.#shared = shared;
   }
 
-  async push(given: Batch): Promise<Outcomes> {
+  push(given: Batch): Promise<Outcomes> {
     const records = withKeys(given), shared = this.#shared;
     const named = records.findIndex(({ id }) => id?.partition !== undefined);
     if (shared === undefined) {
-      if (named < 0) return await this.#pushOwn(records);
+      if (named < 0) return this.#pushOwn(records);
       throw invalidArgument(
         `records[${named}].id.partition`,
         'must be left out if a record for a sidecar has no number. A "key" keeps records in order',
         records[named]!.id!.partition,
       );
     }
-    await (this.#asking ??= this.#ask(shared));
-    if (named >= 0) return await shared.settle(records);
-    return await this.#pushInOrder(records, shared);
+    this.#asking ??= this.#ask(shared);
+    if (named >= 0) return this.#asking.then(() => shared.settle(records));
+    return this.#pushInOrder(records, shared);
   }
 
   async #ask(shared: RecordNumbers): Promise<void> {
@@ -66,6 +68,7 @@ export class FreshEvents {
     const { promise, resolve } = Promise.withResolvers<unknown>();
     this.#turn = promise;
     try {
+      await this.#asking;
       const tried = this.#hasMoved ? undefined : await shared.settle(records);
       if (tried && !tried.some(hasCollided)) return tried;
       this.#hasMoved = true;
@@ -117,7 +120,7 @@ function lacksNumber(record: MessageInit<Record>): boolean {
 
 /** Gives each record without an idempotency key 12 random bytes, followed by its index. */
 function withKeys(records: Batch): Batch {
-  const random = crypto.getRandomValues(new Uint8Array(keyBytes - 4));
+  crypto.getRandomValues(random);
   const keys = new DataView(new ArrayBuffer(keyBytes * records.length));
   return records.map((record, at) => {
     if (record.id?.idempotencyKey?.length) return record;
