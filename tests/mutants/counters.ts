@@ -46,7 +46,6 @@ export const counterMutants: readonly Mutant[] = [{
 }, {
   name: "restored source uses its sequence numbers again",
   job: "connectors/hosting/restore",
-  filter: "a webhook",
   edits: [{
     file: "lib/connector/cursor/cursor_read.ts",
     from: "numberAfter(latest.reserved, systemClock.nowMs())",
@@ -55,7 +54,6 @@ export const counterMutants: readonly Mutant[] = [{
 }, {
   name: "restored function counts its polls again",
   job: "connectors/hosting/restore",
-  filter: "a poll",
   edits: [{
     file: "lib/builtin/function/source.ts",
     from: "Math.max(step + 1, least)",
