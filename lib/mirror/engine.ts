@@ -319,14 +319,14 @@ export class MirrorEngine {
 
   async #follow(changes: ChangeCursor, copy: TableCopy): Promise<void> {
     const notice = changes.notice!, { lead } = this.session;
-    const reached = (isExact: boolean): Promise<string> =>
-      reachedAt(this.target, copy, changes.table.origin, isExact);
+    const reached = (): Promise<string> =>
+      reachedAt(this.target, copy, changes);
     switch (notice.kind) {
       case "table":
-        await lead.checkTable(changes, await reached(false));
+        await lead.checkTable(changes, await reached());
         return await this.#fit(changes, copy, notice);
       case "copy":
-        await lead.checkCopy(changes, () => reached(true));
+        await lead.checkCopy(changes, reached);
         await copy.beginCopy?.(changes);
         return this.#beganCopy(changes);
       case "copied":

@@ -85,10 +85,10 @@ export interface TableCopy {
   /** The message for a place that belongs to another mirror or table. */
   readonly otherOwner: string | undefined;
   /**
-   * For a place that skips records by positions of its own: the highest one of this origin, or an empty text. Unless
-   * `isExact`, it asks no server, and can be as old as the start of the last copy.
+   * For a place that skips records by positions of its own: the highest one of this origin, or an empty text. At the
+   * notice of a table, any position since the last gap of the source will do.
    */
-  reached?(origin: string, isExact: boolean): Soon<string>;
+  reached?(changes: ChangeCursor): Soon<string>;
   /** The message for a place with rows that no mirror wrote. */
   foreignRows(): Soon<string | undefined>;
   /** Describes a loss of rows that the source does not send again. The sentence has no full stop. */

@@ -7,23 +7,23 @@
  *
  * Only the source can tell whether it has forgotten a position. If it has not, it copies just the one table again.
  */
-import type { StageContext } from "../connector/contract.ts";
+import type { Recopy, StageContext } from "../connector/contract.ts";
 import { isLevelOpen } from "../connector/sink/router_level.ts";
 import { commitIn } from "../data/table_change.ts";
-import type { ChangeReader } from "./changes/change_reader.ts";
+import type { ChangeCursor } from "./cursor.ts";
 import { mirrorCheckedCopiesMax, mirrorGapCommits } from "./limits.ts";
 import { idOf } from "./migrations/descriptions.ts";
 import type { MirrorTarget, TableCopy } from "./target.ts";
 
-type Place = Pick<ChangeReader, "table" | "position">;
+type Place = Pick<ChangeCursor, "table" | "position">;
 
 /** Outlives the sessions of its writer. */
 export class TargetLead {
   readonly #stage: StageContext;
   /** The copies that were checked, the oldest first. A retry finds the target ahead of them. */
   readonly #checked = new Set<string>();
-  /** The highest commit that the source has got. */
-  #reported = { origin: "", commit: 0 };
+  /** The last position that the source has got. */
+  #reported: Recopy["above"];
 
   constructor(stage: StageContext) {
     this.#stage = stage;
@@ -46,20 +46,18 @@ export class TargetLead {
 
   /** A read can repeat changes, but only a gap takes the target this far ahead. One report serves all tables. */
   async checkTable({ table, position }: Place, reached: string): Promise<void> {
-    const { origin, commit } = this.#reported;
-    const known = Math.max(
-      commitIn(position),
-      origin === table.origin ? commit : 0,
-    );
-    if (commitIn(reached) - known < mirrorGapCommits / 2) return;
+    if (!isGapAhead(reached, position)) return;
+    const last = this.#reported;
+    if (last?.origin === table.origin && !isGapAhead(reached, last.position)) {
+      return;
+    }
     await this.#report({ table, position: reached });
   }
 
   async #report({ table, position }: Place): Promise<void> {
     const stage = this.#stage, { origin, id, schema, name } = table;
-    const commit = commitIn(position);
     // Such a version is from another writer, and no position could follow it.
-    if (!Number.isSafeInteger(2 * commit)) return;
+    if (!Number.isSafeInteger(2 * commitIn(position))) return;
     // A source of an earlier version would begin each new copy too low again.
     if (!await isLevelOpen(7, stage)) return;
     await stage.feed?.recopy({
@@ -67,17 +65,21 @@ export class TargetLead {
       table: { id, schema, name },
       above: { origin, position },
     });
-    this.#reported = { origin, commit };
+    this.#reported = { origin, position };
   }
+}
+
+/** True if the two positions are as far apart as a gap of the source sets them. */
+export function isGapAhead(position: string, earlier: string): boolean {
+  return commitIn(position) - commitIn(earlier) >= mirrorGapCommits / 2;
 }
 
 /** The position below which the target may skip a record of this copy. */
 export async function reachedAt(
   { position = "" }: MirrorTarget,
   copy: TableCopy,
-  origin: string,
-  isExact: boolean,
+  changes: ChangeCursor,
 ): Promise<string> {
-  const own = await copy.reached?.(origin, isExact) ?? "";
+  const own = await copy.reached?.(changes) ?? "";
   return own > position ? own : position;
 }

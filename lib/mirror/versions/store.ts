@@ -104,7 +104,7 @@ export interface Claim {
   readonly offset: string;
   /** True once a copy has begun in this origin. */
   readonly hasCopy: boolean;
-  /** The highest position at which a copy has begun. Routers up to 4a8bf918 do not set it. */
+  /** The start of the first copy since the last gap of the source. Routers up to 4a8bf918 do not set it. */
   readonly since?: string | undefined;
   /** The fields that a function has added. Unlike a dropped column, a missing one is NULL. */
   readonly fields?: readonly string[] | undefined;

@@ -14,6 +14,7 @@ import { mirrorOriginGapBytes, mirrorTargetAgeMs } from "../limits.ts";
 import { idOf } from "../migrations/descriptions.ts";
 import { misfitWords, tableLabel, TableWait } from "../stops.ts";
 import type { TableCopy, TableWriter } from "../target.ts";
+import { isGapAhead } from "../target_lead.ts";
 import { isClaimOf } from "./claims.ts";
 import { removeRows } from "./row_removal.ts";
 import type { Claim, StoreTable } from "./store.ts";
@@ -85,10 +86,19 @@ export class StoreCopy implements TableCopy, StoreTable {
       `Empty it, change the option "${store.noun}", or set replace_rows: true`;
   }
 
-  async reached(origin: string, isExact: boolean): Promise<string> {
+  /** Before a source's first gap, only a forgotten gap can put the target above a new copy. The claim shows that. */
+  async reached({ table, notice, position }: ChangeCursor): Promise<string> {
     const claim = this.#claim;
-    if (claim?.origin !== origin || !claim.hasCopy) return "";
-    if (!isExact) return claim.since ?? "";
+    if (claim?.origin !== table.origin || !claim.hasCopy) return "";
+    const needsRows = notice?.kind === "copy" &&
+      (claim.since === undefined || isGapAhead(position, ""));
+    return needsRows ? await this.highestPosition(table) : claim.since ?? "";
+  }
+
+  /** Reads the versions of all rows. */
+  async highestPosition({ origin }: SourceTable): Promise<string> {
+    const claim = this.#claim;
+    if (claim?.origin !== origin) return "";
     const version = await this.#parent.store.highestVersion(this.target) ?? 0n;
     const position = greater(version - BigInt(claim.offset), 0n);
     return positionText(position >> 32n, Number(position & 0xffff_ffffn));
@@ -132,12 +142,12 @@ export class StoreCopy implements TableCopy, StoreTable {
   }
 
   beginCopy({ table, position }: ChangeCursor): Promise<void> {
-    const { since = "" } = this.#claim!;
+    const { since = position } = this.#claim!;
     this.#parent.marks.forget(table);
     return this.#fit(table, {
       ...this.#claim!,
       hasCopy: true,
-      since: greater(since, position),
+      since: isGapAhead(position, since) ? position : since,
       awaitsCopy: undefined,
     });
   }
@@ -308,6 +318,6 @@ export class StoreCopy implements TableCopy, StoreTable {
   }
 }
 
-function greater<T extends bigint | string>(a: T, b: T): T {
+function greater(a: bigint, b: bigint): bigint {
   return a > b ? a : b;
 }

@@ -17,8 +17,7 @@ import type { MirrorOptions } from "../options.ts";
 import { checkMirror } from "../owners.ts";
 import { MirrorSession } from "../session.ts";
 import { TableWait } from "../stops.ts";
-import type { MirrorTarget, TableCopy } from "../target.ts";
-import { reachedAt } from "../target_lead.ts";
+import type { MirrorTarget } from "../target.ts";
 import type { Shelf } from "../whole/shelf.ts";
 import { mirrorWriter } from "../writer.ts";
 import { Marks } from "./marks.ts";
@@ -114,7 +113,7 @@ export class StoreTarget implements MirrorTarget {
     return this.store.check(source);
   }
 
-  async find(table: TableName): Promise<TableCopy> {
+  async find(table: TableName): Promise<StoreCopy> {
     const { store } = this, claim = await store.claimOf(store.targetOf(table));
     const next = claim?.next && await store.claimOf(claim.next.target);
     return new StoreCopy(this, table, claim, next);
@@ -175,9 +174,10 @@ export class StoreTarget implements MirrorTarget {
     return this.#logged;
   }
 
-  async isAhead({ table, position }: ChangeCursor): Promise<boolean> {
-    const copy = await this.find(table);
-    return position < await reachedAt(this, copy, table.origin, true);
+  async isAhead(changes: ChangeCursor): Promise<boolean> {
+    if (this.hasPassed(changes)) return true;
+    const copy = await this.find(changes.table);
+    return changes.isBefore(await copy.highestPosition(changes.table));
   }
 
   hasPassed(changes: ChangeCursor): boolean {

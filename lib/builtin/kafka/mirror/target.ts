@@ -263,7 +263,7 @@ class TopicCopy implements TableCopy {
       'Change the option "topic", or delete the topic if that copy has ended';
   }
 
-  reached(origin: string): string {
+  reached({ table: { origin } }: ChangeCursor): string {
     const checksum = checksumOf(origin);
     return this.#topic?.partitions.filter((each) => each.origin === checksum)
       .map(({ position }) => position).sort().at(-1) ?? "";
