@@ -58,6 +58,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       once: run("tests/integration/once_kills.ts"),
       pods: run("tests/integration/sidecar_kills.ts"),
       raft: run("tests/integration/raft_kills.ts"),
+      year: run("tests/year/main.ts"),
     },
   },
   sim: {

@@ -1,0 +1,183 @@
+/** What a team does in a week. Each step ends with all routers running. */
+import { setTimeout } from "node:timers/promises";
+import { until } from "../fixtures/time/until.ts";
+import {
+  editedKinds,
+  editedPipeline,
+  type Kind,
+  type Names,
+} from "./pipelines.ts";
+import type { Team } from "./team.ts";
+import type { Source } from "./verdict.ts";
+
+export type Step = (team: Team) => Promise<void>;
+type Steps = Readonly<Record<string, Step>>;
+
+/** These steps put no data at risk, so they must give no warning. */
+export const harmlessSteps: Steps = {
+  "numbered-job": (team) => runJob(team, "numbered"),
+  "numbered-pod": (team) => runJob(team, "pod-numbered"),
+  "roll-fresh": (team) => roll(team, "fresh"),
+  "roll-fresh-pod": (team) => roll(team, "pod-fresh"),
+  "rename-source": (team) => rename(team, team.pick(editedKinds), "source"),
+  "rename-sink": (team) => rename(team, team.pick(editedKinds), "sink"),
+  "rename-pipeline": (team) => rename(team, team.pick(editedKinds), "pipeline"),
+
+  async "roll-log"(team) {
+    await using old = await team.deploy("log");
+    await using next = await team.deploy("log");
+    for (const reader of [old, next]) {
+      team.log.push(...team.books.draw("log", 10));
+      await reader.producer.replay(team.log);
+      await reader[Symbol.asyncDispose]();
+    }
+  },
+
+  async "rollback"(team) {
+    const kind = team.pick(editedKinds);
+    await rename(team, kind, "source");
+    await team.write();
+    await team.run("rollback", (await team.namesOf(kind)).pipeline.id);
+  },
+
+  async "restart"(team) {
+    for (const router of team.shuffled(team.site.routers)) {
+      await team.site.stop([router]);
+      await team.site.start([router]);
+    }
+  },
+
+  async "kill"(team) {
+    const router = team.pick(team.site.routers);
+    await using reader = await team.deploy("log");
+    team.log.push(...team.books.draw("log", 10));
+    await reader.producer.replay(team.log);
+    await team.site.kill([router]);
+    await team.site.start([router]);
+  },
+
+  async "snapshot"(team) {
+    for (const router of team.shuffled(team.site.routers)) {
+      await team.site.snapshot(router);
+      // A backup tool takes one volume after the other.
+      await setTimeout(team.pick([0, 300, 1_000]));
+    }
+  },
+};
+
+export const riskySteps: Steps = {
+  "roll-numbered": (team) => roll(team, "numbered"),
+  "roll-numbered-pod": (team) => roll(team, "pod-numbered"),
+
+  async "crash-after-job"(team) {
+    await runJob(team, "numbered");
+    await team.site.kill();
+    await team.site.start();
+    await runJob(team, "numbered");
+  },
+
+  async "crash-in-job"(team) {
+    {
+      await using job = await team.deploy("numbered");
+      await job.producer.sell(10);
+      await team.site.kill();
+    }
+    await team.site.start();
+    await runJob(team, "numbered");
+  },
+
+  async "rename-without-was"(team) {
+    for (const kind of editedKinds) {
+      const names = await team.namesOf(kind);
+      await team.run("pause", names.pipeline.id, "--drain");
+      await team.write();
+      const source = { id: team.newName("source") };
+      await team.apply(editedPipeline(kind, { ...names, source }, team.books));
+    }
+  },
+
+  async "restore-one"(team) {
+    const routers = [team.pick(team.site.routers)];
+    await team.site.kill(routers);
+    team.site.restore(routers);
+    await team.site.start(routers);
+  },
+
+  async "restore-all"(team) {
+    const { site } = team, order = team.shuffled(site.routers);
+    await runJob(team, "numbered");
+    await site.kill();
+    site.restore();
+    await site.start(order.slice(0, 2));
+    await site.start(order.slice(2));
+    await runJob(team, "numbered");
+  },
+
+  /** The restored routers use a term again, and their log grows past that of the third router. */
+  async "restore-majority"(team) {
+    const { site } = team, order = team.shuffled(site.routers);
+    const [lost, kept] = [order.slice(0, 2), order.slice(2)];
+    await site.stop();
+    for (const router of order) await site.snapshot(router);
+    await site.start();
+    const names = await team.namesOf("hooks");
+    const sink = { id: team.newName("sink") };
+    await team.apply(editedPipeline("hooks", { ...names, sink }, team.books));
+    await site.kill();
+    site.restore(lost);
+    await site.start(lost);
+    await team.saveCheckpoints(lost[0]!.url, 200);
+    if (kept.length === 0) return;
+    await site.start(kept);
+    // Only the third router knows of the edit. If it gives the edit up, it must say so.
+    await until(async () => {
+      await site.ready();
+      await team.acceptGaps();
+      return team.told.some((line) => line.startsWith("Gap of hooks")) ||
+        (await team.namesOf("hooks", [kept[0]!.url])).sink.id === sink.id;
+    });
+  },
+
+  async "restore-backup"(team) {
+    const id = team.newName("backup");
+    await team.run("backup", "create", id);
+    await runJob(team, "numbered");
+    await until(() => team.post(team.site.hooks[0]!));
+    await team.run("backup", "restore", id);
+    await runJob(team, "numbered");
+  },
+};
+
+async function runJob(team: Team, source: Source): Promise<void> {
+  await using job = await team.deploy(source);
+  for (let count = 0; count < 3; count++) await job.producer.sell(10);
+}
+
+/** A rolling update: the next producer starts while the old one still pushes. */
+async function roll(team: Team, source: Source): Promise<void> {
+  await using old = await team.deploy(source);
+  await old.producer.sell(10);
+  await using next = await team.deploy(source);
+  await old.producer.sell(30);
+  // With numbers, a push to a sidecar waits until the other producer has gone.
+  await Promise.all([
+    team.pick([true, false]) && next.producer.sell(5),
+    old.producer.sell(5).then(() => old[Symbol.asyncDispose]()),
+  ]);
+  await next.producer.sell(50);
+}
+
+async function rename(
+  team: Team,
+  kind: Kind,
+  part: keyof Names,
+): Promise<void> {
+  const names = await team.namesOf(kind);
+  const id = team.newName(part === "pipeline" ? kind : part);
+  if (team.pick([true, false])) {
+    await team.run("pause", names.pipeline.id, "--drain");
+    await team.write();
+  }
+  const renamed = { ...names, [part]: { id, was: names[part].id } };
+  await team.apply(editedPipeline(kind, renamed, team.books));
+}
