@@ -70,6 +70,8 @@ export const producersAskTimeoutMs = 2_500;
 export const turnNoteTimeoutMs = 2_000;
 /** With this many checkpoints in the cluster, the turns of further partitions are not stored. */
 export const turnCheckpointsMax = 100_000;
+/** For this long after a restore of the disks, the numbers of a partition without a stored turn are in doubt too. */
+export const restoreDoubtMs = 7 * 24 * 3_600_000;
 /** A stream that its producer has ended waits this long for its offset to be stored. */
 export const pushEndMs = 3_000;
 /** Time between a node's requests for its vote. */

@@ -25,9 +25,11 @@ import {
 import { becomeMember, type Membership } from "./membership.ts";
 import { OwnAddress } from "./own_address.ts";
 import { PeerServer } from "./peer_server.ts";
+import { noteRestore } from "./producers/stored_turns.ts";
 import type { PublicServices } from "./public_services.ts";
 import { Readiness } from "./readiness.ts";
 import { refuseCopy } from "./recovery/copies.ts";
+import { mayBeRestored, noteRun } from "./recovery/last_run.ts";
 import { reportLosses } from "./recovery/report_losses.ts";
 import { startRecovery } from "./recovery/start_recovery.ts";
 import {
@@ -145,6 +147,7 @@ export class RunningRouter {
       await openKvStore({ ...membership, directory: options.dataDir }),
     );
     await refuseCopy(options, store, signal);
+    const isDoubted = await mayBeRestored(options.dataDir);
     const forPeers = this.#newServer();
     const listen = (address: string, option?: string) =>
       forPeers.listen(address, option, socketAddress(options, "raftAddr"));
@@ -189,6 +192,11 @@ export class RunningRouter {
     });
     if (node.presence) started.add(node.presence).start();
     started.add(await becomeMember(options, metadata, signal));
+    // A follower has got its state from the leader.
+    if (isDoubted && metadata.role.role === "leader") {
+      await noteRestore(node.replicated, signal);
+    }
+    started.add(await noteRun(options.dataDir));
     await node.presence?.seated(signal);
     await own.announce(signal);
     await started.add(records.supervisor).start();

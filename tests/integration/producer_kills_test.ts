@@ -1,4 +1,5 @@
-/** Goal: a producer is warned after a crash that can have lost an offset, and after no other restart. Method: signals. */
+/** Goal: a producer is warned after a crash or a restore that can have lost an offset, and after no other restart. Method: signals. */
+import { cpSync, rmSync } from "node:fs";
 import { assertEquals } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
 import { onWarning } from "../../lib/base/log.ts";
@@ -8,7 +9,7 @@ import { until } from "../fixtures/time/until.ts";
 
 const isWarning = (text: string) => text.includes("may have been used");
 
-Deno.test("only a kill of the router during a push makes the next producer hear of used numbers", async () => {
+Deno.test("only a kill during a push, or a restored disk, makes the next producer hear of used numbers", async () => {
   await using router = await HostedRouter.start({ port: freePort() });
   await router.apply(`
 id: shop
@@ -27,8 +28,16 @@ edges: [shop -> out]`);
     return source;
   };
 
+  const copy = (from: string, to: string) => () => {
+    rmSync(`${router.folder}/${to}`, { recursive: true, force: true });
+    cpSync(`${router.folder}/${from}`, `${router.folder}/${to}`, {
+      recursive: true,
+    });
+  };
+
+  await router.restart("SIGTERM", copy("data", "unused"));
   await (await sell()).close();
-  await router.restart("SIGKILL");
+  await router.restart("SIGKILL", copy("data", "used"));
   const connected = await sell();
   await router.restart("SIGTERM", () => connected.close());
   const surprised = await sell();
@@ -39,4 +48,11 @@ edges: [shop -> out]`);
   await (await sell()).close();
   await until(() => router.logged.length === 2);
   assertEquals([heard, router.process.lines.filter(isWarning).length], [1, 1]);
+
+  for (const [snapshot, offer] of [["used", 2n], ["unused", 1n]] as const) {
+    heard = 0;
+    await router.restart("SIGKILL", copy(snapshot, "data"));
+    await (await sell()).close();
+    assertEquals([offers.at(-1), heard], [offer, 1]);
+  }
 });

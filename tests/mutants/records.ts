@@ -191,6 +191,22 @@ export const recordMutants: readonly Mutant[] = [{
     to: "]",
   }],
 }, {
+  name: "producers: a restored disk offers its numbers without a warning",
+  job: "integration/producer_kills",
+  edits: [{
+    file: "lib/router/producers/stored_turns.ts",
+    from: ' + (restore?.checkpointId ?? "")',
+    to: "",
+  }],
+}, {
+  name: "producers: a disk from before the first push gives no warning",
+  job: "integration/producer_kills",
+  edits: [{
+    file: "lib/router/producers/turn_decision.ts",
+    from: "return mayLackTurn ?",
+    to: "return false ?",
+  }],
+}, {
   name: "producers: client closes before its offset is stored",
   job: "integration/producer_kills",
   edits: [{

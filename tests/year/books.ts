@@ -15,6 +15,8 @@ export class Books {
   readonly database: PostgresServer;
   /** The payloads that were acked in this week. */
   readonly acked: string[] = [];
+  /** For each source with numbers, the first number that no producer has had. */
+  readonly usedBelow: Map<Source, bigint> = new Map();
   #count = 0;
 
   constructor(database: PostgresServer) {

@@ -23,9 +23,13 @@ export class Producer implements AsyncDisposable {
     return producer;
   }
 
-  /** Pushes new events. */
-  sell(count: number): Promise<void> {
-    return this.#push(this.#books.draw(this.#client.sourceId as Source, count));
+  /** Pushes new events. Only one producer hears of used numbers, so it goes on until it has passed them all. */
+  async sell(count: number): Promise<void> {
+    const source = this.#client.sourceId as Source, { usedBelow } = this.#books;
+    const used = () =>
+      Number((usedBelow.get(source) ?? 0n) - (this.#next ?? 0n));
+    await this.#push(this.#books.draw(source, Math.max(count, used())));
+    if (used() < 0) usedBelow.set(source, this.#next!);
   }
 
   /** Pushes the rest of a log, whose first entry has the number 1. */

@@ -5,18 +5,27 @@ import type {
   StoredTurn,
 } from "../../../proto/messages/checkpoint.ts";
 import { codecNamed } from "../../../proto/schema.ts";
+import { systemClock } from "../../base/clock.ts";
 import { Code, hasCode } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
 import { withTimeout } from "../../base/pause.ts";
 import { digest } from "../../connector/digest.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { noCheckpoint } from "../../metadata/state/checkpoints.ts";
 import { sequenceAfter } from "../../metadata/state/position_page.ts";
 import type { State } from "../../metadata/state/state.ts";
-import { turnCheckpointsMax, turnNoteTimeoutMs } from "../limits.ts";
+import {
+  restoreDoubtMs,
+  turnCheckpointsMax,
+  turnNoteTimeoutMs,
+} from "../limits.ts";
 import { answerOf, turnAfter } from "./turn_decision.ts";
 
 /** Begins the service ids of these checkpoints. */
 export const turnKeysPrefix = "conveyor-turns/";
+
+/** Its checkpoint gets a new id whenever the cluster goes on from a disk that may be restored. */
+const restoreKey = `${turnKeysPrefix}restore`;
 
 const codec = codecNamed<StoredTurn>("conveyor.checkpoint.StoredTurn");
 
@@ -59,10 +68,13 @@ export class StoredTurns {
     const last = stored && codec.decode(stored.data);
     const committed = offsets.get(sourceId, partition);
     const next = committed ? sequenceAfter(committed.offset) : 0n;
+    const restore = checkpoints.get(restoreKey);
     const turn = turnAfter(request, {
       last,
       next,
-      clusterId: this.#clusterId(),
+      clusterId: this.#clusterId() + (restore?.checkpointId ?? ""),
+      mayLackTurn: restore !== undefined &&
+        systemClock.nowMs() - restore.createdAtMs < restoreDoubtMs,
     });
     const hasRoom = stored || checkpoints.size < turnCheckpointsMax;
     if (turn === undefined || turn === last || !hasRoom) return turn;
@@ -76,6 +88,24 @@ export class StoredTurns {
     }, signal);
     return turn;
   }
+}
+
+/** Notes that turns may be missing, so the next producer of each partition gets a warning. */
+export async function noteRestore(
+  replicated: ReplicatedState,
+  signal: AbortSignal,
+): Promise<void> {
+  await replicated.change("note a restored data directory", {
+    saveCheckpoint: {
+      serviceId: restoreKey,
+      checkpointId: crypto.randomUUID(),
+    },
+  }, signal).catch((error) =>
+    log.warn(
+      "The data directory may be restored, so the numbers that producers are offered may have been used",
+      { error },
+    )
+  );
 }
 
 /** True if the partition belongs to a producer that reads a log. It would skip each number that a fresh event takes. */

@@ -21,7 +21,10 @@ export interface PartitionPast {
   readonly last: StoredTurn | undefined;
   /** The number after the committed offset, or 0. */
   readonly next: bigint;
+  /** Differs after each recovery, and after each restore of the disks. */
   readonly clusterId: string;
+  /** True if a restore can have undone the partition's first turn. */
+  readonly mayLackTurn?: boolean;
 }
 
 /** The turn to store. It is `past.last` itself if nothing changes. */
@@ -124,10 +127,10 @@ function begun(request: NoteTurnRequest, past: PartitionPast): StoredTurn {
 function doubtOf(
   { partition, first, processId }: NoteTurnRequest,
   ownFrom: bigint,
-  { last, clusterId }: PartitionPast,
+  { last, clusterId, mayLackTurn }: PartitionPast,
 ): string {
   if (first < ownFrom) return doubts.used(partition, first);
-  if (last === undefined) return "";
+  if (last === undefined) return mayLackTurn ? doubts.restored(partition) : "";
   if (last.clusterId !== clusterId) return doubts.restored(partition);
   // A process knows all numbers of its own turns.
   if (last.processId === processId) return "";

@@ -28,3 +28,7 @@ export const asidesMax = 3;
 export const lossReportAgainMs = 3_000;
 /** Election timeouts for which a member's address must be silent before its directory runs at another one. */
 export const moveElections = 20;
+/** A running router renews its file "last-run" this often. */
+export const lastRunRenewMs = 60_000;
+/** A directory whose router has crashed longer ago may be a snapshot. */
+export const crashedMsMax = 10 * 60_000;

@@ -118,7 +118,7 @@ export const doubts = {
   open: (partition: number): string =>
     `the last producer of partition ${partition} still pushes, or its last offset was not stored`,
   restored: (partition: number): string =>
-    `the offset of partition ${partition} is from before a recovery or a restore`,
+    `the offset of partition ${partition} may be from before a recovery or a restore`,
   keyless: (partition: number): string =>
     `the records of fresh_partition ${partition} have no idempotency_key`,
 } as const;
