@@ -35,6 +35,8 @@ export interface Skip {
 export interface Known {
   /** True if the source has a cursor or an offset, and was not reset since. */
   hasPosition(plan: Plan, source: PlannedStage): boolean;
+  /** True if the source has begun to read, even if none of its records is settled yet. */
+  hasRun(plan: Plan, source: PlannedStage): boolean;
   /** The servers of a source with its secrets filled in. No line may show them. */
   serversOf(source: PlannedStage): readonly string[];
   /** The number of dead letters. */

@@ -51,7 +51,7 @@ export function sourceEffects(
       ? ", which helps only before this edit is applied"
       : "";
     const isBack = !olds.some(({ stage }) => stage.id === heir.stage.id) &&
-      findsPosition(heir, earlier, known);
+      (findsPosition(heir, earlier, known) || hasKeptStart(heir, known));
     return [
       isBack ? takeBackEffect(old, heir) : {
         ...handoverEffect(old, heir, nameOf(old.stage)),
@@ -69,9 +69,10 @@ export function sourceEffects(
   return [...ofOlds, ...ofNews];
 }
 
-/** A slot keeps changes before its source has stored a cursor. */
+/** A slot keeps changes before its source has run. */
 export function hasStarted({ plan, stage }: Source, known: Known): boolean {
-  return !!stage.facts.holdsLog || known.hasPosition(plan, stage);
+  return !!stage.facts.holdsLog || known.hasRun(plan, stage) ||
+    known.hasPosition(plan, stage);
 }
 
 export function readSame(a: Source, b: Source, known: Known): boolean {
@@ -162,6 +163,12 @@ export function skipOf(
   return { plan, source, place: placeOf(input), gapAt: name, ...more };
 }
 
+/** A source of changes goes on from its first start until it has a cursor. */
+function hasKeptStart({ plan, stage, input }: Source, known: Known): boolean {
+  return !!input.isLog && known.hasRun(plan, stage) &&
+    !known.hasPosition(plan, stage);
+}
+
 function goesOn(old: Source, next: Source): boolean {
   return old.stage.id === next.stage.id &&
     (old.input.isLog ? isSameKind(old, next) : overlap(old, next));
@@ -192,8 +199,9 @@ function editedEffects(
   const option = changedOption(old.input.selection, next.input.selection);
   const text =
     `${stage} starts at the beginning after the edit of "${option}", so ${place} is read again`;
+  const ofCursor = option ? [{ text }] : startEffects(old, next);
   return [
-    ...option ? [{ text }] : startEffects(old, next),
+    ...known.hasPosition(old.plan, old.stage) ? ofCursor : [],
     ...narrowedEffects(old, next),
   ];
 }

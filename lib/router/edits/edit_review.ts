@@ -144,6 +144,9 @@ async function knownOf(
   return {
     serversOf: (stage) => servers.get(stage) ?? inputOf(stage)!.servers,
     lettersAt: (stageId) => counts?.get(stageId) ?? 0,
+    hasRun: ({ config: { id } }, stage) =>
+      !probes.readsAll(stage) &&
+      !!state.checkpoints.get(hostedName(id, stage.id)),
     hasPosition({ config: { id } }, stage) {
       const name = sourceNameOf(stage), own = hostedName(id, stage.id);
       if (name) return hasOffsets(name) || hasOffsets(progressName(name, id));

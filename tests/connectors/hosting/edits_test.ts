@@ -6,6 +6,8 @@ import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { redisMissing, RedisServer } from "../servers/redis.ts";
+import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
+import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 
 testOrSkip(
   natsMissing ?? redisMissing,
@@ -90,5 +92,67 @@ testOrSkip(
       await until(() => kept().length >= 2);
       assertEquals(kept(), ["kept1", "kept2"]);
     });
+  },
+);
+
+/** `source` has the id of the source, and any `was`. */
+function chain(source: string, connector: string): string {
+  return `{ id: p, enabled: true, edges: [${source[0]} -> out], stages: [
+    { id: ${source}, connector: { ${connector} } }, { id: out, connector: log }] }`;
+}
+
+testOrSkip(
+  kafkaMissing,
+  "the advice for since moves a renamed source, and a dropped topic is a gap",
+  async () => {
+    await using kafka = await KafkaServer.start();
+    await using router = await HostedRouter.start();
+    const apply = (source: string, options: string) =>
+      router.apply(
+        chain(source, `kafka: { brokers: ["${kafka.address}"], ${options} }`),
+      );
+    const isAt = (source: string) =>
+      until(async () =>
+        /1 of x/.test((await router.ctl("offsets", source)).stdout)
+      );
+    for (const topic of "xy") await kafka.createTopic(topic, 1);
+    await kafka.produce("x", ["one"]);
+    await apply("a", "topics: [x, y]");
+    await isAt("p/a");
+    const since = 'since: "2020-01-01T00:00:00Z"';
+    const said = await apply("b, was: a", `topics: [x, y], ${since}`);
+    await router.ctl(...said.match(/offsets reset p\/b .*/)![0].split(" "));
+    await until(() => router.logged.length === 2);
+    await isAt("p/b");
+    await router.ctl("pause", "p", "--drain");
+    for (const topic of "xy") await kafka.produce(topic, ["two", "three"]);
+    assertMatch(
+      await apply("b", `topics: [x], ${since}`),
+      /topic "y" are never read \(2\)/,
+    );
+  },
+);
+
+testOrSkip(
+  mysqlMissing("mariadb"),
+  "a late was reads the skipped changes of a binlog",
+  async () => {
+    await using server = await MySqlServer.start({ flavor: "mariadb" });
+    await using router = await HostedRouter.start();
+    const apply = (source: string) =>
+      router.apply(
+        chain(source, `mysql: { url: "${server.url}", tables: [t] }`),
+      );
+    await server.client("create table shop.t (n int primary key)");
+    await apply("a");
+    await router.ctl("pause", "p", "--drain");
+    await server.client("insert into shop.t values (4711)");
+    assertMatch(await apply("b"), /never read \(1\).*"was: a"/);
+    await apply("b, was: a");
+    await until(() => router.logged.some((it) => it.includes("4711")));
+    assertEquals(
+      JSON.parse((await router.ctl("gaps", "-o", "json")).stdout),
+      [],
+    );
   },
 );

@@ -66,8 +66,14 @@ export const driver: SourceDriver<SourceOptions> = {
 class ChangeReader implements Reader {
   readonly lag: LagMeter = {
     unit: "transactions",
-    measure: (cursors) =>
-      withConnection(this.#options, (db) => binlogDistance(db, cursors.get(0))),
+    measure: async (cursors) => {
+      const cursor = cursors.get(0) ??
+        await this.#stage.memory?.load(startName);
+      return await withConnection(
+        this.#options,
+        (db) => binlogDistance(db, cursor),
+      );
+    },
   };
   readonly #options: SourceOptions;
   readonly #stage: StageContext;

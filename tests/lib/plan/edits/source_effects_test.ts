@@ -84,3 +84,8 @@ Deno.test("an edit of a source's options has a line only if it touches data", ()
 Deno.test("a source that has never run loses nothing", () => {
   assertEquals(edit({ a: file }, { b: topic }), "");
 });
+
+Deno.test("a source that has settled nothing can still skip data", () => {
+  assertMatch(edit({ stuck: mysql }, { b: mysql }), /GAP/);
+  assertMatch(edit({ stuck: file }, { stuck: topic }), /GAP/);
+});
