@@ -24,6 +24,15 @@ const markBytes = 16;
 let marks = 0;
 let isPaused = false;
 
+const watch = Symbol("watch");
+/** All records share this getter. V8 keeps getters in its old space, so a closure would keep each record alive for long. */
+const watchedPayload = {
+  get(this: { [watch](): Uint8Array }): Uint8Array {
+    return this[watch]();
+  },
+  set: setPayload,
+};
+
 export class CopyWatch {
   /** The payload with the mark, once a program has read it after a change. */
   marked: Uint8Array | undefined;
@@ -40,10 +49,8 @@ export class CopyWatch {
     this.#bytes = bytes;
     this.#watched = watched;
     const isWatched = record.payload === bytes &&
-      Reflect.defineProperty(record, "payload", {
-        get: () => this.#read(),
-        set: setPayload,
-      });
+      Reflect.defineProperty(record, watch, { value: () => this.#read() }) &&
+      Reflect.defineProperty(record, "payload", watchedPayload);
     this.#readsLeft = isWatched
       ? watchedReadsMin + (watchedBytesMax / bytes.length | 0)
       : -1;
