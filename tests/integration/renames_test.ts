@@ -210,6 +210,9 @@ Deno.test("three routers send the same keys after a rename and a reset", async (
   await shop.flows();
   await hasCursor(first!, "p/read");
   await second!.apply(shop.file("q<p send<read read<send"));
+  const toTime = "offsets reset q/send --to 2026-01-31T08:00:00Z --yes";
+  const { stderr } = await third!.ctl(...toTime.split(" "));
+  assertMatch(stderr, /Cannot reset source "q\/send" to a time/);
   await run(third!, "offsets reset q/send --to earliest --yes");
   await until(() => shop.got.length === 4);
   await shop.flows();

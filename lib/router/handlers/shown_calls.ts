@@ -4,7 +4,7 @@
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { PipelineStatus } from "../../../proto/messages/router.ts";
-import { ConveyorError } from "../../base/errors.ts";
+import { ConveyorError, quote } from "../../base/errors.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import type { Metric, MetricSource } from "../../monitor/sample.ts";
@@ -162,7 +162,17 @@ export function shownOffsets(
     if (!request.sourceId.includes("/")) return await method(request, call);
     const { pipelines } = await replicated.upToDate(call.signal);
     const sourceId = storedSourceId(pipelines, request.sourceId);
-    return await method({ ...request, sourceId }, call);
+    try {
+      return await method({ ...request, sourceId }, call);
+    } catch (cause) {
+      const isRenamed = sourceId !== request.sourceId;
+      if (!isRenamed || !(cause instanceof ConveyorError)) throw cause;
+      const { code, message, details } = cause;
+      const shown = message.split(quote(sourceId)).join(
+        quote(request.sourceId),
+      );
+      throw new ConveyorError(code, shown, { details, cause });
+    }
   };
   return {
     ...handler,
