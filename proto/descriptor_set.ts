@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "eda64a020244a34c8554d3899523bda2a0d3a6db60baeeec64e4e122cef9685c";
+  "b39e7240c19e51e15dcd139bd2614d2b3e3a156c0adec4347624081231c47c33";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

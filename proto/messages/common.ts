@@ -103,8 +103,8 @@ export interface ProducerTraits {
   /**
    * For fresh events: a partition that the producer process has drawn at
    * random, from 2^30 on. Each record in it needs a random idempotency_key. Its
-   * numbers only pair records with acks and repeats, and no offset is stored.
-   * It needs a producer_id.
+   * numbers only pair records with acks, and can come in any order. No offset
+   * is stored. It needs a producer_id.
    */
   freshPartition?: number | undefined;
   /**
@@ -117,7 +117,10 @@ export interface ProducerTraits {
    * had sent.
    */
   rewinds: number;
-  /** The producer finds free numbers with CreditRequest.numbered_partition. */
+  /**
+   * The producer finds free numbers with CreditRequest.numbered_partition. Its
+   * numbers rise in its fresh partition too, so the router drops repeats there.
+   */
   findsNumbers: boolean;
 }
 

@@ -112,6 +112,24 @@ Deno.test("several producers push fresh events at once, each in its order", asyn
   assertEquals(offsets.get(0)!.hold, undefined);
 });
 
+Deno.test("the threads of a plain producer can push fresh events out of order", async () => {
+  await using shop = await startShop();
+  const channel = await shop.connect(), partition = 2 ** 30;
+  const push = (number: number) => {
+    const idempotencyKey = Uint8Array.of(number);
+    const records = numbers(1, number).map(({ id, payload }) => ({
+      id: { ...id, sourceId: "numbers", partition, idempotencyKey },
+      payload,
+    }));
+    const traits = { freshPartition: partition };
+    return pushRaw(channel, { producerId: "p", traits, batch: { records } });
+  };
+  for (const number of [9, 1]) await push(number);
+  await Promise.all([5, 10, 2, 8, 3, 7, 4, 6].map(push));
+  assertEquals(shop.stored.sort((a, b) => a - b), range(10, 1));
+  assertEquals(shop.warned, []);
+});
+
 Deno.test("a sidecar drops a fresh event that is sent again, and says so", async () => {
   await using shop = await startShop();
   await using proxy = new TcpProxy(Number(new URL(await shop.pod()).port));

@@ -207,6 +207,24 @@ export const recordMutants: readonly Mutant[] = [{
     to: "return false ?",
   }],
 }, {
+  name: "producers: flow drops a fresh event that another thread has overtaken",
+  job: "integration/producers",
+  filter: "out of order",
+  edits: [{
+    file: "lib/records/flow/admission/stream_turns.ts",
+    from: "window.isFresh && !this.#traits.findsNumbers",
+    to: "false",
+  }],
+}, {
+  name: "producers: a new cluster trusts the offsets of a backup",
+  job: "lib/router/handlers/backup_handler",
+  filter: "founded again",
+  edits: [{
+    file: "lib/router/handlers/backup_handler.ts",
+    from: "await noteRestore(replicated, signal);",
+    to: "",
+  }],
+}, {
   name: "producers: client closes before its offset is stored",
   job: "integration/producer_kills",
   edits: [{

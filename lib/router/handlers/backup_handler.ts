@@ -38,7 +38,7 @@ import type { State } from "../../metadata/state/state.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { Plan } from "../../plan/plan.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
-import { turnKeysPrefix } from "../producers/stored_turns.ts";
+import { noteRestore, turnKeysPrefix } from "../producers/stored_turns.ts";
 import { keptPrefixes } from "../members/kept.ts";
 import { audit } from "./audit.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
@@ -213,7 +213,12 @@ export class BackupHandler implements BackupHandlers {
       // Numbers that producers have used since the backup stay used.
       const keeps = [...keptPrefixes, turnKeysPrefix];
       const finishRestore = { restoreId, parts, keeps };
+      const known = turnsIn(replicated.state);
       await replicated.change(action, { finishRestore }, signal);
+      // A cluster that was founded again can have its old id, but lacks the turns since the backup.
+      if (turnsIn(replicated.state) > known) {
+        await noteRestore(replicated, signal);
+      }
       log.info("State restored from a snapshot", { id });
     } catch (error) {
       replicated.change(action, { cancelRestore: { restoreId } })
@@ -335,4 +340,8 @@ function levelOfBackup({ configs, hasHistory }: CheckedBackup): number {
     readable.map((config) => new Plan(config).level),
     hasHistory,
   );
+}
+
+function turnsIn({ checkpoints }: State): number {
+  return checkpoints.under(turnKeysPrefix).length;
 }

@@ -178,7 +178,7 @@ export class PushReceiver implements SourceListener {
     }
     if (this.#closed) return;
     session.close();
-    await inTime(pushEndMs, session.stored!);
+    if (session.stored) await inTime(pushEndMs, session.stored);
   }
 
   /** Many streams can begin at once, each with a large message. */

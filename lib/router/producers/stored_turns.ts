@@ -24,7 +24,7 @@ import { answerOf, turnAfter } from "./turn_decision.ts";
 /** Begins the service ids of these checkpoints. */
 export const turnKeysPrefix = "conveyor-turns/";
 
-/** Its checkpoint gets a new id whenever the cluster goes on from a disk that may be restored. */
+/** Its checkpoint gets a new id whenever the cluster goes on from a disk that may be restored, or from another cluster's backup. */
 const restoreKey = `${turnKeysPrefix}restore`;
 
 const codec = codecNamed<StoredTurn>("conveyor.checkpoint.StoredTurn");
@@ -95,14 +95,14 @@ export async function noteRestore(
   replicated: ReplicatedState,
   signal: AbortSignal,
 ): Promise<void> {
-  await replicated.change("note a restored data directory", {
+  await replicated.change("note a restored state", {
     saveCheckpoint: {
       serviceId: restoreKey,
       checkpointId: crypto.randomUUID(),
     },
   }, signal).catch((error) =>
     log.warn(
-      "The data directory may be restored, so the numbers that producers are offered may have been used",
+      "The state may be restored, so the numbers that producers are offered may have been used",
       { error },
     )
   );

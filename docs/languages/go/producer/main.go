@@ -12,6 +12,7 @@ import (
 	"log"
 	mathrand "math/rand/v2"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"example.com/weather/conveyor/commonpb"
@@ -25,16 +26,15 @@ type producer struct {
 	sourceID   string
 	producerID string
 	partition  uint32
-	count      uint64 // only pairs a record with its ack
+	count      atomic.Uint64 // only pairs a record with its ack
 }
 
 // push returns when the event is settled. Each attempt has the same key.
 func (p *producer) push(payload []byte) {
-	p.count++
 	id := &commonpb.RecordId{
 		SourceId:       p.sourceID,
 		Partition:      p.partition,
-		SequenceNumber: p.count,
+		SequenceNumber: p.count.Add(1),
 		IdempotencyKey: []byte(rand.Text()),
 	}
 	batch := &commonpb.RecordBatch{Records: []*commonpb.Record{{Id: id, Payload: payload}}}

@@ -74,7 +74,7 @@ export class SourceSession implements BatchSender, Producer {
   peer = "";
   /** Undefined for a pulled source. */
   readonly turns: StreamTurns | undefined;
-  /** After `close`, resolves when the offsets are stored, or when one attempt has failed. */
+  /** After `close`, resolves when the offsets are stored, or when one attempt has failed. Undefined without offsets. */
   stored: Promise<void> | undefined;
   readonly fence: Fence | undefined;
   readonly repair: Repair | undefined;
@@ -351,7 +351,8 @@ export class SourceSession implements BatchSender, Producer {
     // Waiting batches have no answer, so their source sends them again.
     this.#inFlight -= this.#batches.clear();
     this.turns?.close();
-    this.stored = this.#host.sessionClosed(this);
+    const stored = this.#host.sessionClosed(this);
+    if (this.turns?.hasOffsets) this.stored = stored;
   }
 
   /** Counts the outcomes. Returns true if records were refused that can be sent again. */

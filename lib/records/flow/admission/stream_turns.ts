@@ -48,6 +48,11 @@ export class StreamTurns implements TurnStream {
     return this.#traits.freshPartition;
   }
 
+  /** False if the stream has pushed only to its fresh partition. */
+  get hasOffsets(): boolean {
+    return this.#noted.size > 0;
+  }
+
   /** Applies what the producer says of itself. */
   declare(traits: ProducerTraits): void {
     if (traits.rewinds !== (this.#traits.rewinds ?? 0)) {
@@ -91,6 +96,8 @@ export class StreamTurns implements TurnStream {
   /** As `Turn.takeForeign`. */
   takeForeign(window: PartitionWindow, sequence: bigint): boolean {
     const { turn, turnMark, partition } = window;
+    // Threads push fresh events in any order, so a low number proves no repeat. Only SourceClient keeps the order.
+    if (window.isFresh && !this.#traits.findsNumbers) return true;
     if (turnMark !== this.#mark || !turn!.takeForeign(sequence)) return false;
     if (turn!.wasFree(sequence) && !turn!.start.hasKeys && !this.#hasWarned) {
       this.#host.turns.warn(turn!, doubts.used(partition, sequence));

@@ -159,7 +159,7 @@ Deno.test("Flow delivers two producers that draw the same fresh partition, and f
       replays: false,
       resumed: false,
       rewinds: 0,
-      findsNumbers: false,
+      findsNumbers: true,
       freshPartition: partition,
     });
     for (const _ of ["first", "again"]) {
@@ -168,6 +168,8 @@ Deno.test("Flow delivers two producers that draw the same fresh partition, and f
     }
     assertEquals(source.outcomes(), ["Accepted", "Duplicate"]);
     source.session.close();
+    // Its end does not wait for the offsets of other sources.
+    assertEquals(source.session.stored, undefined);
   }
   world.time.pass(2 * freshPartitionKeptMs);
   assertEquals([world.committed.size, world.flow.inFlight.partitions], [0, 0]);

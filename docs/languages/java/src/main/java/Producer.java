@@ -10,6 +10,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Pushes each line of its input as a fresh event. Several copies can run at once. Arguments:
@@ -20,7 +21,7 @@ public class Producer {
   private final String sourceId;
   private final String producerId = UUID.randomUUID().toString();
   private final int partition = (1 << 30) + new SecureRandom().nextInt(1 << 30);
-  private long count; // only pairs a record with its ack
+  private final AtomicLong count = new AtomicLong(); // only pairs a record with its ack
 
   Producer(Channel channel, String sourceId) {
     this.channel = channel;
@@ -33,7 +34,7 @@ public class Producer {
         RecordId.newBuilder()
             .setSourceId(sourceId)
             .setPartition(partition)
-            .setSequenceNumber(++count)
+            .setSequenceNumber(count.incrementAndGet())
             .setIdempotencyKey(ByteString.copyFromUtf8(UUID.randomUUID().toString()));
     var request =
         PushRequest.newBuilder()
