@@ -15,6 +15,7 @@ import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { Changes } from "./changes.ts";
+import { MigratingTable } from "./migrating_table.ts";
 
 testOrSkip(postgresMissing, "postgres mirror", async (t) => {
   await using server = await PostgresServer.start();
@@ -56,6 +57,30 @@ testOrSkip(postgresMissing, "postgres mirror", async (t) => {
       await other.write([...first, ...second, ...first, ...third]);
       await one.write(second);
       assertEquals(await rows("repeats"), ["(1,a,)", "(2,c,)"]);
+    },
+  );
+
+  await t.step(
+    "a rename to a taken name costs a copy only if it may be a repeat",
+    async () => {
+      const options = optionsOf(postgresSink, { url, mirror: true });
+      const table = new MigratingTable(
+        "taken",
+        (stage) => openSink(driver, options, stage),
+      );
+      const id = ["id", "integer"] as const;
+      const email = ["email", "text"] as const,
+        next = ["next", "text"] as const;
+      table.take({ columns: { 1: id, 2: email, 3: next } });
+      await table.copy([{ id: 1, email: "old", next: "new" }]);
+      await table.migrate({ columns: { 1: id, 3: email } });
+      assertEquals([...await sql`select email from taken`], [{ email: "new" }]);
+      assertEquals(table.requests, 0);
+      // The target has got the next migration from a router that was then restored.
+      await sql`alter table taken rename email to next`;
+      await sql`alter table taken add email text`;
+      await table.migrate({ columns: { 1: id, 3: next, 4: email } });
+      assertEquals(table.requests, 1);
     },
   );
 

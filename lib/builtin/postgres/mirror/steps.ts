@@ -107,7 +107,7 @@ async function removeRows(
 
 async function renameColumn(
   alteration: Alteration,
-  { table }: Scene,
+  { table, source }: Scene,
   { from, to }: Step<"rename column">,
 ): Promise<Outcome> {
   // The source has given the column the name that it has here.
@@ -137,9 +137,10 @@ async function renameColumn(
     await alteration.attempt(rename(name, from, to));
   }
   alteration.state = withColumnRenamed(alteration.state, from, to);
-  // After a restore of the router, the column that was set aside has the values.
-  const wasTaken = columnOf(table, from) && columnOf(table, to);
-  return wasTaken || isOldKey(alteration, from) ? "copy" : "done";
+  // If both sides have both names, a restored router may have run this step again, and set the real values aside.
+  const mayBeRepeat = columnOf(table, from) && columnOf(table, to) &&
+    source.columns.some(([name]) => name === from);
+  return mayBeRepeat || isOldKey(alteration, from) ? "copy" : "done";
 }
 
 async function retype(
