@@ -203,13 +203,20 @@ export function commitIn(position: string): number {
   return Number(`0x0${position.slice(0, commitDigits)}`);
 }
 
+const versionNthMax = 2 ** 15 - 1;
+
 /**
  * A number below 2^63 that never goes down. Late changes of a large transaction share it. Commits are
  * at least 32 bytes apart in the log, which leaves 15 bits for the changes of each.
  */
 export function versionOf(position: string): bigint {
-  const nth = Math.min(parseInt(position.slice(16), 16), 2 ** 15 - 1);
+  const nth = Math.min(parseInt(position.slice(16), 16), versionNthMax);
   return (BigInt(`0x${position.slice(0, 16)}`) << 10n) + BigInt(nth);
+}
+
+/** True if `versionOf` is the same for the position before this one. */
+export function sharesVersion(position: string): boolean {
+  return parseInt(position.slice(commitDigits), 16) > versionNthMax;
 }
 
 /** The payload of a notice has the shape of a truncate. */

@@ -10,6 +10,14 @@ export const counterMutants: readonly Mutant[] = [{
     to: "count + 1",
   }],
 }, {
+  name: "copies of an idle source share a version in elasticsearch",
+  job: "connectors/mirror/opensearch_mirror",
+  edits: [{
+    file: "lib/mirror/versions/store_copy.ts",
+    from: "raise: raise + 1",
+    to: "raise",
+  }],
+}, {
   name: "restored mirror stays below its target",
   job: "contract/connectors/postgres",
   args: ["router after gaps"],

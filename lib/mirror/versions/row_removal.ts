@@ -13,13 +13,13 @@ type Choice = { readonly inside: RowSet } | {
 /** The deletes get this version. */
 export async function removeRows(
   parent: StoreTarget,
-  { target, source }: StoreTable,
+  { target, source, raise }: StoreTable,
   version: bigint,
   choice: Choice,
 ): Promise<void> {
   const { store, marks } = parent, listing = await parent.listing?.();
   if (!listing) throw mirrorStop(`${store.serverName} cannot list its rows`);
-  const table = { target, source, columns: source.key };
+  const table = { target, source, columns: source.key, raise };
   const sets = ("inside" in choice ? [choice.inside] : choice.oldOutside)
     .map((rows) =>
       mapValues(rows, source, (column, text) => store.storedText(column, text))

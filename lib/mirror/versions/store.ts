@@ -29,6 +29,8 @@ export interface MirrorStore extends Disposable {
   readonly editor?: StoreEditor;
   /** Only for a target that a late write can harm. */
   readonly timeoutWarning?: string;
+  /** Only for a target with short versions. True if it may not tell this position from an earlier one. */
+  sharesVersion?(position: string): boolean;
   targetOf(table: TableName): string;
   /** The text that the target gives back for the source's text of a value. */
   storedText(column: SourceColumn, text: string): string;
@@ -78,6 +80,7 @@ export interface StoreTable {
   readonly source: SourceTable;
   /** The columns that a row has its values in. They can include some that only the target has. */
   readonly columns: readonly string[];
+  readonly raise?: Claim["raise"];
   readonly chosen?: ChosenTypes | undefined;
 }
 
@@ -106,6 +109,8 @@ export interface Claim {
   readonly hasCopy: boolean;
   /** The start of the first copy since the last gap of the source. Routers up to 4a8bf918 do not set it. */
   readonly since?: string | undefined;
+  /** Counts the copies that began at a shared version. The target adds it, so a late write cannot undo a later copy. */
+  readonly raise?: number | undefined;
   /** The fields that a function has added. Unlike a dropped column, a missing one is NULL. */
   readonly fields?: readonly string[] | undefined;
   /** The columns of the key, as the target has them. */

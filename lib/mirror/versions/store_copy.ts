@@ -2,6 +2,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, hasCode, messageOf } from "../../base/errors.ts";
 import type { TableName } from "../../connector/contract.ts";
+import { isLevelOpen } from "../../connector/sink/router_level.ts";
 import {
   positionText,
   type RowSet,
@@ -62,6 +63,10 @@ export class StoreCopy implements TableCopy, StoreTable {
     return this.#claim?.chosen;
   }
 
+  get raise(): Claim["raise"] {
+    return this.#claim?.raise;
+  }
+
   get isStale(): boolean {
     return systemClock.monotonicMs() - this.#foundMs >= mirrorTargetAgeMs;
   }
@@ -99,7 +104,11 @@ export class StoreCopy implements TableCopy, StoreTable {
   async highestPosition({ origin }: SourceTable): Promise<string> {
     const claim = this.#claim;
     if (claim?.origin !== origin) return "";
-    const version = await this.#parent.store.highestVersion(this.target) ?? 0n;
+    const { store, session } = this.#parent;
+    const version = await session.takeTime(
+      `reading the versions of the ${this.#label}`,
+      store.highestVersion(this.target),
+    ) ?? 0n;
     const position = greater(version - BigInt(claim.offset), 0n);
     return positionText(position >> 32n, Number(position & 0xffff_ffffn));
   }
@@ -141,11 +150,15 @@ export class StoreCopy implements TableCopy, StoreTable {
     if (this.#claim!.isBuilt) await this.#slowly(this.#swapIn(table));
   }
 
-  beginCopy({ table, position }: ChangeCursor): Promise<void> {
-    const { since = position } = this.#claim!;
-    this.#parent.marks.forget(table);
-    return this.#fit(table, {
+  async beginCopy({ table, position }: ChangeCursor): Promise<void> {
+    const { store, marks, session } = this.#parent;
+    const { since = position, raise = 0 } = this.#claim!;
+    const needsRaise = store.sharesVersion?.(position) &&
+      await isLevelOpen(7, session.stage);
+    marks.forget(table);
+    await this.#fit(table, {
       ...this.#claim!,
+      ...needsRaise && { raise: raise + 1 },
       hasCopy: true,
       since: isGapAhead(position, since) ? position : since,
       awaitsCopy: undefined,

@@ -116,7 +116,8 @@ export class StoreMigration {
 
   /** The step has the old names of the key's columns. */
   async #drop(rows: RowSet | undefined): Promise<Outcome> {
-    const { table, position } = this.#changes, { key, offset } = this.#claim;
+    const { table, position } = this.#changes;
+    const { key, offset, raise } = this.#claim;
     const names = key?.map(([name]) => name) ?? [];
     if (!key || !rows?.every(({ column }) => names.includes(column))) {
       return "copy";
@@ -124,7 +125,7 @@ export class StoreMigration {
     const source = { ...table, key: names, columns: key };
     await removeRows(
       this.#parent,
-      { target: this.#target, source, columns: names },
+      { target: this.#target, source, columns: names, raise },
       BigInt(`0x${position}`) + BigInt(offset),
       { inside: rows },
     );

@@ -21,6 +21,7 @@ export class Changes {
   table: SourceTable;
   #lsn: bigint;
   #since = "";
+  #nth = 0;
 
   constructor(name: string, origin = "first", lsn = 0n) {
     this.#lsn = lsn;
@@ -36,13 +37,18 @@ export class Changes {
     this.#lsn = other.#lsn;
   }
 
+  /** The next records share a commit, as the steps of an idle MySQL do. */
+  goIdle(): void {
+    this.#nth = 2 ** 15;
+  }
+
   announce(more: object = {}): Partial<Record> {
     return this.#notice({ kind: "table", types: [], ...more });
   }
 
   start(): Partial<Record>[] {
     const records = [this.announce(), this.#notice({ kind: "copy" })];
-    this.#since = positionText(this.#lsn, 0);
+    this.#since = positionText(this.#lsn, this.#nth);
     return records;
   }
 
@@ -113,7 +119,9 @@ export class Changes {
       key: bytesOf(JSON.stringify({ id: change.after?.id })),
       payload: bytesOf(JSON.stringify(change)),
       metadata: {
-        [changeEntry.position]: positionText(++this.#lsn, 0),
+        [changeEntry.position]: this.#nth > 0
+          ? positionText(this.#lsn, ++this.#nth)
+          : positionText(++this.#lsn, 0),
         [changeEntry.table]: tableText(this.table),
         ...metadata,
       },

@@ -137,6 +137,36 @@ testOrSkip(
   },
 );
 
+testOrSkip(
+  openSearchMissing,
+  "a late write takes no row from the next copy of an idle source",
+  async () => {
+    await using target = await openSearchTarget();
+    const { open, rows } = await trialOf(elasticsearchSink, target);
+    const { server } = target, c = new Changes("idle");
+    await using sink = await open("idle");
+    c.goIdle();
+    await sink.write([
+      ...c.start(),
+      c.copied({ id: 1 }),
+      c.copied({ id: 2 }),
+      c.end(),
+    ]);
+    const path = "public.idle/_doc/1";
+    const old = await server.ask("GET", path);
+    const [, version] = /"_version":(\d+)/.exec(old)!;
+    await sink.write([...c.start(), c.copied({ id: 1, email: "new" })]);
+    const answer = await server.ask(
+      "PUT",
+      `${path}?version=${version}&version_type=external_gte`,
+      JSON.parse(old)._source,
+    ).catch(String);
+    await sink.write([c.end()]);
+    assertEquals(await rows("idle", ["id", "email"]), ["1,new"]);
+    assertStringIncludes(answer, "version_conflict");
+  },
+);
+
 Deno.test("elasticsearch mirror warns of a write that the server may run late", async () => {
   const answer = Promise.withResolvers<Response>(), stage = stageOf();
   await using server = Deno.serve(

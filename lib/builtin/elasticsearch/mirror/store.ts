@@ -5,6 +5,7 @@
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
 import {
+  sharesVersion,
   type SourceColumn,
   type SourceTable,
   versionOf,
@@ -54,6 +55,7 @@ export class ElasticsearchStore implements MirrorStore {
   readonly serverName: string;
   readonly noun = "index";
   readonly storedText = storedText;
+  readonly sharesVersion = sharesVersion;
   readonly timeoutWarning =
     'Write got no answer. If the server runs it after more than "gc_deletes", a deleted row can come back: run "conveyor verify --repair" when the server is well';
   readonly server: MirrorServer;
@@ -233,7 +235,7 @@ export class ElasticsearchStore implements MirrorStore {
   }
 
   async write(
-    { target, source, columns }: StoreTable,
+    { target, source, columns, raise }: StoreTable,
     rows: readonly StoredRow[],
   ): Promise<bigint | Refusal> {
     const labels = columns.map((name) => `${JSON.stringify(fieldOf(name))}:`);
@@ -243,8 +245,8 @@ export class ElasticsearchStore implements MirrorStore {
     );
     const actions = rows.map(({ key, version, values }) => {
       const id = documentId(key);
-      if (!values) return action("delete", id, version);
-      let lines = `${action("index", id, version)}{`;
+      if (!values) return action("delete", id, version, raise);
+      let lines = `${action("index", id, version, raise)}{`;
       values.forEach((text, n) => {
         if (text === null && n >= source.columns.length) return;
         lines += `${labels[n]}${text === null ? text : writers[n]!(text)},`;
@@ -259,7 +261,7 @@ export class ElasticsearchStore implements MirrorStore {
 
   /** Deletes by id and with a version, which `_delete_by_query` cannot do. */
   async removeBelow(
-    { target, source }: StoreTable,
+    { target, source, raise }: StoreTable,
     version: bigint,
   ): Promise<bigint> {
     const newer = { range: { [positionField]: { gte: hexOf(version) } } };
@@ -278,7 +280,7 @@ export class ElasticsearchStore implements MirrorStore {
         }
         : await this.server.bulk(
           target,
-          ids.map((id) => action("delete", id, version)),
+          ids.map((id) => action("delete", id, version, raise)),
         );
       previous = ids.join();
       if (typeof result === "bigint") {
@@ -337,9 +339,14 @@ function logStop(reason: string): ConveyorError {
   );
 }
 
-function action(kind: "index" | "delete", id: string, version: bigint): string {
+function action(
+  kind: "index" | "delete",
+  id: string,
+  version: bigint,
+  raise = 0,
+): string {
   return `{"${kind}":{"_id":${JSON.stringify(id)},"version":${
-    versionOf(hexOf(version))
+    versionOf(hexOf(version)) + BigInt(raise)
   },"version_type":"external_gte"}}\n`;
 }
 
