@@ -15,7 +15,7 @@ testOrSkip(go.missing, "all stubs compile in a new module", async () => {
   await project.shell.output("mv go.mod versions");
   await project.generateStubs(".");
   await project.shell.output(
-    `rm -r source transform lookup sink; tail -n +4 versions >>go.mod
+    `rm -r source transform lookup sink producer; tail -n +4 versions >>go.mod
     go mod tidy; go build ./...`,
   );
 });
