@@ -5,9 +5,7 @@
  */
 import { systemClock } from "../../base/clock.ts";
 import { log } from "../../base/log.ts";
-import { pause, withTimeout } from "../../base/pause.ts";
-import { LeaderClient } from "../../metadata/consensus/leader_client.ts";
-import type { Member } from "../../metadata/consensus/members.ts";
+import { pause } from "../../base/pause.ts";
 import { storedMembers } from "../../metadata/consensus/stored_members.ts";
 import { commandLevel } from "../../metadata/state/command_levels.ts";
 import { readFile, replaceFile } from "../../metadata/store/replace_file.ts";
@@ -19,7 +17,8 @@ import { Arrival } from "../members/arrival.ts";
 import { openWaitingPorts, seatOf } from "../members/find_cluster.ts";
 import type { Seat } from "../members/greeting.ts";
 import { ownAddressOf, type ResolvedRouterOptions } from "../router_options.ts";
-import { memberAnswerMs, moveElections } from "./limits.ts";
+import { askStatus } from "./ask_status.ts";
+import { moveElections } from "./limits.ts";
 import {
   type Answers,
   isSameAddress,
@@ -61,7 +60,7 @@ export async function refuseCopy(
   const endMs = systemClock.monotonicMs() + moveElections * seat.electionMs;
   for (;; await pause(seat.electionMs, signal)) {
     const hasWaited = systemClock.monotonicMs() >= endMs;
-    const step = moveStep(own, await ask(own, seat, dial), hasWaited);
+    const step = moveStep(own, await ask(own, seat, dial, signal), hasWaited);
     signal.throwIfAborted();
     if (step.kind === "start") return;
     if (step.kind === "copy") throw noteCopy(dataDir, store, home);
@@ -88,23 +87,23 @@ function noteCopy(
 }
 
 async function ask(
-  { nodeId, home, others }: Mover,
+  { home, others, named }: Mover,
   seat: Seat,
   dial: ConnectOptions,
+  signal: AbortSignal,
 ): Promise<Answers> {
-  const statusOf = async (member: Member) => {
-    await using client = new LeaderClient(dial);
-    return await withTimeout(
-      memberAnswerMs,
-      (signal) => client.status(member, signal),
-    ).catch(() => []);
+  const askAll = async (urls: readonly string[]) => {
+    const all = await Promise.all(
+      urls.map((url) => askStatus(url, dial, signal)),
+    );
+    return all.filter((status) => status !== undefined);
   };
-  const original = { id: nodeId, address: home, removed: false };
-  const [atHome, statuses] = await Promise.all([
+  const [atHome, statuses, atNamed] = await Promise.all([
     seat.port.greet(home, { member: "" }).catch(() => undefined),
-    Promise.all([original, ...others].map(statusOf)),
+    askAll([home, ...others.map(({ address }) => address)]),
+    askAll(named),
   ]);
-  return { atHome, statuses: statuses.flat() };
+  return { atHome, statuses, atNamed };
 }
 
 function copyError(

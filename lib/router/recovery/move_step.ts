@@ -7,7 +7,7 @@ import type {
   GreetResponse,
   StatusResponse,
 } from "../../../proto/messages/cluster.ts";
-import { foundingId } from "../../metadata/consensus/lineage.ts";
+import { foundingId, replaces } from "../../metadata/consensus/lineage.ts";
 import type { Member } from "../../metadata/consensus/members.ts";
 import type { NodeIdentity } from "../../metadata/store/store.ts";
 
@@ -28,8 +28,10 @@ export interface Answers {
   readonly atHome: Pick<GreetResponse, "run" | "nodeId"> | undefined;
   readonly statuses: readonly Pick<
     StatusResponse,
-    "clusterId" | "nodeId" | "nodes"
+    "clusterId" | "nodeId" | "nodes" | "leader"
   >[];
+  /** The answers at `named`. Those may be other names of the members. */
+  readonly atNamed: readonly Pick<StatusResponse, "clusterId">[];
 }
 
 export type MoveStep =
@@ -39,7 +41,7 @@ export type MoveStep =
 
 export function moveStep(
   own: Mover,
-  { atHome, statuses }: Answers,
+  { atHome, statuses, atNamed }: Answers,
   hasWaited: boolean,
 ): MoveStep {
   const { home, others, named } = own, id = BigInt(own.nodeId);
@@ -55,8 +57,15 @@ export function moveStep(
   );
   if (isExpected) return { kind: "start" };
   const namesCluster = named.length === 0 ||
+    atNamed.some(({ clusterId }) =>
+      cluster.some((it) => it.clusterId === clusterId)
+    ) ||
     named.some((url) => listed.some((it) => isSameAddress(it.address, url)));
-  if (listed.length > 0 && !namesCluster) {
+  // A recovery can leave routers behind, which never get a leader again.
+  const runs = cluster.some(({ clusterId, leader }) =>
+    leader !== undefined || !replaces(own.clusterId, clusterId)
+  );
+  if (runs && !namesCluster) {
     const running = listed.map(({ address }) => address);
     return wait(
       `its directory belongs to the cluster at ${

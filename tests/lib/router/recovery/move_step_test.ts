@@ -33,7 +33,7 @@ function from(
 
 /** The steps at first, and after the wait. */
 function steps(answers: Partial<Answers>, own: Partial<Mover> = {}): string {
-  const all = { atHome: undefined, statuses: [], ...answers };
+  const all = { atHome: undefined, statuses: [], atNamed: [], ...answers };
   return [false, true].map((hasWaited) =>
     moveStep({ ...mover, ...own }, all, hasWaited).kind
   ).join();
@@ -51,6 +51,23 @@ Deno.test("a directory waits for a silent original, and for good beside a cluste
   assertEquals(steps(from(2n), { named: [] }), "wait,start");
   assertEquals(steps(from(2n), drill), "wait,wait");
   assertEquals(steps({}, drill), "wait,start");
+});
+
+Deno.test("a directory moves if its options have other names for the members", () => {
+  const own = { named: ["http://two.example:1"] };
+  const at = (clusterId: string) => ({ ...from(2n), atNamed: [{ clusterId }] });
+  assertEquals(steps(at("a"), own), "wait,start");
+  assertEquals(steps(at("b"), own), "wait,wait");
+});
+
+Deno.test("a directory that was recovered waits only for former members that have a leader", () => {
+  const own = { clusterId: "a+1", others: [], named: ["http://new:2"] };
+  const statuses = from(2n).statuses!.map((it) => ({
+    ...it,
+    leader: { ...it.nodes[1]!, term: 1n },
+  }));
+  assertEquals(steps(from(2n), own), "start,start");
+  assertEquals(steps({ statuses }, own), "wait,wait");
 });
 
 Deno.test("a directory moves at once if no original can return", () => {
