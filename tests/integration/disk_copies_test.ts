@@ -101,4 +101,11 @@ test("a copy stops beside its original, moves when that is gone, and begins a dr
   await assertRecovers(drill.pod(1));
   await drill.start(1, 2, 3);
   assertStringIncludes(await drill.ctl(2, "status"), "orders");
+
+  // The original returns beside the drill.
+  await pods.start(1, 2, 4);
+  const drillLog = () =>
+    drill.all.flatMap(({ process }) => process.lines).join();
+  await until(() => drillLog().includes("was recovered from a copy"));
+  await pods.hasMembers(1, "1@1 2@2 3@4");
 });

@@ -111,6 +111,17 @@ export const diskMutants: readonly Mutant[] = [
     "!namesCluster",
     "false",
   ]),
+  ...caughtBy(`lib/${recovery}/former_cluster`, "a recovered", [
+    "a running drill shuts out its original",
+    `${recovery}/former_cluster`,
+    "this.#original = survivor.address",
+    "{}",
+  ], [
+    "a running drill does not wait for a restart",
+    `${recovery}/former_cluster`,
+    "< patienceMs",
+    "< 0",
+  ]),
   ...caughtBy(`lib/${recovery}/losses`, "lossesOf", [
     "lost dead letters leave no gap",
     `${recovery}/losses`,

@@ -1,9 +1,10 @@
 /**
  * Finds and ends a second cluster. Two clusters that have removed each other's members never dial each
  * other. So a leader sends its Hello to the founders that are no members, and after a recovery to all
- * former members. The gates do the rest.
+ * former members, unless it is a copy of their cluster. The gates do the rest.
  */
 import { raftService } from "../../../proto/services.ts";
+import { systemClock } from "../../base/clock.ts";
 import { asConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
@@ -13,19 +14,31 @@ import { helloFrame } from "../../metadata/consensus/raft_frame.ts";
 import type { Hello } from "../../metadata/consensus/transport.ts";
 import { readFile, replaceFile } from "../../metadata/store/replace_file.ts";
 import type { RaftStore } from "../../metadata/store/store.ts";
-import type { ConnectOptions } from "../../net/channel_options.ts";
 import { openChannel } from "../../net/late_channel.ts";
 import { optionsFor } from "../../net/options_for.ts";
+import type { ResolvedRouterOptions } from "../router_options.ts";
 import type { StartedNode } from "../start_node.ts";
-import { memberAnswerMs, probeMs } from "./limits.ts";
+import { askStatus } from "./ask_status.ts";
+import { FormerCluster } from "./former_cluster.ts";
+import { memberAnswerMs, moveElections, probeMs } from "./limits.ts";
 
 /** Runs until `signal` aborts. */
 export async function probeAddresses(
-  { replicated: { metadata }, gate }: StartedNode,
-  founders: readonly string[],
-  dial: ConnectOptions,
+  { replicated: { metadata }, gate, histories }: StartedNode,
+  { founders, dial, consensus }: ResolvedRouterOptions,
   signal: AbortSignal,
 ): Promise<void> {
+  const formerCluster = new FormerCluster({
+    ask: (address) => askStatus(address, dial, signal),
+    isMember: ({ nodeId, storeId }) =>
+      metadata.members.some(({ id, removed }) =>
+        !removed && BigInt(id) === nodeId &&
+        ["", gate.storeOf(id)].includes(storeId)
+      ),
+    alert: (what) => histories.note(what),
+    patienceMs: moveElections * consensus.electionTicks * consensus.tickMs,
+    clock: systemClock,
+  });
   for (; !signal.aborted; await pause(probeMs, signal, onBeat())) {
     if (metadata.role.role !== "leader") continue;
     const { members } = metadata, hello = gate.answer();
@@ -35,7 +48,10 @@ export async function probeAddresses(
       if (!removed) urls.delete(address);
     }
     urls.delete("");
-    await Promise.all([...urls].map((url) =>
+    const told = isRecovered(hello.clusterId)
+      ? await formerCluster.toTell(hello.clusterId, [...urls])
+      : [...urls];
+    await Promise.all(told.map((url) =>
       // Any cluster may use the address of a former member now, so that Hello claims nothing.
       send(url, founders.includes(url) ? hello : { ...hello, address: "" })
         .catch((error) => gate.refusedBy(url, asConveyorError(error)))

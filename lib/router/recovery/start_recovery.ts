@@ -15,10 +15,11 @@ import {
 } from "./second_clusters.ts";
 
 export async function startRecovery(
-  { dataDir, dial, founders }: ResolvedRouterOptions,
+  options: ResolvedRouterOptions,
   store: KvStore,
   node: StartedNode,
 ): Promise<{ close(): Promise<void> }> {
+  const { dataDir, dial } = options;
   const { replicated: { metadata }, peer, gate } = node;
   gate.onReplaced = () => {
     gate.onReplaced = undefined;
@@ -44,7 +45,7 @@ export async function startRecovery(
   const closing = new AbortController(), { signal } = closing;
   const running = Promise.all([
     serveOrders(dataDir, take, signal),
-    probeAddresses(node, founders, dial, signal),
+    probeAddresses(node, options, signal),
   ]);
   return {
     close: async () => {
