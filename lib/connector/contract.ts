@@ -215,7 +215,7 @@ export interface Lifecycle<Options> {
   ): Promise<Inspector>;
   /** True if the server has what `remove` would remove. A run that keeps no state must not take it over. */
   exists?(options: Options, stage: StageContext): Promise<boolean>;
-  /** Counts what a source that `holdsLog` has beyond its cursor, before an edit. Other sources measure their lag. */
+  /** Counts what the log of a database has for the source beyond its cursor, before an edit. Its lag counts other tables too. */
   unread?(
     options: Options,
     stage: StageContext,

@@ -86,3 +86,5 @@ export const mysqlBrokenRowsMax = 10;
 export const mysqlWholeIndexCharsMax = 512;
 /** Rows of a table that a snapshot sends as records. The rest goes as blocks, if the sink takes them. */
 export const mysqlBlockRowsMin = 500;
+/** The time for which the binlog is read to count the changes that an edit skips. */
+export const mysqlUnreadMs = 2_500;

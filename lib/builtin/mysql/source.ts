@@ -2,6 +2,7 @@
 import type { SourceDriver } from "../../connector/contract.ts";
 import { selectDriver } from "../../sql/query/driver.ts";
 import { driver as changes } from "./changes/source.ts";
+import { unreadChanges } from "./changes/unread.ts";
 import type { QuerySourceOptions, SourceOptions } from "./definition.ts";
 import { dialectOf } from "./query/session.ts";
 
@@ -19,6 +20,10 @@ export const driver: SourceDriver<SourceOptions> = {
     "query" in options
       ? await selecting.findTime(options, stage, question)
       : undefined,
+  unread: async (options, stage, cursor) =>
+    "query" in options || options.existing_rows
+      ? undefined
+      : await unreadChanges(options, stage, cursor),
   open: (options, stage) =>
     "query" in options
       ? selecting.open(options, stage)

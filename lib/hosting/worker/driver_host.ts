@@ -252,9 +252,11 @@ export class DriverHost implements DriverCalls {
   ): Promise<Unread | undefined> {
     const { driver, options, stage } = this.#loaded;
     const reads = await this.#opened() as SourceReads;
-    if (this.#definition.source!.facts(options, stage).holdsLog) {
+    const { holdsLog, input } = this.#definition.source!.facts(options, stage);
+    if (input?.isLog) {
       const cursor = await reads.lag.storedCursor(sourceId, 0);
-      return await driver.unread?.(options, stage, cursor);
+      const counted = await driver.unread?.(options, stage, cursor);
+      if (counted || holdsLog) return counted;
     }
     const partitions = [...Array(Number(await reads.sharing())).keys()];
     return await reads.lag.measure({ sourceId, partitions }, signal);
