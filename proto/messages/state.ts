@@ -158,6 +158,11 @@ export interface UpdatePipeline {
   leastLevel: number;
   /** Where the files of its stages are. From level 4 on. */
   homes?: FileHomes | undefined;
+  /**
+   * The gaps that the change makes. They are saved only if it is accepted. From
+   * level 7 on.
+   */
+  gaps: SaveCheckpoint[];
 }
 
 /** The routers on which the local files of a pipeline were found. */
@@ -185,6 +190,11 @@ export interface DeletePipeline {
    * 3 on.
    */
   author: string;
+  /**
+   * The gaps that the change makes. They are saved only if it is accepted. From
+   * level 7 on.
+   */
+  gaps: SaveCheckpoint[];
 }
 
 /** Enables or disables a pipeline. */

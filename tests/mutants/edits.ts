@@ -31,6 +31,21 @@ export const editMutants: readonly Mutant[] = [
     "skip: skipOf(old, { lasts: true })",
     "skip: undefined",
   ),
+  inPlan(
+    "an edit forgets that its new source starts later",
+    "effect",
+    "lasts && startsLater",
+    "false",
+  ),
+  {
+    name: "an edit is stored before its gap",
+    job: "lib/router/handlers/edit_gaps",
+    edits: [{
+      file: "lib/metadata/state/apply.ts",
+      from: "command.gaps.flatMap",
+      to: "command.gaps.slice(0, 0).flatMap",
+    }],
+  },
   {
     name: "an edit takes a slot for empty",
     job: "connectors/postgres/renames",

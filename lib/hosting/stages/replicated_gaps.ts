@@ -32,6 +32,11 @@ import {
 import { noGaps, openPart, type StoredGap, withGap } from "./gap_list.ts";
 import { type OpenGaps, openGaps, stageIn } from "./open_gaps.ts";
 
+export type NewGap =
+  & Omit<StoredGap, "foundAtMs">
+  & Pick<ReadGap, "id" | "isLikeRemoval">
+  & { readonly sparesMirrors?: boolean };
+
 export class ReplicatedGaps {
   readonly #replicated: ReplicatedState;
 
@@ -40,16 +45,25 @@ export class ReplicatedGaps {
   }
 
   /** Resolves when the gap is stored. A new gap is logged. */
-  async keep(
+  async keep(name: StageName, partition: number, gap: NewGap): Promise<void> {
+    const signal = AbortSignal.timeout(cursorTimeoutMs);
+    await this.#replicated.upToDate(signal);
+    const saveCheckpoint = this.checkpointWith(name, partition, gap);
+    if (saveCheckpoint === undefined) return;
+    // The log comes first, because a write can be committed although it times out.
+    logGap(name, partition, gap);
+    const stage = hostedName(name.pipelineId, name.stageId);
+    const action = `store a gap of source "${stage}"`;
+    await this.#replicated.change(action, { saveCheckpoint }, signal);
+  }
+
+  /** The checkpoint that would store the gap. Undefined if the gap is not new. */
+  checkpointWith(
     { pipelineId, stageId }: StageName,
     partition: number,
-    { id, isLikeRemoval, sparesMirrors, ...gap }:
-      & Omit<StoredGap, "foundAtMs">
-      & Pick<ReadGap, "id" | "isLikeRemoval">
-      & { readonly sparesMirrors?: boolean },
-  ): Promise<void> {
-    const signal = AbortSignal.timeout(cursorTimeoutMs);
-    const { pipelines, checkpoints } = await this.#replicated.upToDate(signal);
+    { id, isLikeRemoval, sparesMirrors, ...gap }: NewGap,
+  ): ReturnType<typeof gapCheckpoint> | undefined {
+    const { pipelines, checkpoints } = this.#replicated.state;
     const pipeline = pipelines.get(pipelineId) ?? noPipeline(pipelineId);
     const { createdAtMs } = pipeline;
     const stage = hostedName(pipelineId, stageId);
@@ -68,10 +82,8 @@ export class ReplicatedGaps {
       { ...gap, ...ofMirror, foundAtMs: Math.round(systemClock.nowMs()) },
     );
     if (gaps === undefined) return;
-    // The log comes first, because a write can be committed although it times out.
-    log.error(`Gap found: ${gap.what}`, { stage, partition });
     const entry = { pipelineId, stageId, createdAtMs, partition, gaps };
-    await this.#save(`store a gap of source "${stage}"`, key, entry, signal);
+    return gapCheckpoint(key, entry);
   }
 
   /**
@@ -172,6 +184,11 @@ export class ReplicatedGaps {
     const saveCheckpoint = gapCheckpoint(key, entry);
     await this.#replicated.change(action, { saveCheckpoint }, signal);
   }
+}
+
+export function logGap(name: StageName, partition: number, gap: NewGap): void {
+  const stage = hostedName(name.pipelineId, name.stageId);
+  log.error(`Gap found: ${gap.what}`, { stage, partition });
 }
 
 export function noPipeline(id: string): never {

@@ -59,13 +59,15 @@ export class ReplicatedState {
 }
 
 /**
- * A command without its author and the homes of its files, if it has an author. A request can be repeated
+ * A command without its author, its gaps and the homes of its files, if it has an author. A request can be repeated
  * from another address, or at another router, and is still the same request.
  */
 function unsigned(command: MessageInit<Command>): Uint8Array | undefined {
   const [kind, fields] = Object.entries(command)[0]!;
   if (!(fields as { readonly author?: string }).author) return undefined;
-  return encodeCommand({ [kind]: { ...fields, author: "", homes: undefined } });
+  return encodeCommand({
+    [kind]: { ...fields, author: "", homes: undefined, gaps: undefined },
+  });
 }
 
 /**

@@ -8,6 +8,7 @@ import {
   type Command,
   LeaseKind,
   type LeaseRef,
+  type SaveCheckpoint,
 } from "../../../proto/messages/state.ts";
 import { decodeCommand } from "./command.ts";
 import type { CommandKind } from "./command_levels.ts";
@@ -25,8 +26,10 @@ const reducers: {
   readonly [K in CommandKind]-?: Reducer<NonNullable<Command[K]>>;
 } = {
   createPipeline: recorded((all, command, at) => all.create(command, at)),
-  updatePipeline: recorded((all, command, at) => all.update(command, at)),
-  deletePipeline: recorded((all, command) => all.delete(command)),
+  updatePipeline: withGaps(
+    recorded((all, command, at) => all.update(command, at)),
+  ),
+  deletePipeline: withGaps(recorded((all, command) => all.delete(command))),
   setPipelineEnabled: recorded((all, command, at) =>
     all.setEnabled(command, at)
   ),
@@ -93,6 +96,21 @@ function recorded<C extends Signed & { readonly pipelineId: string }>(
     const before = pipelines.get(command.pipelineId);
     const outcome = change(pipelines, command, at);
     return pipelineChanges.record(outcome, before, command, at.atMs);
+  };
+}
+
+/** No crash can come between a change and its gaps. The proposer reports a gap that finds no room. */
+function withGaps<C extends { readonly gaps: readonly SaveCheckpoint[] }>(
+  change: Reducer<C>,
+): Reducer<C> {
+  return (tables, command, at) => {
+    const outcome = change(tables, command, at);
+    if (outcome.kind !== "done") return outcome;
+    const events = command.gaps.flatMap((gap) => {
+      const saved = tables.checkpoints.save(gap, at, tables.services);
+      return saved.kind === "done" ? saved.events : [];
+    });
+    return { ...outcome, events: [...outcome.events, ...events] };
   };
 }
 

@@ -51,6 +51,7 @@ const introduced: Levels = {
   "createPipeline.author": 3,
   "createPipeline.homes": 4,
   "deletePipeline.author": 3,
+  "deletePipeline.gaps": 7,
   "finishRestore.keeps": 6,
   "joinGroup.handsOver": 1,
   "registerNode.dealsEvenly": 6,
@@ -62,6 +63,7 @@ const introduced: Levels = {
   "setPipelineEnabled.isCutOver": 4,
   skipRefused: 1,
   "updatePipeline.author": 3,
+  "updatePipeline.gaps": 7,
   "updatePipeline.homes": 4,
 };
 

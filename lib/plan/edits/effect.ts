@@ -45,14 +45,19 @@ export interface Known {
 
 /** `unread` is undefined if the server did not say it. The result is undefined if nothing is skipped. */
 export function lossText(
-  { place }: Pick<Skip, "place">,
+  { place, lasts }: Pick<Skip, "place" | "lasts">,
   unread: Unread | undefined,
+  startsLater = false,
 ): string | undefined {
   if (unread === undefined) {
     return `Any unread data of ${place} is never read (its amount is unknown)`;
   }
   const { amount, unit, isPartial } = unread;
-  if (amount <= 0) return undefined;
+  if (amount <= 0) {
+    return lasts && startsLater
+      ? `Any data that reaches ${place} before the new stage runs is never read`
+      : undefined;
+  }
   const count = isPartial ? `at least ${amount}` : amount;
   return `The unread ${unit} of ${place} are never read (${count})`;
 }

@@ -6,9 +6,10 @@ import { quote } from "../../base/errors.ts";
 import { lackWarnings } from "../cursor_checks.ts";
 import type { Plan } from "../plan.ts";
 import { shownId } from "../shown_ids.ts";
-import { isTwin, shareStage } from "./edit.ts";
+import { isTwin } from "./edit.ts";
 import type { Effect, Known } from "./effect.ts";
-import { type Source, sourcesIn } from "./inputs.ts";
+import { changedOption, type Source, sourcesIn } from "./inputs.ts";
+import { workOf } from "./renames.ts";
 import {
   findsPosition,
   handoverEffect,
@@ -84,7 +85,7 @@ function creationEffects(
       return isExpected ? [] : [returnEffect(source)];
     }
     const old = olds
-      .find((each) => hasStarted(each, known) && readSame(each, source, known));
+      .find((each) => hasStarted(each, known) && isCopy(each, source, known));
     if (old === undefined) return [];
     const id = shownId(old.plan.config);
     const { text, skip } = handoverEffect(old, source, `pipeline ${quote(id)}`);
@@ -130,11 +131,28 @@ function renameAdvice(old: Plan, { config }: Plan): string {
   } --force`;
 }
 
-/** The sources of the other pipelines that share a sink with `plan`. */
+/** The sources of the other pipelines that share a target with `plan`. */
 function feedingSame(plan: Plan, others: readonly Plan[]): readonly Source[] {
+  const targets = targetsOf(plan);
   return others.filter(({ config }) => config.id !== plan.config.id)
-    .filter(({ config }) => shareStage(config, plan.config, StageType.Sink))
+    .filter((other) => !targets.isDisjointFrom(targetsOf(other)))
     .flatMap(sourcesIn);
+}
+
+function targetsOf({ stages }: Plan): ReadonlySet<string> {
+  const sinks = stages.filter((it) => it.config.stageType === StageType.Sink);
+  return new Set(sinks.map(({ config, facts: { writes, table } }) => {
+    const place = writes ?? table;
+    return place ? JSON.stringify(place) : workOf(config);
+  }));
+}
+
+/** Pipelines with different functions or queries often feed one target, and are no renames of each other. */
+function isCopy(a: Source, b: Source, known: Known): boolean {
+  if (!readSame(a, b, known)) return false;
+  return a.input.names.length === 0
+    ? workOf(a.stage.config) === workOf(b.stage.config)
+    : !changedOption(a.input.selection, b.input.selection);
 }
 
 /** A cursor outlives its pipeline. So data is lost only with a slot, or if an heir has started after it. */
@@ -149,7 +167,7 @@ function deletionEffects(
   return sourcesIn(before).flatMap((old) => {
     const heir = heirs.find((each) => readSame(old, each, known));
     const { holdsLog, creates } = old.stage.facts;
-    if (!hasStarted(old, known) || !heir && !holdsLog) return [];
+    if (!holdsLog && !(heir && hasStarted(old, known))) return [];
     const gapAt = heir &&
       { pipelineId: heir.plan.config.id, stageId: heir.stage.id };
     return [{ skip: skipOf(old, { gapAt, ...creates && { place: creates } }) }];

@@ -69,9 +69,10 @@ export function sourceEffects(
   return [...ofOlds, ...ofNews];
 }
 
-/** A slot keeps changes before its source has run. */
+/** A slot keeps changes as soon as its pipeline is enabled. */
 export function hasStarted({ plan, stage }: Source, known: Known): boolean {
-  return !!stage.facts.holdsLog || known.hasRun(plan, stage) ||
+  return !!stage.facts.holdsLog && plan.config.enabled ||
+    known.hasRun(plan, stage) ||
     known.hasPosition(plan, stage);
 }
 
@@ -256,7 +257,11 @@ function narrowedEffects(old: Source, next: Source): readonly Effect[] {
   if (isLog) {
     // A slot still sends the earlier changes of a table, and a mirror is expected to give a table up.
     const isSkipped = !keeper && !old.stage.facts.feedsMirror;
-    return [{ text, skip: isSkipped ? skipOf(old, { place }) : undefined }];
+    const only = hidden.length === 0 ? { tables: dropped } : {};
+    return [{
+      text,
+      skip: isSkipped ? skipOf(old, { place }, only) : undefined,
+    }];
   }
   if (!excluded || dropped.length === 0) return [{ text }];
   const exclude = [...excluded, ...next.input.names];

@@ -1,8 +1,15 @@
 /** Gathers what `effectsOf` needs, asks the servers what an edit skips, and stores that as gaps. */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type {
+  Pipeline,
+  SaveCheckpoint,
+} from "../../../proto/messages/state.ts";
 import { messageOf } from "../../base/errors.ts";
+import type { StageName } from "../../connector/contract.ts";
 import type { Unread } from "../../connector/input.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import { hasCursor } from "../../hosting/stages/replicated_cursors.ts";
+import { logGap, type NewGap } from "../../hosting/stages/replicated_gaps.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import {
@@ -28,26 +35,31 @@ export interface ReviewParts {
   ) => Promise<ReadonlyMap<string, number>>;
 }
 
+interface Reviewed extends Change {
+  /** The stored form of `before`. It names the gaps, so routers that serve the same file make each gap once. */
+  readonly present?: Readonly<Pipeline> | undefined;
+}
+
 /** Begins the gap of a stage that an edit has removed. Its return mends that gap. */
 const removalText = "An edit has removed the stage";
 
 export class EditReview {
   readonly #parts: ReviewParts;
-  readonly #change: Change;
+  readonly #change: Reviewed;
   readonly #effects: readonly Effect[];
   readonly #losses = new Map<Effect, string>();
   readonly #failures: string[] = [];
 
-  private constructor(parts: ReviewParts, change: Change, known: Known) {
+  private constructor(parts: ReviewParts, change: Reviewed, known: Known) {
     this.#parts = parts;
     this.#change = change;
     this.#effects = effectsOf(change, known);
   }
 
   /** It changes nothing. It must come before the change, after which a source overwrites its cursor. */
-  static async of(change: Change, parts: ReviewParts): Promise<EditReview> {
+  static async of(change: Reviewed, parts: ReviewParts): Promise<EditReview> {
     const review = new EditReview(parts, change, await knownOf(change, parts));
-    await review.#measure(review.#effects);
+    await review.#measure(review.#effects, !change.plan?.config.enabled);
     return review;
   }
 
@@ -55,6 +67,13 @@ export class EditReview {
     const lines = this.#effects
       .flatMap((effect) => lineOf(effect, this.#losses.get(effect)) ?? []);
     return [...new Set([...lines, ...this.#failures])];
+  }
+
+  /** For the command that stores the change. */
+  get gaps(): MessageInit<SaveCheckpoint>[] {
+    return this.#gapsOf(this.#effects).flatMap(([stage, gap]) =>
+      this.#parts.hosted.gaps.checkpointWith(stage, 0, gap) ?? []
+    );
   }
 
   /** The step right after the change is stored. */
@@ -65,18 +84,22 @@ export class EditReview {
     );
   }
 
-  /** The step after the new sources have started. Data that came until then is skipped too. */
-  async started(): Promise<void> {
+  /** The step after the wait for the new sources. Data that comes before their start is skipped too. */
+  async started(startsLater: boolean): Promise<void> {
     const open = this.#effects
       .filter((effect) => effect.skip?.lasts && !this.#losses.has(effect));
-    await this.#measure(open);
+    await this.#measure(open, startsLater);
     await this.#keepGaps(open);
   }
 
-  async #measure(effects: readonly Effect[]): Promise<void> {
+  async #measure(
+    effects: readonly Effect[],
+    startsLater: boolean,
+  ): Promise<void> {
     await Promise.all(effects.map(async (effect) => {
       const { skip } = effect;
-      const loss = skip && lossText(skip, await this.#skipped(skip));
+      const loss = skip &&
+        lossText(skip, await this.#skipped(skip), startsLater);
       if (loss) this.#losses.set(effect, loss);
     }));
   }
@@ -90,25 +113,37 @@ export class EditReview {
     return ofHeir && { ...unread, amount: unread.amount - ofHeir.amount };
   }
 
-  async #keepGaps(effects: readonly Effect[]): Promise<void> {
-    for (const effect of effects) {
-      const loss = this.#losses.get(effect), stage = effect.skip?.gapAt;
-      if (!loss || !stage) continue;
-      const { plan } = this.#change;
+  #gapsOf(effects: readonly Effect[]): readonly [StageName, NewGap][] {
+    const { plan, present } = this.#change, { pipelines } = this.#parts.state;
+    return effects.flatMap((effect) => {
+      const { skip, advice = "" } = effect, loss = this.#losses.get(effect);
+      const stage = skip?.gapAt;
+      if (!loss || !stage || !pipelines.get(stage.pipelineId)) return [];
       const cause = !plan
         ? "The pipeline that read this data before was deleted"
         : hasStage(plan, stage.stageId)
         ? "An edit has changed the source"
         : removalText;
-      await this.#parts.hosted.gaps.keep(stage, 0, {
-        id: crypto.randomUUID(),
+      return [[stage, {
+        id: `${present?.version} ${present?.updatedAtMs} ${skip.place}`,
         what: `${cause}. ${loss}`,
-        wayOut: effect.advice ?? "",
+        wayOut: advice,
         onGap: "continue",
         sparesMirrors: true,
-      }).catch((error) =>
-        this.#failures.push(`Cannot store the gap: ${messageOf(error)}`)
-      );
+      }]];
+    });
+  }
+
+  /** The command of the change has stored its gaps already, unless a member has an earlier version. */
+  async #keepGaps(effects: readonly Effect[]): Promise<void> {
+    const { gaps } = this.#parts.hosted;
+    for (const [stage, gap] of this.#gapsOf(effects)) {
+      try {
+        if (gaps.checkpointWith(stage, 0, gap)) await gaps.keep(stage, 0, gap);
+        else logGap(stage, 0, gap);
+      } catch (error) {
+        this.#failures.push(`Cannot store the gap: ${messageOf(error)}`);
+      }
     }
   }
 

@@ -63,10 +63,10 @@ export class PipelineEdits {
     const review = await this.#review(edit);
     if (before && action === "update") await this.#hosted.update(plan, before);
     return async () => {
-      const version = await this.#propose(request, edit, checked, call);
+      const version = await this.#propose(request, edit, checked, review, call);
       await review.stored(call.signal);
       const late = await this.#hosted.kept(plan);
-      await review.started();
+      await review.started(late.length > 0);
       const { text } = Ids.showing(plan.config);
       const own = [...checked.warnings, ...late].map(text);
       return { version: BigInt(version), warnings: [...own, ...review.lines] };
@@ -92,12 +92,13 @@ export class PipelineEdits {
     const others = hostedPlans(
       all.filter(({ createdAtMs }) => createdAtMs > stored.createdAtMs),
     );
-    return EditReview.of({ before: storedPlan(stored), others }, this.#parts);
+    const change = { before: storedPlan(stored), present: stored, others };
+    return EditReview.of(change, this.#parts);
   }
 
-  #review({ before, plan, earlier }: Edit): Promise<EditReview> {
+  #review({ before, plan, earlier, present }: Edit): Promise<EditReview> {
     if (before || hostedCount(plan.config) === 0) {
-      return EditReview.of({ before, plan, earlier }, this.#parts);
+      return EditReview.of({ before, plan, earlier, present }, this.#parts);
     }
     const { pipelines, history } = this.#replicated.state;
     const deleted = history.deletions()
@@ -114,6 +115,7 @@ export class PipelineEdits {
     { action, restoredVersion, expectedVersion, requestId }: EditRequest,
     { plan: { config }, present }: Edit,
     { bytes, level, homes }: Awaited<ReturnType<typeof checkHosted>>,
+    { gaps }: EditReview,
     call: CallContext,
   ): Promise<number> {
     const { pipelines } = this.#replicated.state, id = shownId(config);
@@ -138,7 +140,7 @@ export class PipelineEdits {
       `${action} pipeline "${id}"`,
       action === "create"
         ? { createPipeline: common }
-        : { updatePipeline: { ...common, expectedVersion: expected } },
+        : { updatePipeline: { ...common, expectedVersion: expected, gaps } },
       call.signal,
       requestId,
     );

@@ -182,10 +182,11 @@ export class AdminHandler implements AdminHandlers {
     const copies = copyWarnings(this.#replicated.state, pipelineId);
     const guarded = plan ? guardedStages(this.#replicated.state, plan) : [];
     const review = stored && await this.edits.deletion(stored);
+    const author = authorOf(context);
     try {
       await this.#replicated.change(
         `delete pipeline "${id}"`,
-        { deletePipeline: { pipelineId, force, author: authorOf(context) } },
+        { deletePipeline: { pipelineId, force, author, gaps: review?.gaps } },
         context.signal,
         requestIdOf(context),
       );

@@ -135,17 +135,23 @@ testOrSkip(
 
 testOrSkip(
   mysqlMissing("mariadb"),
-  "a late was reads the skipped changes of a binlog",
+  "only its own tables count as skipped in a binlog, and a late was reads them",
   async () => {
     await using server = await MySqlServer.start({ flavor: "mariadb" });
     await using router = await HostedRouter.start();
-    const apply = (source: string) =>
+    const apply = (source: string, tables = "t") =>
       router.apply(
-        chain(source, `mysql: { url: "${server.url}", tables: [t] }`),
+        chain(source, `mysql: { url: "${server.url}", tables: [${tables}] }`),
       );
     await server.client("create table shop.t (n int primary key)");
-    await apply("a");
+    await server.client("create table shop.u (n int primary key)");
+    await apply("a", "t, u");
     await router.ctl("pause", "p", "--drain");
+    await server.client("insert into shop.t values (1)");
+    assertMatch(await apply("a"), /further data there is never read\n/);
+    await until(() => router.logged.length === 1);
+    await router.ctl("pause", "p", "--drain");
+    await server.client("insert into shop.u values (1)");
     await server.client("insert into shop.t values (4711)");
     assertMatch(await apply("b"), /never read \(1\).*"was: a"/);
     await apply("b, was: a");

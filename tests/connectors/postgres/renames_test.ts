@@ -16,9 +16,9 @@ testOrSkip(
     await sql(
       "create table orders (id serial primary key); create table other (n int)",
     );
-    const apply = (pipeline: string, source: string) =>
+    const apply = (pipeline: string, source: string, enabled = true) =>
       router.apply(
-        `{ id: ${pipeline}, enabled: true, edges: [${
+        `{ id: ${pipeline}, enabled: ${enabled}, edges: [${
           source.split(",")[0]
         } -> out], stages: [
       { id: ${source}, connector: { postgres: { url: "${server.url}", tables: [orders] } } },
@@ -74,6 +74,15 @@ testOrSkip(
         assertEquals(await gaps(), []);
       },
     );
+
+    await step("a new source that starts later is a gap", async () => {
+      assertMatch(await apply("p", "late", false), /before the new stage runs/);
+      assertEquals((await gaps()).length, 1);
+      await insert();
+      await router.ctl("rollback", "p");
+      await allArrive();
+      assertEquals(await gaps(), []);
+    });
 
     await step("the advice for a pipeline with a new id works", async () => {
       await pauseAndInsert("p");

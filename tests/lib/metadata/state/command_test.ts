@@ -6,7 +6,7 @@ import {
 
 Deno.test("decodeCommand() reverses encodeCommand()", () => {
   const command = {
-    deletePipeline: { pipelineId: "p", force: true, author: "ci" },
+    deletePipeline: { pipelineId: "p", force: true, author: "ci", gaps: [] },
   };
   assertEquals(decodeCommand(encodeCommand(command)), command);
 });

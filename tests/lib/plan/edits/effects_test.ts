@@ -1,10 +1,12 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import {
+  by,
   changes,
   file,
   linesOf,
   planWith,
 } from "../../../fixtures/flow/edits.ts";
+import { planFrom, postgres } from "../../../fixtures/flow/plans.ts";
 
 Deno.test("an id that comes back meets its old position, if it reads the same", () => {
   const back = (source: string) =>
@@ -40,10 +42,25 @@ Deno.test("a pipeline under a new id lacks the keys of dedupe", () => {
 });
 
 Deno.test("a pipeline that is created again is no rename of itself", () => {
-  const old = planWith({ a: changes });
+  const old = planWith({ stuck: changes });
   assertEquals(linesOf({ plan: old, deleted: [old] }), "");
   assertMatch(
     linesOf({ plan: old.named("q"), deleted: [old] }),
     /since the deletion is never read$/,
   );
+});
+
+Deno.test("a new pipeline is taken for a rename if it brings the same data to the same target", () => {
+  const sink = (path: string, more = "") =>
+    by("http", `url: "http://a/${path}", ${more}`);
+  const query = (shop: number) =>
+    postgres(
+      `query: "select * from a where shop = ${shop}", cursor: n, key: [n]`,
+    );
+  const others = [planFrom({ in: query(1), out: sink("x") })];
+  const lines = (source: string, out: string) =>
+    linesOf({ plan: planFrom({ in: source, out }).named("q"), others });
+  assertMatch(lines(query(1), sink("x", "headers: { a: b }")), /read again/);
+  assertEquals(lines(query(1), sink("y")), "");
+  assertEquals(lines(query(2), sink("x")), "");
 });

@@ -83,6 +83,7 @@ Deno.test("an edit of a source's options has a line only if it touches data", ()
 
 Deno.test("a source that has never run loses nothing", () => {
   assertEquals(edit({ a: file }, { b: topic }), "");
+  assertEquals(edit({ a: changes }, { b: changes }).match(/GAP/), null);
 });
 
 Deno.test("a source that has settled nothing can still skip data", () => {
