@@ -93,8 +93,12 @@ export class Site implements AsyncDisposable {
     return news;
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#pods[Symbol.asyncDispose]();
+  async [Symbol.asyncDispose](): Promise<void> {
+    // A step that stands still leaves its sidecars running.
+    for (const process of this.#read.keys()) {
+      await process[Symbol.asyncDispose]();
+    }
+    await this.#pods[Symbol.asyncDispose]();
   }
 
   #launch(router: RouterNode): void {
