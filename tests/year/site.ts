@@ -55,6 +55,13 @@ export class Site implements AsyncDisposable {
     });
   }
 
+  /** A router that joins is ready before it has its vote. */
+  haveVotes(): Promise<void> {
+    return until(async () =>
+      (await this.#pods.nodes(1)).every(({ role }) => !/learner/i.test(role))
+    );
+  }
+
   async stop(routers: Routers = this.routers): Promise<void> {
     await Promise.all(routers.map((router) => router.stop()));
   }

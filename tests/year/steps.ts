@@ -1,5 +1,6 @@
 /** What a team does in a week. Each step ends with all routers running. */
 import { setTimeout } from "node:timers/promises";
+import { assertRecovers } from "../fixtures/routers/recovery.ts";
 import { until } from "../fixtures/time/until.ts";
 import {
   editedKinds,
@@ -31,6 +32,24 @@ export const harmlessSteps: Steps = {
       await reader.producer.replay(team.log);
       await reader[Symbol.asyncDispose]();
     }
+  },
+
+  async "rename-in-pod"(team) {
+    await using pod = await team.deploy("pod-fresh");
+    await pod.producer.sell(10);
+    const { pipeline, sink } = await team.namesOf("pod-fresh");
+    const id = team.newName("sink");
+    await team.apply({
+      id: team.newName("pod-fresh"),
+      was: pipeline.id,
+      enabled: true,
+      stages: [
+        { id: "in", source: "pod-fresh" },
+        { id, was: sink.id, sink: "store" },
+      ],
+      edges: [`in -> ${id}`],
+    });
+    await pod.producer.sell(10);
   },
 
   async "rollback"(team) {
@@ -136,6 +155,23 @@ export const riskySteps: Steps = {
       return team.told.some((line) => line.startsWith("Gap of hooks")) ||
         (await team.namesOf("hooks", [kept[0]!.url])).sink.id === sink.id;
     });
+  },
+
+  /** The way that the manual advises. */
+  async "recover"(team) {
+    const { site } = team, [survivor, ...others] = team.shuffled(site.routers);
+    await runJob(team, "numbered");
+    await site.kill();
+    site.restore([survivor!]);
+    for (const { dataDir } of others) {
+      await Deno.remove(dataDir, { recursive: true });
+    }
+    if (others.length > 0) await assertRecovers(survivor!);
+    await site.start();
+    await runJob(team, "numbered");
+    // The earlier snapshots are of the lost cluster.
+    await site.haveVotes();
+    for (const router of site.routers) await site.snapshot(router);
   },
 
   async "restore-backup"(team) {

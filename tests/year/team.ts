@@ -9,7 +9,7 @@ import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { onLoopback } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
 import type { Books } from "./books.ts";
-import type { Kind, Names } from "./pipelines.ts";
+import type { Names } from "./pipelines.ts";
 import { Producer } from "./producer.ts";
 import type { Site } from "./site.ts";
 import { type Source, warnsOfNumbers } from "./verdict.ts";
@@ -80,7 +80,7 @@ export class Team {
   }
 
   /** The present ids. After a restore, they are those of an earlier week. */
-  async namesOf(kind: Kind, urls = this.site.urls): Promise<Names> {
+  async namesOf(kind: Source, urls = this.site.urls): Promise<Names> {
     await using admin = await this.#parts.library.AdminClient.connect(urls);
     const found = (await admin.listPipelines())
       .filter(({ id }) => id.startsWith(kind));
