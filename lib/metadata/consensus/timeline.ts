@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * The terms of a node's committed entries, also of those that a snapshot has replaced. Raft never
+ * The terms of a node's committed entries, including the entries in its snapshot. Raft never
  * commits two entries at one index. So if two timelines differ, a majority has started from older disks.
  */
 import { timelineTermsMax } from "../limits.ts";

@@ -24,7 +24,7 @@ import { EditReview, type ReviewParts } from "./edit_review.ts";
 
 export interface EditRequest {
   readonly action: "create" | "update";
-  /** The id by which the caller knows the pipeline. */
+  /** The pipeline's id, as the caller has written it. */
   readonly pipelineId: string;
   readonly written: Plan;
   readonly restoredVersion: number;

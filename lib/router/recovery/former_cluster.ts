@@ -1,5 +1,5 @@
 /**
- * Decides whether a recovered cluster may shut out the one that it came from. After a real loss, the
+ * Decides whether a recovered cluster may shut out its former cluster. After a real loss, the
  * survivor has left that cluster. If it still runs there, the recovery was made from a copy, as in a drill.
  */
 import type {

@@ -46,7 +46,7 @@ export class PartitionWindow {
   producer: Producer | undefined;
   /** From this number on, all records come from `producer`. */
   ownFrom = 0n;
-  /** The latest turn of a stream that pushes, and the mark by which that stream recognizes it. */
+  /** The latest turn of a stream that pushes. The stream recognizes its turn by the mark. */
   turn: Turn | undefined;
   turnMark: object | undefined;
   /** True if a producer of fresh events has drawn the partition. Its offset is not committed. */

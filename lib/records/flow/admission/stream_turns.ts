@@ -20,7 +20,7 @@ export class StreamTurns implements TurnStream {
   #traits: Partial<ProducerTraits> = {};
   /** By the name of a source, how the stream follows an offer. */
   readonly #matches: Map<string, OfferMatch | undefined> = new Map();
-  /** The latest turns in the partitions of which the cluster is told. */
+  /** The latest turn of each partition that the stream reports to the cluster. */
   readonly #noted: Map<PartitionWindow, Turn> = new Map();
   /** The number of answers of the cluster that the stream waits for. */
   #waits = 0;
