@@ -19,6 +19,7 @@ import type {
 } from "../handlers/cluster_handler.ts";
 import { quorumRefusal } from "../handlers/quorum_refusal.ts";
 import { promoteLagEntries, transferTimeoutMs } from "../limits.ts";
+import { isSameAddress } from "../recovery/move_step.ts";
 import type { Seat } from "./greeting.ts";
 import {
   freeId,
@@ -115,7 +116,7 @@ export class Steward {
   ): Promise<void> {
     const { seat, metadata } = this.#parts;
     const home = this.#present.find(({ id }) => id === nodeId)?.address;
-    if (!home || home === address) return;
+    if (!home || isSameAddress(home, address)) return;
     const atHome = await seat.port.greet(home, { member: seat.address })
       .catch(() => undefined);
     // Both addresses lead to one router.
