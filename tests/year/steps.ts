@@ -86,7 +86,8 @@ export const harmlessSteps: Steps = {
 
 export const riskySteps: Steps = {
   "roll-numbered": (team) => roll(team, "numbered"),
-  "roll-numbered-pod": (team) => roll(team, "pod-numbered"),
+  "roll-numbered-pod": (team) => roll(team, "pod-numbered", false),
+  "overlap-numbered-pod": (team) => roll(team, "pod-numbered", true),
 
   async "crash-after-job"(team) {
     await runJob(team, "numbered");
@@ -190,14 +191,18 @@ async function runJob(team: Team, source: Source): Promise<void> {
 }
 
 /** A rolling update: the next producer starts while the old one still pushes. */
-async function roll(team: Team, source: Source): Promise<void> {
+async function roll(
+  team: Team,
+  source: Source,
+  pushesEarly: boolean = team.pick([true, false]),
+): Promise<void> {
   await using old = await team.deploy(source);
   await old.producer.sell(10);
   await using next = await team.deploy(source);
   await old.producer.sell(30);
   // With numbers, a push to a sidecar waits until the other producer has gone.
   await Promise.all([
-    team.pick([true, false]) && next.producer.sell(5),
+    pushesEarly && next.producer.sell(5),
     old.producer.sell(5).then(() => old[Symbol.asyncDispose]()),
   ]);
   await next.producer.sell(50);
