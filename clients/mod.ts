@@ -218,6 +218,7 @@ export type {
   SourceLag,
   Stage,
   StageGaps,
+  StageLimit,
   StageStatus,
   TableStatus,
 } from "../proto/messages/router.ts";

@@ -165,4 +165,9 @@ interface SinkFacts {
    * it without waiting for a record.
    */
   readonly worksBetweenWrites?: boolean;
+  /**
+   * Set if its requests do not wait for each other, so that `status` can advise more of them at once. With
+   * "record", it has the option `concurrency`.
+   */
+  readonly requestsPer?: "record" | "batch";
 }

@@ -64,6 +64,7 @@ export function compileWithFacts(
       ...facts.keysFrom && { keysByContent: true },
       ...facts.overwrites && { overwrites: true },
       ...facts.worksBetweenWrites && { worksBetweenWrites: true },
+      ...facts.requestsPer && { requestsPer: facts.requestsPer },
     };
   });
   if (!reading.letterSink?.facts.worksBetweenWrites) {

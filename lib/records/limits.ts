@@ -132,6 +132,13 @@ export const overlapBatchesMax = 4;
 export const overlapPauseMs = 5_000;
 /** Time for which records wait beside an idle replica before the status says so. */
 export const idleReplicaMs = 1_000;
+/** A backlog must last this long, and as long as so many calls, before the status names its stage as the limit. */
+export const backlogMs = 5_000;
+export const backlogCalls = 4;
+/** What is left of the longest recent call after each further call. */
+export const recentCallShare = 0.95;
+/** Waiting records of a stage whose keys a report counts. */
+export const keySampleRecords = 2_048;
 /** Records that wait before a stage: the default, and the upper bound of the setting. */
 export const stageQueueRecords = 10_000;
 export const stageQueueRecordsMax = 10_000_000;

@@ -166,8 +166,8 @@ export class StateDirectory implements ServiceDirectory {
     if (address) return this.#addresses?.replicas(stage);
     if (hosted || stage.pulled || this.#inProcess?.has(serviceName)) return;
     const { set, absence } = this.#find(stage);
-    const { healthy, dropsRepeats } = set;
-    return { healthy: healthy.length, absence, dropsRepeats };
+    const { healthy, dropsRepeats, isFull } = set;
+    return { healthy: healthy.length, absence, dropsRepeats, isFull };
   }
 
   source(sourceId: string): RegisteredSource | undefined {

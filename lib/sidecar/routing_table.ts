@@ -159,7 +159,11 @@ export class RoutingTable implements ServiceDirectory {
   replicas(stage: ServedStage): Replicas | undefined {
     const set = this.#localSet(stage);
     return set &&
-      { healthy: set.healthy.length, dropsRepeats: set.dropsRepeats };
+      {
+        healthy: set.healthy.length,
+        dropsRepeats: set.dropsRepeats,
+        isFull: set.isFull,
+      };
   }
 
   /** A source is known only by its own name, as pods do not see the registry. */

@@ -1146,6 +1146,27 @@ export interface StageStatus {
    * Absent otherwise.
    */
   advice?: string | undefined;
+  /**
+   * Present if the stage limits the speed of its pipeline. That is no trouble.
+   */
+  limit?: StageLimit | undefined;
+}
+
+/** Why a stage that limits its pipeline is no faster. */
+export interface StageLimit {
+  /**
+   * The reason as a name, such as "calls" or "quota". Later versions can add
+   * names.
+   */
+  kind: string;
+  /** The reason in words. */
+  reason: string;
+  /**
+   * The option that would help, such as "parallelism". Empty if there is none.
+   */
+  option: string;
+  /** What would help, in words. Empty if the router knows nothing. */
+  advice: string;
 }
 
 /** Requests all pipelines. */

@@ -53,6 +53,7 @@ export class AddressDirectory {
       healthy: healthy?.length,
       absence: absence && failureOf(absence),
       dropsRepeats: set.dropsRepeats,
+      isFull: set.isFull,
     };
   }
 

@@ -1,5 +1,6 @@
 /** Counters of the flow since the process started. The metrics show them. */
 import { Histogram } from "../../monitor/histogram.ts";
+import { recentCallShare } from "../limits.ts";
 
 /** The counters of one router or sidecar. */
 export class FlowCounters {
@@ -44,10 +45,23 @@ export class StageCounters {
   /** Answered calls, and their total duration. */
   calls = 0;
   callMs = 0;
+  /** The longest and the largest of the recent calls. Each fades with the calls after it. */
+  recentCallMs = 0;
+  recentCallRecords = 0;
   /** For each record, the duration of its call. At a source stage, the time from arrival to settlement. */
   readonly latency: Histogram = new Histogram();
   /** Records sent along each edge, by the id of its target. Undefined until the first is sent. */
   sent: Map<string, number> | undefined;
+
+  countCall(ms: number, records: number): void {
+    this.calls++;
+    this.callMs += ms;
+    this.recentCallMs = Math.max(ms, this.recentCallMs * recentCallShare);
+    this.recentCallRecords = Math.max(
+      records,
+      this.recentCallRecords * recentCallShare,
+    );
+  }
 
   countSent(targetId: string, records: number): void {
     this.sent ??= new Map();

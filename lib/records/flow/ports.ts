@@ -142,6 +142,8 @@ export interface Replicas {
   readonly absence?: Failure | undefined;
   /** True if all are sinks with `exactly_once`, so that a late write does no harm. */
   readonly dropsRepeats?: boolean;
+  /** True if each has as many calls as it has stated that it takes. */
+  readonly isFull?: boolean;
 }
 
 /** A registered source service. */

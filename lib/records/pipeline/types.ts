@@ -52,6 +52,8 @@ export interface StageSettings {
   readonly targetKey?: TargetKey | undefined;
   /** True for a sink that each router opens without waiting for a record. */
   readonly worksBetweenWrites?: boolean;
+  /** Set for a connector whose requests do not wait for each other. */
+  readonly requestsPer?: "record" | "batch";
   readonly routes: StageRoutes;
 }
 

@@ -30,6 +30,11 @@ export class ReplicaSet {
     return this.#healthy;
   }
 
+  /** True if no healthy replica has room for another call. */
+  get isFull(): boolean {
+    return !this.#healthy.some(({ hasRoom }) => hasRoom);
+  }
+
   /** A replica is often gone just when its write has got no answer, so the last word counts until another speaks. */
   get dropsRepeats(): boolean {
     const said = this.#all.flatMap(({ exactlyOnce }) => exactlyOnce ?? []);

@@ -27,6 +27,7 @@ export function statusOf(stage: StageReport): StageStatus {
     oldestMs: BigInt(Math.round(stage.oldestMs)),
     recordsRepeated: BigInt(stage.repeated),
     ...stage.advice && { advice: stage.advice },
+    ...stage.limit && { limit: stage.limit },
   };
 }
 

@@ -34,6 +34,9 @@ const none = new Uint32Array(0);
 
 export class LaneBatch {
   count = 0;
+  /** When its first record was queued, and when that queue was last empty. */
+  sinceMs = 0;
+  filledMs = 0;
   /** The buffers of the records. */
   readonly buffers: RecordBuffer[] = [];
   bufferOf: Uint32Array = none;

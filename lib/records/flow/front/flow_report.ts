@@ -1,6 +1,10 @@
 /** The status of a pipeline for operators, by stage. It covers all versions of the pipeline that have records. */
+import type { StageLimit } from "../../../../proto/messages/router.ts";
 import type { Histogram } from "../../../monitor/histogram.ts";
 import type { Failure } from "../failure.ts";
+import { idleAdvice } from "../limit/limit_reason.ts";
+import { isHeldBack, limitsOf } from "../limit/limiting_stages.ts";
+import type { StageFacts } from "../limit/stage_facts.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
 import type { StageRun } from "../stages/stage_run.ts";
 
@@ -36,6 +40,10 @@ export interface StageReport {
   readonly trouble: Failure | undefined;
   /** How the stage could be faster. */
   readonly advice?: string | undefined;
+  /** Defined if the stage limits its pipeline. */
+  readonly limit?: StageLimit | undefined;
+  /** True if its records wait only for another stage. */
+  readonly isHeldBack?: boolean | undefined;
 }
 
 /** Sums up all versions of a pipeline. Returns undefined if there is none. */
@@ -47,16 +55,25 @@ export function reportOf(
   let branches = 0;
   for (const run of runs) {
     branches += run.branches;
+    // There may be thousands of idle pipelines.
+    const facts = run.branches > 0 ? run.stages.map(({ facts }) => facts) : [];
+    const limits = limitsOf(facts);
     for (const stage of run.stages) {
-      const { id } = stage.settings;
-      stages.set(id, sum(stages.get(id), stage));
+      const { id, index } = stage.settings;
+      const before = stages.get(id);
+      stages.set(id, sum(before, stage, facts[index], limits.get(index)));
     }
   }
   return { branches, stages };
 }
 
 /** Adds a version of a stage to its report. All versions share their counters. */
-function sum(before: StageReport | undefined, stage: StageRun): StageReport {
+function sum(
+  before: StageReport | undefined,
+  stage: StageRun,
+  facts: StageFacts | undefined,
+  limit: StageLimit | undefined,
+): StageReport {
   const { counters } = stage;
   const { processed, errors, deadLettered, filtered, dropped } = counters;
   return {
@@ -78,6 +95,8 @@ function sum(before: StageReport | undefined, stage: StageRun): StageReport {
     latency: counters.latency,
     sent: counters.sent,
     trouble: before?.trouble ?? stage.trouble,
-    advice: before?.advice ?? stage.advice,
+    advice: before?.advice ?? (facts && idleAdvice(facts)),
+    isHeldBack: before?.isHeldBack || facts && isHeldBack(facts),
+    limit: before?.limit ?? limit,
   };
 }

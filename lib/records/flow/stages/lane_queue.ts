@@ -24,6 +24,8 @@ export class LaneQueue {
   #first = 0;
   #count = 0;
   #bytes = 0;
+  /** When the queue was last empty. */
+  filledMs = 0;
 
   constructor(bounds: BatchSettings) {
     this.#bounds = bounds;
@@ -48,6 +50,7 @@ export class LaneQueue {
     if (count === 0) return;
     buffer.retain();
     buffer.queuedMs ??= nowMs;
+    if (this.#count === 0) this.filledMs = nowMs;
     this.#pieces.push({ buffer, records, sinceMs: nowMs, taken: 0 });
     this.#count += count;
     this.#bytes += bytesOf(buffer, records);
@@ -56,6 +59,7 @@ export class LaneQueue {
   /** Queues records before all others. */
   putBack(buffer: RecordBuffer, records: Uint32Array, nowMs: number): void {
     buffer.retain();
+    if (this.#count === 0) this.filledMs = nowMs;
     const piece = { buffer, records, sinceMs: nowMs, taken: 0 };
     this.#pieces.splice(this.#first, 0, piece);
     this.#count += records.length;
@@ -74,6 +78,10 @@ export class LaneQueue {
   take(batch: LaneBatch, recordsMax: number): void {
     const { bytesMax } = this.#bounds;
     const countMax = Math.min(recordsMax, this.#bounds.recordsMax, this.#count);
+    if (batch.count === 0) {
+      batch.sinceMs = this.sinceMs;
+      batch.filledMs = this.filledMs;
+    }
     let count = 0;
     let bytes = 0;
     let full = countMax === 0;
@@ -101,6 +109,16 @@ export class LaneQueue {
     }
     this.#count -= count;
     this.#bytes -= bytes;
+  }
+
+  /** The queued records, in their order. */
+  *unfinished(): Iterable<readonly [RecordBuffer, number]> {
+    for (let at = this.#first; at < this.#pieces.length; at++) {
+      const { buffer, records, taken } = this.#pieces[at]!;
+      for (let n = taken; n < buffer.countOf(records); n++) {
+        yield [buffer, records === "all" ? n : records[n]!];
+      }
+    }
   }
 
   /** Finds the records in these slots. */

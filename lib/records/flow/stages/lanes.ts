@@ -250,7 +250,9 @@ function allowsOverlap(stage: CompiledStage): boolean {
 }
 
 /** A target must get the records of a partition in order, and so must the replica that a hash chooses. */
-function sharesKeyless({ kind, selector, targetKey }: CompiledStage): boolean {
+export function sharesKeyless(
+  { kind, selector, targetKey }: CompiledStage,
+): boolean {
   return kind !== "sink" && targetKey?.from !== "stage" &&
     selector.loadBalance !== "consistent_hash";
 }

@@ -16,10 +16,10 @@ import type { StageCounters } from "../counters.ts";
 import { noteMissed } from "./batch_outcomes.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import type { DedupeRun } from "./dedupe_run.ts";
-import { idleAdvice } from "./idle_replicas.ts";
+import { loadOf, type StageFacts } from "../limit/stage_facts.ts";
 import type { LaneQueue } from "./lane_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
-import { Lanes, type Supply } from "./lanes.ts";
+import { Lanes, sharesKeyless, type Supply } from "./lanes.ts";
 import { everySlot, oldestMsIn } from "./oldest_record.ts";
 import type { FlushedStage, SinkFlusher } from "./sink_flusher.ts";
 import type { PipelineScope } from "./stage_scope.ts";
@@ -50,6 +50,8 @@ export class StageRun implements LaneStage, FlushedStage {
   #waiting = 0;
   /** Records that earlier stages work on and may send here. */
   #expected = 0;
+  /** True if the queue was full when the stage took its latest batch. */
+  #wasFull = false;
 
   constructor(
     run: PipelineScope,
@@ -120,10 +122,24 @@ export class StageRun implements LaneStage, FlushedStage {
       this.flusher?.trouble;
   }
 
-  /** Names the option that would let an idle replica take the waiting records. */
-  get advice(): string | undefined {
-    if (this.#waiting === 0 || this.trouble) return undefined;
-    return idleAdvice(this, this.#lanes.all, this.#service?.replicas);
+  /** What shows whether the stage limits its pipeline, and why. */
+  get facts(): StageFacts {
+    const { settings, counters } = this, { all, queues } = this.#lanes;
+    const nowMs = this.run.context.ports.clock.monotonicMs();
+    const hasWork = this.unfinished > 0;
+    return {
+      ...loadOf(all, queues, sharesKeyless(settings), nowMs),
+      settings,
+      next: this.#targets.map((target) => target.settings.index),
+      callMs: counters.recentCallMs,
+      callRecords: counters.recentCallRecords,
+      replicas: hasWork ? this.#service?.replicas : undefined,
+      isFull: hasWork && (this.#wasFull || this.#isFull),
+      lacksRoom: this.#targets.some((target) => target.#blocked.has(this)),
+      isTroubled: this.trouble !== undefined,
+      isAtRate: false,
+      isPaced: this.#service?.isPaced === true,
+    };
   }
 
   /** Queues records. Each has a branch for this stage already. */
@@ -188,6 +204,7 @@ export class StageRun implements LaneStage, FlushedStage {
   }
 
   taken(count: number): void {
+    this.#wasFull = this.#isFull;
     this.#waiting -= count;
     for (const target of this.#targets) target.#expected += count;
     this.#unblock();
@@ -308,6 +325,12 @@ export class StageRun implements LaneStage, FlushedStage {
   #hasRoom(records: number): boolean {
     return this.#waiting + this.#expected + records <=
         this.settings.queueRecords && this.#hasByteRoom;
+  }
+
+  /** An earlier stage can also lack room because of its own open calls. */
+  get #isFull(): boolean {
+    return this.#blocked.size > 0 &&
+      (this.#waiting > this.#expected || !this.#hasByteRoom);
   }
 
   get #hasByteRoom(): boolean {

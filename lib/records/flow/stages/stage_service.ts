@@ -103,6 +103,11 @@ export class StageService<Kind extends ServedKind> {
     return this.#trouble;
   }
 
+  /** True while the stage keeps to the quota of a service that answers "busy". */
+  get isPaced(): boolean {
+    return this.#trouble?.code === "RESOURCE_EXHAUSTED";
+  }
+
   get unavailable(): boolean {
     return this.#outages >= unavailableAfterFailures ||
       this.#failures >= unavailableAfterFailures;
@@ -276,8 +281,7 @@ export class StageService<Kind extends ServedKind> {
     this.#outages = this.#failures = this.unproven = 0;
     this.#trouble = undefined;
     const ms = endMs - startMs;
-    counters.calls++;
-    counters.callMs += ms;
+    counters.countCall(ms, records);
     // Records at another sidecar are measured there.
     if (this.#served.kind !== "relay") counters.latency.observe(ms, records);
     if (startMs >= (this.#passes.get(id)?.startMs ?? -Infinity)) {

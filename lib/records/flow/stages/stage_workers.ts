@@ -25,7 +25,12 @@ export type AnyLane =
 export interface Workers {
   readonly service?: Pick<
     StageService<ServedKind>,
-    "trouble" | "replicas" | "overlap" | "lookAgain" | "forgetFailures"
+    | "trouble"
+    | "isPaced"
+    | "replicas"
+    | "overlap"
+    | "lookAgain"
+    | "forgetFailures"
   >;
   readonly flusher?: SinkFlusher;
   readonly dedupe?: DedupeRun;
