@@ -175,7 +175,7 @@ Deno.test("each address of a name is a replica, while it is healthy", async () =
     async () => await working() === "13",
   );
   for (const each of replicas) each.health.setAll(false);
-  // The second look from now begins after the change.
+  // Each look has at most one lookup, so the second one follows a whole look.
   const { lookups } = names;
   await until(() => names.lookups >= lookups + 2);
   const waiting = working();

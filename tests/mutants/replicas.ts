@@ -90,4 +90,40 @@ export const replicaMutants: readonly Mutant[] = [{
     from: "if (sourceIds[i] === (this.#own ??= sourceIds[i]!)) continue;",
     to: "if (this.#own ??= sourceIds[i]!) continue;",
   }],
+}, {
+  name: "a write that is pending at a further connection is not flushed there",
+  job: "integration/address_connections",
+  filter: "pending",
+  edits: [{
+    file: "lib/hosting/addresses/link.ts",
+    from: "if (!isPending(method, answer)) return answer;",
+    to: "if (answer) return answer;",
+  }],
+}, {
+  name: "a failed flush at a further connection counts as durable",
+  job: "integration/address_connections",
+  filter: "pending",
+  edits: [{
+    file: "lib/hosting/addresses/link.ts",
+    from: "isFlushed && pool",
+    to: "pool",
+  }],
+}, {
+  name: "a flush takes another connection than its pending records",
+  job: "integration/address_connections",
+  filter: "held",
+  edits: [{
+    file: "lib/hosting/addresses/link.ts",
+    from: "this.pin();\n    this.uses++;",
+    to: "this.uses++;",
+  }],
+}, {
+  name: "a proxy that refuses health checks stops all calls",
+  job: "lib/hosting/addresses/replica_health",
+  filter: "doubtful",
+  edits: [{
+    file: "lib/hosting/addresses/replica_health.ts",
+    from: " && !checksWork",
+    to: " && false",
+  }],
 }];

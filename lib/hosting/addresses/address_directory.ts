@@ -1,5 +1,4 @@
 /** Finds the replicas for stages with an address. The first call opens an address, and stages with equal ones share it. */
-import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { systemRandom } from "../../base/random.ts";
 import { failureOf } from "../../records/flow/failure.ts";
 import type {
@@ -13,11 +12,8 @@ import type { ServiceSelection } from "../../records/pipeline/types.ts";
 import { Replica } from "../../records/replicas/replica.ts";
 import { ReplicaSet } from "../../records/replicas/replica_set.ts";
 import type { Role } from "../../records/replicas/statement.ts";
-import {
-  AddressedService,
-  type AddressHost,
-  type Link,
-} from "./addressed_service.ts";
+import { AddressedService, type AddressHost } from "./addressed_service.ts";
+import type { Link } from "./link.ts";
 
 /** The replicas of one stage. */
 interface Selected {
@@ -75,6 +71,10 @@ export class AddressDirectory {
     const { healthy } = selected.service;
     if (healthy && healthy !== selected.links) {
       selected.links = healthy;
+      // Such a service keeps state for each key, which another pod behind its address would lack.
+      if (selector.loadBalance === "consistent_hash") {
+        for (const link of healthy) link.pin();
+      }
       selected.set.set(healthy.map((link) => this.#replica(role, link)));
     }
     return selected;
@@ -102,30 +102,9 @@ export class AddressDirectory {
   }
 
   #replica(role: Role, link: Link): Replica {
-    const { url, pool } = link;
-    const replica = this.#replicas.get(link) ?? new Replica({
-      id: url,
-      role,
-      incarnation: () => pool.incarnation(url),
-      hold: () => {
-        link.uses++;
-        return () => link.uses--;
-      },
-      call: async (method, request, limits) => {
-        link.uses++;
-        try {
-          return await pool.call(url, method, request, limits);
-        } catch (error) {
-          // A refused token says nothing about the records, so they must not become dead letters.
-          if (!hasCode(error, Code.PermissionDenied)) throw error;
-          throw new ConveyorError(Code.Unauthenticated, error.message, {
-            cause: error,
-          });
-        } finally {
-          link.uses--;
-        }
-      },
-    });
+    const { url: id, incarnation, hold, call } = link;
+    const replica = this.#replicas.get(link) ??
+      new Replica({ id, role, incarnation, hold, call });
     this.#replicas.set(link, replica);
     return replica;
   }

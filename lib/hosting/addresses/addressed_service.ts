@@ -11,7 +11,7 @@ import {
 } from "../../../proto/services.ts";
 import { abortable } from "../../base/abortable.ts";
 import { systemClock } from "../../base/clock.ts";
-import { asConveyorError, type ConveyorError } from "../../base/errors.ts";
+import { asConveyorError, ConveyorError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import { onBeat, systemScheduler } from "../../base/scheduler.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
@@ -19,6 +19,16 @@ import type { AddressStage } from "../../plan/address_checks.ts";
 import { serviceConnectTimeoutMs } from "../../records/limits.ts";
 import type { Grants } from "../stages/grants.ts";
 import { addressIdleMs, addressLookMs, firstLookMs } from "./limits.ts";
+import { Link } from "./link.ts";
+import { nextLookupMs } from "./name_schedule.ts";
+import {
+  type Health,
+  healthAfter,
+  mayGetCalls,
+  passes,
+  usable,
+  type Verdict,
+} from "./replica_health.ts";
 import { healthAt } from "./service_health.ts";
 import { replicaUrls, type ServiceTarget, targetOf } from "./service_target.ts";
 
@@ -28,18 +38,16 @@ export interface AddressHost {
   readonly messageBytesMax?: number;
 }
 
-/** The connection to one replica. */
-export interface Link {
-  readonly url: string;
-  /** It has no other connection. */
-  readonly pool: ChannelPool;
-  /** Open calls, streams and pending writes. A replica that has left its name finishes them. */
-  uses: number;
-}
-
 interface Member extends Link {
   /** Undefined until its first check has ended. */
-  health?: "healthy" | ConveyorError;
+  health?: Health;
+}
+
+/** The last lookup of the name. */
+interface Lookup {
+  readonly url: string;
+  readonly resolvedMs: number;
+  readonly found: readonly string[] | ConveyorError;
 }
 
 const serviceNames = {
@@ -64,6 +72,8 @@ export class AddressedService {
   readonly #changed: () => void;
   readonly #closing = new AbortController();
   #target: ServiceTarget | undefined;
+  #lookup: Lookup | undefined;
+  #changedMs = -Infinity;
   #members: readonly Member[] = [];
   readonly #left: Set<Link> = new Set();
   #usedMs = systemClock.monotonicMs();
@@ -96,7 +106,7 @@ export class AddressedService {
   close(): Promise<void> {
     this.#closing.abort();
     this.#cancelWait?.();
-    for (const { pool } of this.#members) void pool.close();
+    for (const link of this.#members) void link.close();
     return this.ended;
   }
 
@@ -108,7 +118,10 @@ export class AddressedService {
       );
       await pause(addressLookMs, signal, onBeat());
       for (const link of this.#left) {
-        if (link.uses === 0 && this.#left.delete(link)) await link.pool.close();
+        if (link.uses === 0 && this.#left.delete(link)) await link.close();
+      }
+      for (const link of this.#members) {
+        void link.tend(systemClock.monotonicMs());
       }
       if ([...this.#members, ...this.#left].some(({ uses }) => uses > 0)) {
         this.keep();
@@ -117,9 +130,7 @@ export class AddressedService {
         this.#closing.abort();
       }
     }
-    for (const { pool } of [...this.#members, ...this.#left]) {
-      await pool.close();
-    }
+    for (const link of [...this.#members, ...this.#left]) await link.close();
   }
 
   /** While a secret or the name server is missing for a moment, the known replicas stay in use. */
@@ -129,15 +140,14 @@ export class AddressedService {
     });
     const { signal } = this.#closing;
     await Promise.all(this.#members.map(async (member) => {
-      const health = await healthAt(
-        member.pool,
-        member.url,
-        serviceNames[this.#role],
-        signal,
-      );
-      member.health = health === "slow" ? member.health ?? "healthy" : health;
+      const wasHealthy = (member.health?.verdict ?? "healthy") === "healthy";
+      const check = await this.#check(member.pool, member.url);
+      const { verdict } = member.health = healthAfter(member.health, check);
+      if (wasHealthy !== (verdict === "healthy")) {
+        this.#changedMs = systemClock.monotonicMs();
+      }
       if (this.healthy !== undefined) this.#publish();
-      else if (member.health === "healthy" && !signal.aborted) {
+      else if (typeof verdict === "string" && !signal.aborted) {
         this.#cancelWait ??= systemScheduler.after(
           firstLookMs,
           () => this.#publish(),
@@ -148,10 +158,40 @@ export class AddressedService {
     this.#publish();
   }
 
+  #check(pool: ChannelPool, url: string): Promise<Verdict | "busy"> {
+    return healthAt(pool, url, serviceNames[this.#role], this.#closing.signal);
+  }
+
+  /** The URLs of the replicas. The last answer counts until the next lookup is due. */
+  async #resolve(url: string): Promise<readonly string[]> {
+    const nowMs = systemClock.monotonicMs();
+    let last = this.#lookup;
+    if (last?.url !== url || this.#isDue(last, nowMs)) {
+      const found = await abortable(replicaUrls(url), this.#closing.signal)
+        .catch((error) => asConveyorError(error));
+      if (last && `${found}` !== `${last.found}`) this.#changedMs = nowMs;
+      last = this.#lookup = { url, resolvedMs: nowMs, found };
+    }
+    if (last.found instanceof ConveyorError) throw last.found;
+    return last.found;
+  }
+
+  #isDue({ resolvedMs, found }: Lookup, nowMs: number): boolean {
+    const calls = this.#members.map(({ uses, calledMs }) =>
+      uses > 0 ? nowMs : calledMs
+    );
+    return nowMs >= nextLookupMs({
+      resolvedMs,
+      changedMs: this.#changedMs,
+      calledMs: Math.max(...calls),
+      isStuck: !this.healthy?.length || found instanceof ConveyorError,
+    });
+  }
+
   async #findMembers(): Promise<void> {
     const before = this.#target;
     const target = await targetOf(this.#address, this.#host.grants);
-    const urls = await abortable(replicaUrls(target.url), this.#closing.signal);
+    const urls = await this.#resolve(target.url);
     const isSame = target.url === before?.url &&
       JSON.stringify(target.tls) === JSON.stringify(before.tls);
     const kept = this.#members.filter(({ url }) =>
@@ -170,26 +210,26 @@ export class AddressedService {
     const { messageBytesMax } = this.#host;
     // A certificate and a proxy know the name, and not its addresses.
     const byName = url === named ? undefined : new URL(named);
-    const pool = new ChannelPool({
-      connectTimeoutMs: serviceConnectTimeoutMs,
-      tls: { ...byName && { serverName: byName.hostname }, ...tls },
-      ...byName && { authority: byName.host },
-      ...token !== undefined && { bearerToken: () => this.#target!.token! },
-      ...messageBytesMax && { messageBytesMax },
-    });
-    return { url, pool, uses: 0 };
+    const newPool = () =>
+      new ChannelPool({
+        connectTimeoutMs: serviceConnectTimeoutMs,
+        tls: { ...byName && { serverName: byName.hostname }, ...tls },
+        ...byName && { authority: byName.host },
+        ...token !== undefined && { bearerToken: () => this.#target!.token! },
+        ...messageBytesMax && { messageBytesMax },
+      });
+    const isFit = async (pool: ChannelPool): Promise<boolean> => {
+      const check = await this.#check(pool, url);
+      return check === "busy" || mayGetCalls(check, this.#members.some(passes));
+    };
+    return new Link({ url, newPool, isFit });
   }
 
-  /** A name with both kinds of addresses usually has each server twice, so IPv6 counts only without IPv4. */
   #publish(failure?: ConveyorError): void {
     if (this.#closing.signal.aborted) return;
-    const working = failure
-      ? []
-      : this.#members.filter(({ health }) => health === "healthy");
-    const v4 = working.filter(({ url }) => !url.includes("["));
-    const healthy = v4.length > 0 ? v4 : working, before = this.healthy;
+    const healthy = failure ? [] : usable(this.#members), before = this.healthy;
     const reasons = this.#members.flatMap(({ health }) =>
-      typeof health === "object" ? [health] : []
+      typeof health?.verdict === "object" ? [health.verdict] : []
     );
     this.absence = healthy.length > 0
       ? undefined

@@ -11,12 +11,10 @@ import {
 } from "../../base/errors.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
 import { healthTimeoutMs } from "./limits.ts";
+import type { Verdict } from "./replica_health.ts";
 
 const { check } = healthService.methods;
 const checkBytes = rawMethod(check);
-
-/** "slow" if no answer came in time, as from a service with one thread that is busy. */
-export type Health = "healthy" | "slow" | ConveyorError;
 
 /** `service` is the full name of the gRPC service. A server can report it, or only its own status, or both. */
 export async function healthAt(
@@ -24,8 +22,9 @@ export async function healthAt(
   url: string,
   service: string,
   signal: AbortSignal,
-): Promise<Health> {
+): Promise<Verdict | "busy"> {
   const limits = { timeoutMs: healthTimeoutMs, signal };
+  const said: Status[] = [];
   try {
     for (const name of ["", service]) {
       const request = check.request.encode({ service: name });
@@ -34,9 +33,10 @@ export async function healthAt(
           if (!hasCode(error, Code.NotFound)) throw error;
         },
       );
-      if (
-        answer && check.response.decode(answer).status === Status.NotServing
-      ) {
+      if (answer === undefined) continue;
+      const { status } = check.response.decode(answer);
+      if (status !== Status.ServiceUnknown) said.push(status);
+      if (status === Status.NotServing) {
         return new ConveyorError(
           Code.Unavailable,
           `The health check of ${quote(url)} says NOT_SERVING`,
@@ -47,8 +47,12 @@ export async function healthAt(
     if (error instanceof UnansweredError && error.reason === "unsent") {
       return error;
     }
-    if (hasCode(error, Code.DeadlineExceeded)) return "slow";
-    // A proxy may not pass health checks on. The calls show whether the service works.
+    if (hasCode(error, Code.DeadlineExceeded, Code.ResourceExhausted)) {
+      return "busy";
+    }
+    return hasCode(error, Code.Unimplemented) ? "healthy" : "doubtful";
   }
-  return "healthy";
+  return said.length > 0 && said.every((each) => each === Status.Serving)
+    ? "healthy"
+    : "doubtful";
 }

@@ -10,7 +10,8 @@ import { abortable } from "../../base/abortable.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { messageBytesMax } from "../../net/limits.ts";
 import type { PullChannels } from "../../records/pull/source_pull.ts";
-import type { AddressedService, Link } from "./addressed_service.ts";
+import type { AddressedService } from "./addressed_service.ts";
+import type { Link } from "./link.ts";
 
 const { pullRecords, acknowledge, getWatermark } = sourceService.methods;
 const view = new RecordView();
