@@ -54,6 +54,7 @@ export async function requireSupport(
     stages.some((stage) => stage && test(stage));
   const needs: readonly [isUsed: unknown, level: number, what: string][] = [
     [config?.was || has((it) => it.was), 7, '"was"'],
+    [has((it) => it.rate), 7, 'a stage that has "rate"'],
     [has((it) => it.address), 6, 'a stage that has a "url"'],
     [has((it) => it.autoParallelism), 6, '"parallelism: auto"'],
     [has((it) => it.replacesBy?.length), 5, 'a stage that has "replaces_by"'],

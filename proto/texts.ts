@@ -2433,6 +2433,8 @@ export const protoLines: Record<string, string[]> = {
   "  optional string was = 44;",
   "  // Only routers set it. They store a renamed stage under its first id, with the present id here.",
   "  optional string shown_id = 45;",
+  "  // The most records a second that the stage sends, in the whole cluster. Retries count. Absent or 0: no limit.",
+  "  optional float rate = 46;",
   "  // Each of these replaces stage_type and the service_name of service_selector. The router stores",
   "  // the last four in that long form.",
   "  oneof work {",

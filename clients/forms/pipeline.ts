@@ -179,6 +179,8 @@ export type PipelineStage = {
   auto_parallelism?: boolean | undefined;
   /** The earlier id of a renamed stage. The stage keeps its position, its state and its idempotency keys. */
   was?: string | undefined;
+  /** The most records a second that the stage sends, in the whole cluster. Retries count. Absent or 0: no limit. */
+  rate?: number | `\${${string}}` | undefined;
   /** A connector that the router hosts. It is a source if no edge leads to it. Otherwise it is a lookup if the stage has `lookup`, and else a sink. */
   connector?: PipelineConnector | undefined;
   /** A transform that the router hosts, or a source if it has "every". */

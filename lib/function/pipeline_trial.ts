@@ -162,13 +162,15 @@ export class PipelineTrial implements AsyncDisposable {
       followsReplicas: false,
       hasFixedLanes: true,
     };
-    const stage = { ...given, ...lanes, batch };
+    const stage = { ...given, ...lanes, batch, rate: undefined };
     const isDedupe = stage.selector.hosted?.kind === "dedupe";
     if (stage.kind === "source" || isDedupe) return stage;
     const port = stage.kind === "sink"
       ? this.#sink(stage.id)
       : standIn?.(given) ?? this.#function(stage, readSecrets);
-    if (!port && stage.selector.address && this.#addresses) return stage;
+    if (!port && stage.selector.address && this.#addresses) {
+      return { ...stage, rate: given.rate };
+    }
     this.#ports.set(stage.id, port ?? unchanged);
     if (port) return stage;
     this.skippedStages.push(stage.id);

@@ -29,6 +29,8 @@ const jsonConditionLevel = 5;
 const addressLevel = 6;
 /** The level from which routers know `was`. */
 const renameLevel = 7;
+/** The level from which routers know the `rate` of a stage. */
+const rateLevel = 7;
 
 export function pipelineLevel({ running }: Plan): number {
   const own = running.reading.letterSink ? letterSinkLevel : 0;
@@ -53,6 +55,7 @@ function stageLevel({ config: stage, spec, facts }: PlannedStage): number {
     stage.routers?.length ? placementLevel : 0,
     stage.replacesBy?.length ? replacesByLevel : 0,
     stage.address || stage.autoParallelism !== undefined ? addressLevel : 0,
+    stage.rate ? rateLevel : 0,
     facts.level ?? 0,
     valueLevel(optionsIn(stage), spec?.options.type),
   );

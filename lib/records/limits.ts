@@ -365,8 +365,19 @@ export const functionMemoryMibMax = 16_384;
 /** The largest settings of a function with hosts. A pipeline with more is refused. */
 export const functionHostsMax = 100;
 export const functionConcurrencyMax = 1_000;
-export const functionRateMin = 0.001;
 export const functionRateMax = 100_000;
+
+/** The least rate of a stage or a function, and the highest of a stage. */
+export const ratePerSecondMin = 0.001;
+export const ratePerSecondMax = 10_000_000;
+/** A rate takes a second for this many seconds, because calls reach their service after uneven times. */
+export const rateMargin = 1.05;
+/** A stage that waits for its rate sends the records of this time together. */
+export const rateStepMs = 100;
+/** A stage that waits for its rate looks again after this time, because the rate can change. */
+export const rateLookMsMax = 1_000;
+/** A call counts as late if it is slower than this many calls before it. */
+export const rateCallsKept = 8;
 /** The interval of a function that is a source. A pipeline with another one is refused. */
 export const functionEveryMsMin = 10;
 export const functionEveryMsMax = 7 * 24 * 3_600_000;

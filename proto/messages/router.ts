@@ -227,6 +227,11 @@ export interface Stage {
    */
   shownId?: string | undefined;
   /**
+   * The most records a second that the stage sends, in the whole cluster.
+   * Retries count. Absent or 0: no limit.
+   */
+  rate?: number | undefined;
+  /**
    * A connector that the router hosts. It is a source if no edge leads to it.
    * Otherwise it is a lookup if the stage has `lookup`, and else a sink.
    */

@@ -1,5 +1,6 @@
 /** Counters of the flow since the process started. The metrics show them. */
 import { Histogram } from "../../monitor/histogram.ts";
+import type { StageRate } from "../rate/stage_rate.ts";
 import { recentCallShare } from "../limits.ts";
 
 /** The counters of one router or sidecar. */
@@ -52,6 +53,8 @@ export class StageCounters {
   readonly latency: Histogram = new Histogram();
   /** Records sent along each edge, by the id of its target. Undefined until the first is sent. */
   sent: Map<string, number> | undefined;
+  /** Counts the records against the `rate` of the newest version. */
+  rate: StageRate | undefined;
 
   countCall(ms: number, records: number): void {
     this.calls++;

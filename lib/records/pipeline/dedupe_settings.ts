@@ -46,6 +46,7 @@ export function dedupeSettings(
 function refuseCallSettings(stage: Stage, path: string, faults: Faults): void {
   const settings = {
     parallelism: stage.parallelism,
+    rate: stage.rate,
     batch: stage.batch,
     retry: stage.retry,
     on_unavailable: stage.onUnavailable,

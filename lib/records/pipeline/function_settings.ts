@@ -10,9 +10,9 @@ import {
   functionMemoryMibMax,
   functionMemoryMibMin,
   functionRateMax,
-  functionRateMin,
   functionTimeoutMs,
   functionTimeoutMsMax,
+  ratePerSecondMin,
 } from "../limits.ts";
 import type { Faults } from "./faults.ts";
 import { SettingReader } from "./setting_reader.ts";
@@ -127,7 +127,7 @@ function networkSettings(
       `${path}.rate`,
       rate,
       0,
-      functionRateMin,
+      ratePerSecondMin,
       functionRateMax,
     ),
   };

@@ -3,7 +3,11 @@
  * on this kind of stage is an error, because its author expects an effect.
  */
 import { fieldNamed } from "../../data/field.ts";
-import { parallelismMax } from "../limits.ts";
+import {
+  parallelismMax,
+  ratePerSecondMax,
+  ratePerSecondMin,
+} from "../limits.ts";
 import { serviceLabelsMax } from "../../metadata/limits.ts";
 import { isHosted } from "../../metadata/state/pipeline_outline.ts";
 import type { ServiceSelector, Stage } from "../../../proto/messages/router.ts";
@@ -73,6 +77,7 @@ export function stageSettings(
       1,
       parallelismMax,
     ),
+    ...rateSetting(stage, kind, `${path}.rate`, faults),
     ...queueSettings(stage, path, read, faults),
     retry: retrySettings(stage.retry, `${path}.retry`, read, faults),
     onUnavailable: read.choice(
@@ -151,6 +156,27 @@ function checkFit(
       `must not be set on a ${kind} stage: only the records of a sink stage can be pulled`,
     );
   }
+}
+
+function rateSetting(
+  { rate = 0 }: Stage,
+  kind: CompiledStage["kind"] | undefined,
+  path: string,
+  faults: Faults,
+): Pick<StageSettings, "rate"> {
+  if (rate === 0) return {};
+  if (kind === "source") {
+    faults.addDescription(
+      path,
+      "must not be set on a source stage, which sends no calls. Set it on a later stage, and the source slows down with that stage",
+    );
+  } else if (!(rate >= ratePerSecondMin && rate <= ratePerSecondMax)) {
+    const rule =
+      `must be from ${ratePerSecondMin} to ${ratePerSecondMax} records a second, or 0 for no limit`;
+    faults.add(path, rule, rate);
+  }
+  // The field has 32 bits, so 0.1 arrives as 0.10000000149.
+  return { rate: Number(rate.toPrecision(7)) };
 }
 
 function followsReplicas(

@@ -8,6 +8,7 @@ import {
   lookupCacheAnswerBytesMax,
   lookupCacheBytesMax,
 } from "../../limits.ts";
+import type { LaneBatch } from "./lane_batch.ts";
 
 /** Serialized metadata to add to the record, or `"miss"` if the lookup found nothing. */
 export type LookupAnswer = Uint8Array | "miss";
@@ -77,6 +78,24 @@ export class LookupCache {
     this.#entries.delete(key);
     this.#bytes -= bytesOf(key, entry);
   }
+}
+
+/** True if a record needs no call. */
+export type IsCached = (
+  batch: LaneBatch,
+  position: number,
+  nowMs: number,
+) => boolean;
+
+export function cachedIn(
+  cache: LookupCache,
+  keyFields: readonly string[],
+): IsCached {
+  return (batch, position, nowMs) => {
+    const { view } = batch.buffer(position);
+    const key = lookupCacheKey(view, batch.indexes[position]!, keyFields);
+    return key !== undefined && cache.get(key, nowMs) !== undefined;
+  };
 }
 
 function bytesOf(key: string, { answer }: Entry): number {

@@ -46,9 +46,11 @@ export function fencedCall(
   if (cancel) signal.addEventListener("abort", cancel);
   const end = beginCall(stage, { fences, held }, { cancel });
   const startMs = clock.monotonicMs();
+  const endRated = stage.rate?.beginCall(startMs);
   let isLost = false, hasProgressed = false;
   const ended = (how: CallEnd): void => {
     if (cancel) signal.removeEventListener("abort", cancel);
+    endRated?.(clock.monotonicMs());
     const share = (clock.monotonicMs() - startMs) / timeoutMs;
     isLost ||= hasTimedOut(stage, how === "answered", share, hasProgressed);
     if (isLost && stage.hasTimeout) limits.lostAnswer?.();

@@ -103,7 +103,14 @@ export class Lane<Kind extends ServedKind> {
       run.context.flushAcks();
     };
     const calls = this.#calls, { settings } = stage;
-    this.#calling = { settings, service, batch: this.batch, calls, wake };
+    this.#calling = {
+      stage,
+      settings,
+      service,
+      batch: this.batch,
+      calls,
+      wake,
+    };
   }
 
   /** Number of records in the batch that no service has processed yet. */
@@ -274,6 +281,7 @@ export class Lane<Kind extends ServedKind> {
       const known = { instance, startMs, lastPass: undefined };
       return this.#pause(this.#answered(undefined, call, known));
     }
+    this.#stage.rate?.spend(call.sent.length, startMs);
     const sent = { fences, held: () => this.batch.unfinished() };
     this.#service.call(instance, request, length, sent, (answer, ended) => {
       if (this.#closed) return;

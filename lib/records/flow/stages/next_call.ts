@@ -7,8 +7,11 @@ import type { StageSettings } from "../../pipeline/types.ts";
 import type { NextStep } from "./lane_retries.ts";
 import type { CallQueue } from "./call_queue.ts";
 import type { Choice, StageService, Wanted } from "./stage_service.ts";
+import type { StageScope } from "./stage_scope.ts";
+import { withinRate } from "./within_rate.ts";
 
 export interface CallingLane<Kind extends ServedKind> {
+  readonly stage: StageScope;
   readonly settings: StageSettings;
   readonly service: StageService<Kind>;
   readonly batch: LaneBatch;
@@ -30,7 +33,7 @@ export function nextCall<Kind extends ServedKind>(
   only: string | undefined,
   holder: string | undefined,
 ): NextCall<Kind> | undefined {
-  const { service, batch, calls } = lane;
+  const { stage, service, batch, calls } = lane;
   const { positions, grouped } = calls.next;
   const groups = isByKey(lane.settings) && !grouped &&
     groupByKey(lane, positions);
@@ -49,6 +52,11 @@ export function nextCall<Kind extends ServedKind>(
   }
   const { recordsMax = Infinity, accepts } = choice.instance;
   let count = Math.min(positions.length, recordsMax, service.recordsMax);
+  if (stage.rate) {
+    const nowMs = stage.run.context.ports.clock.monotonicMs();
+    count = withinRate(stage, batch, positions.subarray(0, count), nowMs);
+    if (count === 0) return { kind: "busy", ms: stage.rate.waitMs(nowMs) };
+  }
   for (let n = 1; accepts && n < count; n++) {
     if (!accepts(typeAt(batch, positions[n]!))) count = n;
   }

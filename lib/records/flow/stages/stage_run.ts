@@ -24,6 +24,7 @@ import { everySlot, oldestMsIn } from "./oldest_record.ts";
 import type { FlushedStage, SinkFlusher } from "./sink_flusher.ts";
 import type { PipelineScope } from "./stage_scope.ts";
 import { type AnyLane, type Workers, workersOf } from "./stage_workers.ts";
+import { adoptRate } from "./within_rate.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
 
@@ -35,6 +36,7 @@ export class StageRun implements LaneStage, FlushedStage {
   /** Defined for a sink stage. */
   readonly flusher: SinkFlusher | undefined;
   readonly hasTimeout: boolean;
+  readonly isCached: Workers["isCached"];
   /** The first reason why a condition behind the stage failed. Undefined if none failed. */
   conditionFailure: string | undefined;
   /** Failed conditions of this version. A newer version may have corrected them. */
@@ -67,7 +69,9 @@ export class StageRun implements LaneStage, FlushedStage {
     this.hasTimeout = settings.kind !== "relay" &&
       !(settings.kind === "sink" && settings.delivery === "pull");
     this.deadLetters = new DeadLetterQueue(this);
-    const { service, flusher, dedupe, makeLane } = workersOf(this);
+    const { service, flusher, dedupe, makeLane, isCached } = workersOf(this);
+    adoptRate(this);
+    this.isCached = isCached;
     this.#dedupe = dedupe;
     this.#service = service;
     this.flusher = flusher;
@@ -89,6 +93,10 @@ export class StageRun implements LaneStage, FlushedStage {
     }
     this.#targets = Array.from(next, (index) => stages[index]!)
       .filter((stage) => stage.#dedupe === undefined);
+  }
+
+  get rate(): StageCounters["rate"] {
+    return this.settings.kind === "relay" ? undefined : this.counters.rate;
   }
 
   /** Number of records that the stage has in queues, calls, dead letters and flushes. */

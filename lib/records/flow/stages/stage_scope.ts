@@ -1,6 +1,8 @@
 /** What the parts of a stage can use of the stage and its pipeline. */
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { CompiledPipeline, CompiledStage } from "../../pipeline/types.ts";
+import type { StageRate } from "../../rate/stage_rate.ts";
+import type { IsCached } from "../calls/lookup_cache.ts";
 import type { StageCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { Sighting } from "../tracing/sighting.ts";
@@ -37,6 +39,10 @@ export interface StageScope {
   readonly settings: CompiledStage;
   /** Shared by all versions of the stage. */
   readonly counters: StageCounters;
+  /** Undefined without a rate. An update of the pipeline can change that. */
+  readonly rate?: StageRate | undefined;
+  /** Defined for a lookup with a cache. */
+  readonly isCached?: IsCached | undefined;
   /** False if calls can take any time, as consumers pull the records or another sidecar processes them. */
   readonly hasTimeout: boolean;
   /** Continues if the stage waited for its service, for room, or for the store of dead letters. */

@@ -1,5 +1,5 @@
 /** Makes the parts of a stage that depend on its kind. */
-import { LookupCache } from "../calls/lookup_cache.ts";
+import { cachedIn, type IsCached, LookupCache } from "../calls/lookup_cache.ts";
 import { LookupCall } from "../calls/lookup_call.ts";
 import { RelayCall } from "../calls/relay_call.ts";
 import { SinkCall } from "../calls/sink_call.ts";
@@ -34,6 +34,7 @@ export interface Workers {
   >;
   readonly flusher?: SinkFlusher;
   readonly dedupe?: DedupeRun;
+  readonly isCached?: IsCached | undefined;
   readonly makeLane?: (queue?: LaneQueue) => AnyLane;
 }
 
@@ -60,15 +61,16 @@ export function workersOf(stage: Stage): Workers {
           stage.run.context.ports.isClosure?.(settings.selector.serviceName),
         ));
     case "lookup": {
-      const { cache: bounds } = settings.lookup;
+      const { cache: bounds, keyFields } = settings.lookup;
       const cache = bounds &&
         new LookupCache(bounds.entriesMax, bounds.ttlMs);
-      return serve(
+      const workers = serve(
         stage,
         "lookup",
         (batch, positions) =>
           new LookupCall(settings, hash, views, cache, batch, positions),
       );
+      return { ...workers, isCached: cache && cachedIn(cache, keyFields) };
     }
     case "sink": {
       const workers = serve(
