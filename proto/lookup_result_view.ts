@@ -17,6 +17,8 @@ const encoder = new TextEncoder();
 export class LookupResultView extends ResultView {
   /** By result. Unknown numbers are included. */
   readonly statuses: LookupStatus[] = [];
+  /** By result: LookupResponse.record_at_fault. */
+  readonly recordAtFault: boolean[] = [];
   protected override readonly resultsTag: number = 0x12;
   /** Ranges of the lookup_data entries of all results, in order. */
   readonly #entryStarts: number[] = [];
@@ -47,11 +49,13 @@ export class LookupResultView extends ResultView {
   }
 
   protected override ownOutcome(i: number): string {
-    return `${this.statuses[i]} ${this.metadata(i, "")?.toHex()}`;
+    const data = this.metadata(i, "")?.toHex();
+    return `${this.statuses[i]} ${this.recordAtFault[i]} ${data}`;
   }
 
   protected override clear(i: number): void {
     this.statuses[i] = 0;
+    this.recordAtFault[i] = false;
     this.#firstEntries[i] = this.#entryStarts.length;
   }
 
@@ -64,6 +68,7 @@ export class LookupResultView extends ResultView {
       checkBytesEntry(reader);
     } else if (tag === 0x22) this.readError(i);
     else if (tag === 0x28) reader.skipValue(tag);
+    else if (tag === 0xa8) this.recordAtFault[i] = reader.bool();
     else this.readNotTried(i, tag, 5, start);
   }
 
@@ -93,6 +98,21 @@ export class LookupResultView extends ResultView {
     writer.uint32(0x0a).uint32(prefix.length + key.length).raw(prefix).raw(key);
     writer.uint32(0x12).bytes(value).ldelim();
     return true;
+  }
+}
+
+/** BatchLookupResponse.cached_records. 0 for a malformed response, which the view reports. */
+export function cachedRecordsIn(response: Uint8Array): number {
+  const reader = new FieldReader(response);
+  try {
+    while (reader.pos < reader.end) {
+      const tag = reader.field();
+      if (tag === 0xa0) return reader.uint32();
+      reader.skipValue(tag);
+    }
+    return 0;
+  } catch {
+    return 0;
   }
 }
 

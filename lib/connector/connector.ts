@@ -64,7 +64,11 @@ export type {
   SinkHandlers,
 } from "../kit/serve_sink.ts";
 export { serveLookup } from "../kit/serve_lookup.ts";
-export type { LookupFunction, LookupOutput } from "../kit/serve_lookup.ts";
+export type {
+  LookupFunction,
+  LookupOptions,
+  LookupOutput,
+} from "../kit/serve_lookup.ts";
 export { serveSource } from "../kit/serve_source.ts";
 export type {
   PullStart,

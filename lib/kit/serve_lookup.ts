@@ -12,10 +12,10 @@ import {
 import { lookupService } from "../../proto/services.ts";
 import { systemClock } from "../base/clock.ts";
 import { invalidArgument, messageOf, quote } from "../base/errors.ts";
-import { requiredFunction } from "../base/options.ts";
+import { booleanOption, requiredFunction } from "../base/options.ts";
 import { withViews } from "../data/plain_views.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
-import { isOutage, workInOrder } from "./record_order.ts";
+import { blamesRecord, isOutage, workInOrder } from "./record_order.ts";
 import { requireId } from "./require_id.ts";
 import {
   type ConnectorOptions,
@@ -42,6 +42,21 @@ export type LookupFunction<R extends ConveyorRecord = ConveyorRecord> = (
   signal: AbortSignal,
 ) => LookupOutput | Promise<LookupOutput>;
 
+/** The options of `serveLookup`. */
+export interface LookupOptions extends ConnectorOptions {
+  /**
+   * Whether a `ConveyorError` with `InvalidArgument`, `OutOfRange` or `DataLoss` makes its record a
+   * dead letter at once, as in a transform. Otherwise, the router retries the record.
+   * @default false
+   */
+  readonly blamesRecords?: boolean | undefined;
+}
+
+interface ServedLookup {
+  readonly find: LookupFunction<FunctionRecord>;
+  readonly blamesRecords: boolean;
+}
+
 /**
  * Serves `lookup` as a lookup service with health checks and reflection, until it is closed or the
  * process gets a signal.
@@ -63,7 +78,7 @@ export type LookupFunction<R extends ConveyorRecord = ConveyorRecord> = (
 // deno-lint-ignore no-explicit-any
 export async function serveLookup<Json = any>(
   lookup: LookupFunction<FunctionRecord<Json>>,
-  options: ConnectorOptions = {},
+  options: LookupOptions = {},
 ): Promise<RunningService> {
   requiredFunction("lookup", lookup);
   const resolved = resolveConnectorOptions({
@@ -72,15 +87,20 @@ export async function serveLookup<Json = any>(
     // parallel.
     order: options.order ?? "none",
   });
+  const blamesRecords = booleanOption(
+    "blamesRecords",
+    options.blamesRecords,
+    false,
+  );
   return await serveHandlers(
     lookupService,
-    handlersOf(lookup, resolved),
+    handlersOf({ find: lookup, blamesRecords }, resolved),
     options,
   );
 }
 
 function handlersOf(
-  lookup: LookupFunction<FunctionRecord>,
+  lookup: ServedLookup,
   { id, concurrency, order }: ResolvedConnectorOptions,
 ): Handlers<LookupServiceMethods> {
   return {
@@ -128,7 +148,7 @@ type Answered = MessageInit<LookupResponse> & {
  * (`throwsOutage`).
  */
 async function answerOf(
-  lookup: LookupFunction<FunctionRecord>,
+  { find, blamesRecords }: ServedLookup,
   record: ConveyorRecord,
   keyFields: readonly string[],
   signal: AbortSignal,
@@ -147,7 +167,7 @@ async function answerOf(
     ),
   });
   try {
-    const found = await lookup(withViews(record), keyFields, signal);
+    const found = await find(withViews(record), keyFields, signal);
     if (found === null || found === undefined) {
       return answered(LookupStatus.NotFound, {});
     }
@@ -163,7 +183,10 @@ async function answerOf(
   } catch (error) {
     if (throwsOutage && isOutage(error)) throw error;
     const errorMessage = messageOf(error);
-    return answered(LookupStatus.Error, { errorMessage });
+    return answered(LookupStatus.Error, {
+      errorMessage,
+      ...blamesRecords && blamesRecord(error) && { recordAtFault: true },
+    });
   }
 }
 

@@ -20,7 +20,6 @@ import {
   requiredObject,
   requiredString,
 } from "../base/options.ts";
-import { blame } from "../base/retry.ts";
 import { markAfter } from "../data/cell_marks.ts";
 import {
   type Output,
@@ -36,6 +35,7 @@ import {
   withoutViews,
 } from "../data/plain_views.ts";
 import {
+  blamesRecord,
   heldBack,
   isOutage,
   KeyedWork,
@@ -339,8 +339,7 @@ function errorOf(record: ConveyorRecord, error: unknown): Result {
     originalId: record.id,
     status: TransformStatus.Error,
     errorMessage: messageOf(error),
-    recordAtFault: error instanceof ConveyorError &&
-      blame(error.code) === "record",
+    recordAtFault: blamesRecord(error),
   };
 }
 

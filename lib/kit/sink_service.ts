@@ -14,12 +14,12 @@ import {
 } from "../../proto/messages/sink.ts";
 import { sinkService } from "../../proto/services.ts";
 import { ConveyorError, messageOf } from "../base/errors.ts";
-import { blame } from "../base/retry.ts";
 import { withViews } from "../data/plain_views.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
 import {
   type BatchWork,
+  blamesRecord,
   heldBack,
   isOutage,
   KeyedWork,
@@ -186,8 +186,7 @@ function failed(record: Record, error: unknown): Outcome {
     recordId: record.id,
     success: false,
     error: messageOf(error),
-    retryable: !(error instanceof ConveyorError) ||
-      blame(error.code) !== "record",
+    retryable: !blamesRecord(error),
   };
 }
 

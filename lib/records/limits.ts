@@ -378,6 +378,20 @@ export const rateStepMs = 100;
 export const rateLookMsMax = 1_000;
 /** A call counts as late if it is slower than this many calls before it. */
 export const rateCallsKept = 8;
+/** The rates of which the leader keeps an account. It forgets the least recently used one. */
+export const rateAccountsMax = 10_000;
+/** The timeout of a reservation at the leader, and the pause after a failed one. */
+export const rateAskTimeoutMs = 1_000;
+export const rateAskPauseMs = 200;
+/** A stage looks for the leader's answer at least this often. */
+export const rateAnswerLookMs = 10;
+/** The rest of a reservation ends this long after its first call. */
+export const rateUseMs = 50;
+/** A process tells the leader of calls that were this late, and of at most this many at once. */
+export const rateLateMs = 10;
+export const rateLateMax = 100;
+/** After this time without the leader, a process uses an even share of a rate. An election is shorter. */
+export const rateSilenceMs = 5_000;
 /** The interval of a function that is a source. A pipeline with another one is refused. */
 export const functionEveryMsMin = 10;
 export const functionEveryMsMax = 7 * 24 * 3_600_000;

@@ -86,6 +86,7 @@ import type { RouterPlacement } from "../hosting/placement/router_placement.ts";
 import { ClusterLetterHandler } from "./letters/cluster_letter_handler.ts";
 import { LetterMover, type LetterMoverParts } from "./letters/letter_mover.ts";
 import type { Presence } from "./members/presence.ts";
+import type { ClusterRates } from "./cluster_rates.ts";
 import type { ClusterTraces } from "./cluster_traces.ts";
 import {
   shownOffsets,
@@ -114,6 +115,7 @@ export interface PublicServicesParts extends LetterMoverParts {
   readonly resets: SourceResets;
   /** Absent for a router without ports. */
   readonly placement: Pick<RouterPlacement, "handlers"> | undefined;
+  readonly rates: Pick<ClusterRates, "reserveRate">;
   readonly traces: ClusterTraces;
   readonly sidecars: HoldingSidecars;
   readonly producers: ClusterProducers;
@@ -222,8 +224,10 @@ export class PublicServices {
       .add(tailService, shownTails(replicated, this.#parts.tails))
       .add(backupService, new BackupHandler(replicated, backups, caughtUp))
       .add(clusterService, this.#cluster());
-    const { placement } = this.#parts;
-    if (placement) server.add(placementService, placement.handlers);
+    const { placement, rates: { reserveRate } } = this.#parts;
+    if (placement) {
+      server.add(placementService, { ...placement.handlers, reserveRate });
+    }
     this.health.addTo(server);
     for (const service of reflectionServices) {
       server.add(service, reflectionHandlers(names));

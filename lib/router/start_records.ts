@@ -58,6 +58,7 @@ import { PendingRecords } from "./pending_records.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { openWritesIn } from "./open_writes_file.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
+import { ClusterRates } from "./cluster_rates.ts";
 import { StoredTurns } from "./producers/stored_turns.ts";
 import { Peers } from "../hosting/placement/peers.ts";
 import { RouterPlacement } from "../hosting/placement/router_placement.ts";
@@ -79,6 +80,7 @@ export interface StartedRecords {
   /** Not started yet, like `supervisor`. */
   readonly counts: LetterCounts;
   readonly producers: DistantProducers;
+  readonly rates: ClusterRates;
   readonly hosted: HostedLifecycle;
   readonly resets: SourceResets;
   readonly peers: Peers;
@@ -118,6 +120,7 @@ export async function startRecords(
   const targets = await openTargets(options, node, started, () => later.pulls);
   const { channels, directory, letters, keys, placement } = targets;
   const producers = new DistantProducers(node, channels, dial);
+  const rates = started.add(new ClusterRates(node, targets.peers));
   const spans = exporterOf("router", nodeId);
   const flow: Flow = new Flow({
     ...time,
@@ -125,6 +128,7 @@ export async function startRecords(
     deadLetters: letters,
     keys,
     producers,
+    rates: options.local ? undefined : rates,
     noteTurn: new StoredTurns(replicated, () =>
       node.store.identity.clusterId).note,
     offsets: {
@@ -223,6 +227,7 @@ export async function startRecords(
     peers: targets.peers,
     counts: countsOf(options, node, targets),
     producers,
+    rates,
     lags,
     hosted: targets.lifecycle,
     resets: new SourceResets(replicated, targets.host),

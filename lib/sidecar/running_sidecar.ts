@@ -52,6 +52,7 @@ import {
 } from "./cluster_assignments.ts";
 import { ClusterLetters } from "./cluster_letters.ts";
 import { clusterProducers, clusterTurns } from "./cluster_producers.ts";
+import { clusterRates } from "./cluster_rates.ts";
 import { ClusterProgress } from "./cluster_progress.ts";
 import { replayHanded } from "./handed_letters.ts";
 import { farewellMs } from "./limits.ts";
@@ -158,6 +159,7 @@ export class RunningSidecar {
       deadLetters,
       offsets,
       producers: clusterProducers(cluster, sidecarId),
+      rates: clusterRates(cluster),
       noteTurn: clusterTurns(cluster),
       clock: systemClock,
       scheduler: systemScheduler,

@@ -61,6 +61,12 @@ export interface LookupResponse {
    * and counts no attempt. All other fields but the id are then ignored.
    */
   notTried: boolean;
+  /**
+   * With an error: whether the record is certainly the cause, so that no retry
+   * can help. It becomes a dead letter at once, however many other records
+   * fail.
+   */
+  recordAtFault?: boolean | undefined;
 }
 
 /** Status of a lookup. */
@@ -73,7 +79,7 @@ export enum LookupStatus {
   NotFound = 2,
   /**
    * The lookup failed on this record: retried, and then stored as a dead
-   * letter.
+   * letter. See record_at_fault.
    */
   Error = 3,
   /** The lookup took too long for this record. It is retried like an error. */
@@ -107,6 +113,11 @@ export interface BatchLookupResponse {
   results: LookupResponse[];
   /** Statistics of the batch. The router does not use them. */
   stats?: BatchStats | undefined;
+  /**
+   * How many records the lookup answered from its own cache. They do not count
+   * against the stage's rate.
+   */
+  cachedRecords?: number | undefined;
 }
 
 /** Statistics of a batch. */

@@ -2,7 +2,7 @@
 
 /**
  * Lets routers run stages for each other. Served by every router, for other
- * routers only.
+ * routers.
  */
 export interface StagePlacementMethods {
   /** Checks the connectors and functions of a pipeline on the called router. */
@@ -57,6 +57,12 @@ export interface StagePlacementMethods {
   fetchKeys: {
     request: FetchKeysRequest;
     response: FetchKeysResponse;
+    kind: "unary";
+  };
+  /** Reserves a part of a stage's rate at the leader. Sidecars call it too. */
+  reserveRate: {
+    request: ReserveRateRequest;
+    response: ReserveRateResponse;
     kind: "unary";
   };
 }
@@ -227,3 +233,47 @@ export interface FetchKeysRequest {
 
 /** The called router has the keys. */
 export type FetchKeysResponse = object;
+
+/** Records that wait for the rate of their stage. */
+export interface ReserveRateRequest {
+  /** The stored id of the pipeline. */
+  pipelineId: string;
+  /** The stored id of the stage. */
+  stageId: string;
+  /** The stage's rate, as the caller knows it. */
+  rate: number;
+  /** The most records that the caller can send. */
+  records: number;
+  /**
+   * Whether the caller takes the called router for the leader. The request then
+   * goes no further.
+   */
+  isForwarded: boolean;
+  /**
+   * The caller's earlier reservations whose records may have reached their
+   * service late.
+   */
+  late: LateReservation[];
+}
+
+/** A reservation that counts from a later time on. */
+export interface LateReservation {
+  /** As in its response. */
+  records: number;
+  /** As in its response. */
+  atMs: number;
+  /** The delay. */
+  lateMs: number;
+}
+
+/** What the caller may send, and when. */
+export interface ReserveRateResponse {
+  /** At least one. */
+  records: number;
+  /** The time before the caller may send them. */
+  waitMs: number;
+  /** How many routers and sidecars can run the pipeline. */
+  sharers: number;
+  /** The reserved time, on a clock that only the leader knows. */
+  atMs: number;
+}

@@ -15,6 +15,7 @@ import type { Mutant } from "./mutant.ts";
 import { cutoverMutants } from "./cutover.ts";
 import { mysqlCutoverMutants } from "./mysql_cutover.ts";
 import { raftMutants } from "./raft.ts";
+import { rateMutants } from "./rates.ts";
 import { recordMutants } from "./records.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
@@ -27,6 +28,7 @@ export const mutants: readonly Mutant[] = [
   ...diskMutants,
   ...recordMutants,
   ...replicaMutants,
+  ...rateMutants,
   ...handoverMutants,
   ...keptMutants,
   ...editMutants,

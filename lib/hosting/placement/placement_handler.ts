@@ -32,7 +32,10 @@ export interface PlacementParts {
   readonly keys: KeyExchange;
 }
 
-export type PlacementHandlers = Required<Handlers<StagePlacementMethods>>;
+export type PlacementHandlers = Omit<
+  Required<Handlers<StagePlacementMethods>>,
+  "reserveRate"
+>;
 
 export function placementHandlers(
   { replicated, host, hosted, relay, keys }: PlacementParts,

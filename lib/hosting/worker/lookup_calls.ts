@@ -71,7 +71,8 @@ export class LookupCalls {
         .uint32(0x0a).string(sourceId).uint32(0x10).uint32(partition)
         .uint32(0x18).uint64(sequenceNumber).ldelim().raw(outcome).ldelim();
     });
-    return response.finish();
+    // cached_records: only the keys that the driver got count against a rate.
+    return response.uint32(0xa0).uint32(batch.count - keys.length).finish();
   }
 
   close(): void | Promise<void> {

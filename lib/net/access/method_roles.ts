@@ -125,6 +125,7 @@ export const methodRoles: Readonly<
     CallStage: nodes,
     GetKeys: nodes,
     FetchKeys: nodes,
+    ReserveRate: nodes,
   },
   "conveyor.cluster.Founding": { Greet: nodes, Join: nodes },
   "conveyor.cluster.RaftTransport": { Exchange: nodes, SendSnapshot: nodes },

@@ -10,6 +10,7 @@ import type { RecordView } from "../../../proto/record_view.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Random } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
+import type { RatesPort } from "../rate/rate_share.ts";
 import type { AckTracker } from "./acks/ack_tracker.ts";
 import type { Budget } from "./acks/budget.ts";
 import type { CallHold } from "./call_hold.ts";
@@ -86,6 +87,8 @@ export interface FlowPorts {
   readonly noteOpenWrites?: (stages: readonly string[]) => void;
   /** Undefined if there are no other routers and sidecars. */
   readonly producers?: ProducersPort;
+  /** Without this port, the flow has the whole rate of each stage. */
+  readonly rates?: RatesPort | undefined;
   /** Stores a step of a turn, or rejects within seconds. Resolves with undefined if the cluster stores no such turn. */
   readonly noteTurn?: (
     request: NoteTurnRequest,

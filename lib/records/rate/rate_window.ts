@@ -11,6 +11,9 @@
  */
 import { rateMargin, rateStepMs } from "../limits.ts";
 
+/** A shorter wait comes from the rounding of fractions. */
+const roundingMs = 0.001;
+
 /** Records that count from a time on. */
 export interface Spent {
   readonly records: number;
@@ -22,6 +25,8 @@ export class RateWindow {
   perSecond: number;
   /** The unused time that a later call can make up for, beside two steps. */
   savedMsMax = 0;
+  /** How long a call waits for more room, if the window would make it smaller. */
+  roomWaitMsMax = 0;
   /** The pace has no records left from before this time. */
   #usedUntilMs = -Infinity;
   /** The oldest first. */
@@ -39,14 +44,15 @@ export class RateWindow {
 
   allowed(nowMs: number): number {
     if (this.waitMs(nowMs) > 0) return 0;
-    const due = Math.floor((nowMs - this.#paceFrom(nowMs)) / this.recordMs);
-    return Math.min(Math.max(due, this.#step), this.#size - this.#records);
+    return Math.min(this.#dueAt(nowMs), this.#size - this.#records);
   }
 
   /** The time until records are allowed, in whole milliseconds. */
   waitMs(nowMs: number): number {
     const lengthMs = this.#size * this.recordMs;
-    while (this.#spent[0] && this.#spent[0].atMs + lengthMs <= nowMs) {
+    while (
+      this.#spent[0] && this.#spent[0].atMs + lengthMs <= nowMs + roundingMs
+    ) {
       this.#records -= this.#spent.shift()!.records;
     }
     let dueMs = this.#usedUntilMs + this.#step * this.recordMs;
@@ -55,7 +61,18 @@ export class RateWindow {
       left -= records;
       dueMs = Math.max(dueMs, atMs + lengthMs);
     }
-    return Math.max(0, Math.ceil(dueMs - nowMs));
+    // A slow call should not take the last few records of the window just before it has more room.
+    const wanted = Math.min(
+      this.#dueAt(nowMs),
+      this.#spent.at(-1)?.records ?? 0,
+    );
+    if (this.#records + wanted > this.#size) {
+      const roomMs = this.#spent[0]!.atMs + lengthMs;
+      if (roomMs - nowMs <= this.roomWaitMsMax) {
+        dueMs = Math.max(dueMs, roomMs);
+      }
+    }
+    return Math.max(0, Math.ceil(dueMs - nowMs - roundingMs));
   }
 
   spend(records: number, nowMs: number): Spent {
@@ -63,11 +80,15 @@ export class RateWindow {
     return this.#add({ records, atMs: nowMs });
   }
 
-  /** Counts records from a later time on, as they may have reached the service only then. */
-  delay(spent: Spent, ms: number): void {
-    const index = this.#spent.lastIndexOf(spent);
+  /** Counts the records of a call from a later time on, and without those that were free. */
+  correct(spent: Spent, lateMs: number, free: number): void {
+    const index = this.#spent.findLastIndex(({ records, atMs }) =>
+      records === spent.records && atMs === spent.atMs
+    );
     if (index >= 0) this.#records -= this.#spent.splice(index, 1)[0]!.records;
-    this.#add({ records: spent.records, atMs: spent.atMs + ms });
+    this.#usedUntilMs -= free * this.recordMs;
+    const records = spent.records - free;
+    if (records > 0) this.#add({ records, atMs: spent.atMs + lateMs });
   }
 
   /** The most records in the window. */
@@ -78,6 +99,12 @@ export class RateWindow {
   /** The pace waits for this many records, because many small calls cost more than a few large ones. */
   get #step(): number {
     return Math.max(1, Math.floor(this.perSecond * rateStepMs / 1_000));
+  }
+
+  /** The records of the next call, by the pace alone. */
+  #dueAt(nowMs: number): number {
+    const due = Math.floor((nowMs - this.#paceFrom(nowMs)) / this.recordMs);
+    return Math.max(due, this.#step);
   }
 
   #paceFrom(nowMs: number): number {

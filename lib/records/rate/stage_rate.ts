@@ -1,17 +1,20 @@
-// Pure: no I/O, no clock, no randomness.
 /** The `rate` of a stage in one process. All lanes and all versions of the stage share it. */
-import { rateCallsKept, rateLookMsMax } from "../limits.ts";
+import { rateAnswerLookMs, rateCallsKept, rateLookMsMax } from "../limits.ts";
+import type { RateShare } from "./rate_share.ts";
 import { RateWindow, type Spent } from "./rate_window.ts";
 
 export class StageRate {
   readonly #window: RateWindow;
+  /** Undefined in a process that has no cluster. */
+  #share: RateShare | undefined;
   /** The durations of the latest calls. */
   readonly #callsMs: number[] = [];
   /** The records of the call that is about to begin. */
   #unsent: Spent | undefined;
   #limitsUntilMs = -Infinity;
 
-  constructor(perSecond: number) {
+  constructor(perSecond: number, share?: RateShare) {
+    this.#share = share;
     this.#window = new RateWindow(perSecond);
   }
 
@@ -19,26 +22,36 @@ export class StageRate {
     return this.#window.perSecond;
   }
 
-  set perSecond(value: number) {
-    this.#window.perSecond = value;
+  /** The records that were sent still count. */
+  change(perSecond: number, share: RateShare | undefined): void {
+    this.#window.perSecond = perSecond;
+    this.#share = share;
   }
 
   /** The most records that a call can have now. */
   allowed(nowMs: number): number {
-    return this.#window.allowed(nowMs);
+    const shared = this.#share?.allowed(nowMs) ?? Infinity;
+    return Math.min(this.#window.allowed(nowMs), shared);
   }
 
-  /** Notes that records wait for the rate. Returns the time after which the stage should ask again. */
-  waitMs(nowMs: number): number {
-    const ms = Math.min(this.#window.waitMs(nowMs), rateLookMsMax);
+  /** Notes that this many records of the stage wait for the rate. Returns the time after which the stage should ask again. */
+  waitMs(nowMs: number, records: number): number {
+    const wanted = Math.min(Math.max(1, records), this.#window.allowed(nowMs));
+    const dueInMs = wanted > 0 && this.#share
+      ? this.#share.waitMs(nowMs, wanted)
+      : this.#window.waitMs(nowMs);
+    const ms = Math.min(dueInMs, rateLookMsMax);
     const callMs = this.#window.savedMsMax;
-    if (ms > 0) this.#limitsUntilMs = nowMs + ms + callMs + rateLookMsMax;
+    // The wait for the leader's answer says nothing about the rate.
+    const isHeld = wanted === 0 || ms > rateAnswerLookMs;
+    if (isHeld) this.#limitsUntilMs = nowMs + ms + callMs + rateLookMsMax;
     return ms;
   }
 
   /** Counts the records of a request, just before it is sent. */
   spend(records: number, nowMs: number): void {
     this.#unsent = this.#window.spend(records, nowMs);
+    this.#share?.spend(records, nowMs);
   }
 
   /** True if records have waited for the rate lately. */
@@ -48,15 +61,22 @@ export class StageRate {
 
   /**
    * Returns the function that ends the call. If a call is slower than those before it, its records may have arrived
-   * late by that much. For example, a first call opens a connection.
+   * late by that much. For example, a first call opens a connection. Records from the cache of a lookup are free.
    */
-  beginCall(startMs: number): (endMs: number) => void {
+  beginCall(startMs: number): (endMs: number, cached?: number) => void {
     const spent = this.#unsent, usualMs = Math.max(0, ...this.#callsMs);
     this.#unsent = undefined;
-    return (endMs) => {
-      const ms = this.#window.savedMsMax = endMs - startMs;
+    const endShared = this.#share?.beginCall(startMs);
+    return (endMs, cached = 0) => {
+      const ms = endMs - startMs;
+      this.#window.savedMsMax = Math.min(ms, usualMs);
+      this.#window.roomWaitMsMax = this.#window.savedMsMax / 2;
       if (this.#callsMs.push(ms) > rateCallsKept) this.#callsMs.shift();
-      if (spent && ms > usualMs) this.#window.delay(spent, ms - usualMs);
+      if (!spent) return;
+      const free = Math.min(cached, spent.records);
+      const lateMs = Math.max(0, ms - usualMs);
+      this.#window.correct(spent, lateMs, free);
+      endShared?.(lateMs, free);
     };
   }
 }

@@ -34,6 +34,12 @@ export const placementWalks: readonly Walk[] = [{
     });
     assertEquals(await here.stream(methods.getKeys, [stage]), []);
     await here.answers(methods.fetchKeys, { nodeId: 1 });
+    const waiting = { ...stage, rate: 5, records: 1 };
+    await there.answers(methods.reserveRate, waiting, {
+      records: 1,
+      sharers: 3,
+    });
+    await here.refuses(Code.InvalidArgument, methods.reserveRate, stage);
     Deno.removeSync(JSON.parse(options).path.replace("/a.jsonl", ""));
   },
 }];

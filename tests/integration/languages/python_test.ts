@@ -124,6 +124,35 @@ test("the four services in Python", async (t) => {
   await weatherSteps(t, project);
 });
 
+test("a lookup in Python blames each record of a file, at a rate", async () => {
+  using project = new LanguageProject(python);
+  await project.generateStubs(".");
+  const port = freePort();
+  const blames = "LOOKUP_STATUS_ERROR, record_at_fault=True";
+  project.write(
+    "picky.py",
+    project.read("lookup.py").replace("LOOKUP_STATUS_NOT_FOUND", blames),
+  );
+  project.write("in.jsonl", "{}\n".repeat(80));
+  project.write(
+    "p.yaml",
+    `id: p
+stages:
+  - { id: in, connector: { file: { path: in.jsonl } } }
+  - { id: find, lookup_service: { url: "http://127.0.0.1:${port}" }, rate: 100 }
+  - { id: out, connector: { file: { path: out.jsonl } } }
+edges: [in -> find -> out]`,
+  );
+  await using _service = await project.start(
+    `python picky.py 127.0.0.1:${port}`,
+    port,
+  );
+  const printed = await project.shell.output(
+    "conveyor once p.yaml 2>&1 || true",
+  );
+  assertStringIncludes(printed, "80 refused");
+});
+
 const mistakes = [
   [
     "transform",

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { LookupClient } from "../../../clients/lookup_client.ts";
+import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import {
   type LookupFunction,
   serveLookup,
@@ -87,4 +88,19 @@ Deno.test("serveLookup() reports its capabilities", async () => {
     const told = await client.getCapabilities();
     assertEquals([told.lookupId, told.supportsBatch], ["airports", true]);
   });
+});
+
+Deno.test("serveLookup() blames a record only with blamesRecords, and only by its error's code", async () => {
+  for (const blamesRecords of [true, undefined]) {
+    await using server = await serveLookup(({ metadata }) => {
+      const code = metadata.airport ? Code.Internal : Code.InvalidArgument;
+      throw new ConveyorError(code, "no");
+    }, { address: "127.0.0.1:0", blamesRecords });
+    await using client = await LookupClient.connect(server.url, "l");
+    const { results } = await client.batchLookup([from(""), from("SEA", 2n)]);
+    assertEquals(results.map((it) => it.recordAtFault), [
+      blamesRecords,
+      undefined,
+    ]);
+  }
 });

@@ -106,3 +106,12 @@ Deno.test("pipelineLevel() counts the type auto in each of its forms", () => {
     .map((types) => source("file", { path: "a", types }));
   assertEquals(levels, [5, 5, 5, 4]);
 });
+
+Deno.test("pipelineLevel() is 7 with the rate of a stage, and not with that of a function", () => {
+  assertEquals(
+    levelOf({ stages: [{ stageType: StageType.Sink, rate: 5 }] }),
+    7,
+  );
+  const fetches = { code: "x", hosts: ["a"], rate: 5 };
+  assertEquals(levelOf({ stages: [{ function: fetches }] }), 3);
+});

@@ -158,9 +158,10 @@ export class LookupCall implements StageCall {
         });
       default: {
         // A connector fails the whole call in an outage, and a single record only if the record is at fault.
-        const status = this.#settings.selector.hosted
-          ? RecordStatus.FailedForGood
-          : RecordStatus.Failed;
+        const status =
+          view.recordAtFault[result] || this.#settings.selector.hosted
+            ? RecordStatus.FailedForGood
+            : RecordStatus.Failed;
         batch.fail(position, status, {
           code: "INVALID_ARGUMENT",
           message: view.error(result) || "the lookup of the record failed",

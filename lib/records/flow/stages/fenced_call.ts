@@ -16,6 +16,7 @@ import type { CallLimits, ServiceInstance } from "../ports.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { type Held, writesOf } from "./target_keys.ts";
 import { beginUnwatched, warnOfUnwatched } from "./unwatched_writes.ts";
+import { beginRated } from "./within_rate.ts";
 
 /** The records of a call. */
 export interface CallRecords {
@@ -46,11 +47,11 @@ export function fencedCall(
   if (cancel) signal.addEventListener("abort", cancel);
   const end = beginCall(stage, { fences, held }, { cancel });
   const startMs = clock.monotonicMs();
-  const endRated = stage.rate?.beginCall(startMs);
+  const endRated = beginRated(stage, startMs);
   let isLost = false, hasProgressed = false;
-  const ended = (how: CallEnd): void => {
+  const ended = (how: CallEnd, answer?: Uint8Array): void => {
     if (cancel) signal.removeEventListener("abort", cancel);
-    endRated?.(clock.monotonicMs());
+    endRated?.(answer);
     const share = (clock.monotonicMs() - startMs) / timeoutMs;
     isLost ||= hasTimedOut(stage, how === "answered", share, hasProgressed);
     if (isLost && stage.hasTimeout) limits.lostAnswer?.();
@@ -70,7 +71,7 @@ export function fencedCall(
     ...lease && lease.leftMs() < Infinity && { lease },
   });
   answer.then(
-    () => ended("answered"),
+    (bytes) => ended("answered", bytes),
     (error) => {
       isLost ||= mayStillRun(stage, error);
       ended("failed");

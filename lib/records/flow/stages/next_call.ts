@@ -4,14 +4,13 @@ import type { ServedKind } from "../ports.ts";
 import { quote } from "../../../base/errors.ts";
 import { busyPauseMs } from "../../limits.ts";
 import type { StageSettings } from "../../pipeline/types.ts";
-import type { NextStep } from "./lane_retries.ts";
+import type { NextStep, RetryingStage } from "./lane_retries.ts";
 import type { CallQueue } from "./call_queue.ts";
 import type { Choice, StageService, Wanted } from "./stage_service.ts";
-import type { StageScope } from "./stage_scope.ts";
 import { withinRate } from "./within_rate.ts";
 
 export interface CallingLane<Kind extends ServedKind> {
-  readonly stage: StageScope;
+  readonly stage: RetryingStage;
   readonly settings: StageSettings;
   readonly service: StageService<Kind>;
   readonly batch: LaneBatch;
@@ -55,7 +54,9 @@ export function nextCall<Kind extends ServedKind>(
   if (stage.rate) {
     const nowMs = stage.run.context.ports.clock.monotonicMs();
     count = withinRate(stage, batch, positions.subarray(0, count), nowMs);
-    if (count === 0) return { kind: "busy", ms: stage.rate.waitMs(nowMs) };
+    if (count === 0) {
+      return { kind: "busy", ms: stage.rate.waitMs(nowMs, stage.unfinished) };
+    }
   }
   for (let n = 1; accepts && n < count; n++) {
     if (!accepts(typeAt(batch, positions[n]!))) count = n;

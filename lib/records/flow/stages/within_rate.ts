@@ -1,4 +1,7 @@
 /** Applies the `rate` of a stage to its calls. */
+import { cachedRecordsIn } from "../../../../proto/lookup_result_view.ts";
+import { log } from "../../../base/log.ts";
+import { RateShare } from "../../rate/rate_share.ts";
 import { StageRate } from "../../rate/stage_rate.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { StageScope } from "./stage_scope.ts";
@@ -19,10 +22,32 @@ export function withinRate(
   return over < 0 ? positions.length : over;
 }
 
+/** Returns the function that tells the stage's rate how a call has ended. Undefined without a rate. */
+export function beginRated(
+  { rate, settings, run }: StageScope,
+  startMs: number,
+): ((answer: Uint8Array | undefined) => void) | undefined {
+  if (!rate) return undefined;
+  const end = rate.beginCall(startMs);
+  return (answer) => {
+    const cached = answer && settings.kind === "lookup"
+      ? cachedRecordsIn(answer)
+      : 0;
+    end(run.context.ports.clock.monotonicMs(), cached);
+  };
+}
+
 /** The rate of a new version holds at once, also for the records in older versions. */
-export function adoptRate({ settings, counters }: StageScope): void {
-  if (settings.kind === "relay") return;
-  if (settings.rate === undefined) counters.rate = undefined;
-  else if (counters.rate) counters.rate.perSecond = settings.rate;
-  else counters.rate = new StageRate(settings.rate);
+export function adoptRate({ settings, counters, run }: StageScope): void {
+  const { kind, id: stageId, rate } = settings;
+  if (kind === "relay" || rate === counters.rate?.perSecond) return;
+  if (rate === undefined) {
+    counters.rate = undefined;
+    return;
+  }
+  const { rates, clock, warn = log.warn } = run.context.ports;
+  const named = { pipelineId: run.pipeline.id, stageId, rate };
+  const share = rates && new RateShare(named, { rates, clock, warn });
+  if (counters.rate) counters.rate.change(rate, share);
+  else counters.rate = new StageRate(rate, share);
 }

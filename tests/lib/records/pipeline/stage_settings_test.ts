@@ -156,3 +156,16 @@ Deno.test("stageSettings() requires a service", () => {
     ]);
   }
 });
+
+Deno.test("stageSettings() refuses a rate out of range, and on a source", () => {
+  assertEquals(
+    settings(stage("t", "sink", { rate: Math.fround(0.001) }))!.rate,
+    0.001,
+  );
+  for (const rate of [-1, NaN, Infinity, 0.0001]) {
+    assertEquals(faultsOf(stage("t", "sink", { rate })), [
+      `stages[0].rate: must be from 0.001 to 10000000 records a second, or 0 for no limit, found ${rate}`,
+    ]);
+  }
+  assertEquals(faultsOf(stage("t", "source", { rate: 1 })).length, 1);
+});

@@ -143,6 +143,6 @@ Deno.test("StageRate limits only while records wait for it", () => {
   const rate = new StageRate(1);
   rate.spend(1, 0);
   assertEquals(rate.isLimiting(1), false);
-  rate.waitMs(1);
+  rate.waitMs(1, 1);
   assertEquals([rate.isLimiting(1_000), rate.isLimiting(5_000)], [true, false]);
 });
