@@ -109,6 +109,8 @@ export const catalogRowsMax = 100_000;
 
 /** Records that `check-service` takes from a file of samples, and from a source. */
 export const checkSamplesMax = 20;
+/** `check-service` tries a stated batch size up to this one. A larger batch needs `--full-batch`. */
+export const checkSmallBatchRecords = 32;
 /** The largest batch of `check-service`, if a service states a larger one. */
 export const checkBatchRecordsMax = 10_000;
 export const checkBatchBytesMax = 1024 * 1024;

@@ -29,6 +29,10 @@ export const serviceCommands: readonly Command[] = [
         name: "allow-writes",
         help: "write samples to a sink, and acknowledge a record of a source",
       },
+      {
+        name: "full-batch",
+        help: "also send the largest batch that a router would send",
+      },
       { name: "name", value: "NAME", help: "its transform_id, or the like" },
       {
         name: "file",

@@ -19,6 +19,7 @@ import {
   TransformStatus,
 } from "../../../proto/messages/transform.ts";
 import {
+  failedCall,
   failureText,
   type Finding,
   ok,
@@ -32,6 +33,7 @@ export interface Result {
   readonly id: RecordId | undefined;
   /** Why the service did not take the record. */
   readonly refusal?: string | undefined;
+  readonly hasTimedOut?: boolean;
   readonly fault?: string | undefined;
   readonly outputs?: readonly Record[];
 }
@@ -69,8 +71,9 @@ export function lookupResult(result: LookupResponse): Result {
   if (result.notTried) return { id, refusal: heldBack };
   switch (status) {
     case LookupStatus.Error:
-    case LookupStatus.Timeout:
       return { id, refusal: result.errorMessage };
+    case LookupStatus.Timeout:
+      return { id, refusal: result.errorMessage, hasTimedOut: true };
     case LookupStatus.Found:
       return Object.values(result.lookupData).every(isUtf8) ? { id } : {
         id,
@@ -126,6 +129,10 @@ export function judgeAnswer(
   if (results.every(({ refusal }) => refusal !== undefined)) {
     const { refusal } = results.find((it) => it.refusal !== heldBack) ?? {};
     const reason = quote(refusal ?? heldBack);
+    if (results.some(({ hasTimedOut }) => hasTimedOut)) {
+      const text = `It answers TIMEOUT, and took no sample: ${reason}.`;
+      return [...found, wrong("results", text)];
+    }
     const text = `It refused each sample: ${reason}. ${sampleAdvice}`;
     return [...found, unchecked("results", text)];
   }
@@ -159,9 +166,8 @@ export function judgeVariant(
 ): Finding {
   const refused = mayRefuse ? unchecked : wrong;
   if (answer instanceof ConveyorError) {
-    const isBusy = answer.code === Code.DeadlineExceeded ||
-      answer.retryDelayMs !== undefined;
-    return isBusy
+    if (answer.code === Code.DeadlineExceeded) return failedCall(check, answer);
+    return answer.retryDelayMs !== undefined
       ? unchecked(check, failureText(answer))
       : refused(check, `${failed} ${failureText(answer)}`);
   }

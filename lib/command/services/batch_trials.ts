@@ -11,6 +11,7 @@ import {
 import {
   checkBatchBytesMax,
   checkBatchRecordsMax,
+  checkSmallBatchRecords,
 } from "../../../clients/limits.ts";
 import {
   judgeAnswer,
@@ -38,6 +39,7 @@ import {
   knock,
   numbered,
   stated,
+  streamFault,
   type Trial,
 } from "./trial.ts";
 
@@ -72,7 +74,9 @@ export async function tryTransform(trial: Trial): Promise<Finding[]> {
     },
   });
   if (found.length > 0 || !can) return found;
-  return [wrong("methods", "It has GetCapabilities, but no ProcessBatch.")];
+  const fault = await streamFault(trial, "transform") ??
+    "It has GetCapabilities, but no ProcessBatch.";
+  return [wrong("methods", fault)];
 }
 
 export async function tryLookup(trial: Trial): Promise<Finding[]> {
@@ -168,31 +172,40 @@ async function tryBatches(
   }
   const found = judgeAnswer(first, results);
   if (found.some((each) => each.check === "ids" && isWrong(each))) return found;
-  const variants: Variant[] = [{
-    check: "64-bit numbers",
-    sent: batchOf(largeNumbers.slice(-first.length)),
-    passed: "It keeps all 64 bits of a sequence number.",
-    failed: "It fails with large sequence numbers.",
-    mayRefuse: isSink,
-  }];
-  if (limit !== undefined && !isSink) {
-    const size = Math.min(limit || batchRecords, checkBatchRecordsMax);
-    const sent = batchOf(numbersFrom(count + 1, size));
-    const claim = `It states ${
-      limit ? `a max_batch_size of ${limit}` : "no max_batch_size"
-    }`;
-    variants.push({
+  const tryVariant = async (variant: Variant): Promise<Finding> =>
+    judgeVariant(variant, await send(variant.sent), results);
+  found.push(
+    await tryVariant({
+      check: "64-bit numbers",
+      sent: batchOf(largeNumbers.slice(-first.length)),
+      passed: "It keeps all 64 bits of a sequence number.",
+      failed: "It fails with large sequence numbers.",
+      mayRefuse: isSink,
+    }),
+  );
+  if (limit === undefined || isSink) return found;
+  const size = Math.min(limit || batchRecords, checkBatchRecordsMax);
+  const sent = batchOf(numbersFrom(count + 1, size));
+  const claim = `It states ${
+    limit ? `a max_batch_size of ${limit}` : "no max_batch_size"
+  }`;
+  // Each record can cost the user money.
+  if (
+    sent.length > checkSmallBatchRecords && !trial.flags.isSet("full-batch")
+  ) {
+    const text =
+      `${claim}, and takes ${first.length} records. --full-batch tries ${sent.length}.`;
+    return found.concat(ok("batch size", text));
+  }
+  return found.concat(
+    await tryVariant({
       check: "batch size",
       sent,
       passed: `${claim}, and takes ${sent.length} records.`,
       failed: `${claim}, but does not take ${sent.length} records.`,
       mayRefuse: false,
-    });
-  }
-  for (const variant of variants) {
-    found.push(judgeVariant(variant, await send(variant.sent), results));
-  }
-  return found;
+    }),
+  );
 }
 
 function numbersFrom(first: number, count: number): bigint[] {

@@ -23,7 +23,7 @@ import {
   wrong,
 } from "./finding.ts";
 import { trySource } from "./source_trial.ts";
-import { ask, readSamples, stated, type Trial } from "./trial.ts";
+import { ask, readSamples, stated, streamFault, type Trial } from "./trial.ts";
 
 const roles = {
   transform: [transformService, tryTransform],
@@ -96,7 +96,8 @@ async function tryService(trial: Trial): Promise<Row[]> {
       ? `It is no ${named}. Without --role, this command finds its roles.`
       : "It has no ProcessBatch, BatchLookup, Lookup, WriteBatch or PullRecords. " +
         "Check the port, and that the server adds its service.";
-    return [health, wrong("role", text)].map(ofService);
+    const fault = await streamFault(trial, named) ?? text;
+    return [health, wrong("role", fault)].map(ofService);
   }
   // A proxy or a check of tokens refuses the calls of all roles alike.
   const isShut = rows.length > 1 &&

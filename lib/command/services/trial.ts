@@ -12,7 +12,8 @@ import type { Transport } from "../../net/transport.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { type Method, rawMethod } from "../../../proto/service.ts";
-import { checkSamplesMax } from "../../../clients/limits.ts";
+import { sinkService, transformService } from "../../../proto/services.ts";
+import { checkPullWaitMs, checkSamplesMax } from "../../../clients/limits.ts";
 import type { Call } from "../command.ts";
 import { readRecords, recordMaker } from "../records/record_input.ts";
 
@@ -51,6 +52,41 @@ export function knock(
   method: Method<unknown, unknown, "unary">,
 ): Promise<Uint8Array | ConveyorError> {
   return ask(trial, rawMethod(method), Uint8Array.of(0xff));
+}
+
+/** The methods that no router calls, and those that it calls in their place. */
+const streams = [
+  {
+    role: "transform",
+    method: rawMethod(transformService.methods.processStream),
+    unused: "ProcessStream",
+    used: "ProcessBatch",
+  },
+  {
+    role: "sink",
+    method: rawMethod(sinkService.methods.writeStream),
+    unused: "WriteStream",
+    used: "WriteBatch",
+  },
+] as const;
+
+/** For a service without the batch method of a role, or of any role. Sends no record. Undefined if it has no stream either. */
+export async function streamFault(
+  { transport }: Trial,
+  wanted: string | undefined,
+): Promise<string | undefined> {
+  for (const { role, method, unused, used } of streams) {
+    if (wanted !== undefined && wanted !== role) continue;
+    const answers = transport.stream(method, ReadableStream.from([]), {
+      timeoutMs: checkPullWaitMs,
+    });
+    try {
+      for await (const _ of answers) break;
+    } catch (error) {
+      if (hasCode(error, Code.Unimplemented, Code.Unavailable)) continue;
+    }
+    return `It has ${unused}, but no ${used}. The router never calls ${unused}, so implement ${used}.`;
+  }
 }
 
 export function isMissing(answer: unknown): boolean {

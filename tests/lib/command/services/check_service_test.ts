@@ -195,6 +195,27 @@ const mistakes: readonly (readonly [said: string, Service])[] = [
         check: ({ service }) => ({ status: service ? 2 : 1 }),
       }),
   ],
+  ["never calls WriteStream", sink({ async *writeStream() {} })],
+  [
+    "never calls ProcessStream",
+    (it) => it.add(transformService, { async *processStream() {} }),
+  ],
+  [
+    "never calls ProcessStream",
+    (it) =>
+      it.add(transformService, {
+        getCapabilities: () => ({}),
+        async *processStream() {},
+      }),
+  ],
+  ["It answers TIMEOUT", lookupOf({ status: LookupStatus.Timeout })],
+  [
+    "raise --timeout-ms",
+    transform((it) => {
+      if (it.id!.sequenceNumber < 2n ** 32n) return kept(it);
+      throw new ConveyorError(Code.DeadlineExceeded, "too slow");
+    }),
+  ],
   ["Check the port", (it) => it.add(healthService, {})],
   [
     "This is a router",
@@ -204,10 +225,24 @@ const mistakes: readonly (readonly [said: string, Service])[] = [
 
 Deno.test("check-service names each planted mistake, and no other", async () => {
   for (const [said, service] of mistakes) {
-    const { code, wrong } = await checked(service, "--allow-writes");
+    const { code, wrong } = await checked(
+      service,
+      "--allow-writes --full-batch",
+    );
     assertEquals([code, wrong.length], [1, 1], `${said}: ${wrong}`);
     assertStringIncludes(wrong[0]!, said);
   }
+});
+
+Deno.test("check-service sends a large batch only with --full-batch", async () => {
+  const sent = async (states: number, flags = ""): Promise<number> => {
+    let count = 0;
+    const counting = transform((it) => (count++, kept(it)), { states });
+    assertEquals((await checked(counting, flags)).code, 0);
+    return count;
+  };
+  assertEquals([await sent(0), await sent(512), await sent(8)], [6, 6, 14]);
+  assertEquals(await sent(0, "--full-batch"), 506);
 });
 
 const oddities: { readonly [name: string]: Service } = {
