@@ -41,6 +41,8 @@ export interface CursorReadParts {
   readonly earlier?: CursorRead | undefined;
   /** A cursor before the stored one. The read begins there, and stores no cursor. */
   readonly from?: string | undefined;
+  /** True if no other process reads the partition, and no restore can happen while this process runs. @default false */
+  readonly isAlone?: boolean | undefined;
   /** @default that of the system */
   readonly scheduler?: Scheduler;
 }
@@ -60,6 +62,8 @@ export class CursorRead {
   #saved: SavedCursor;
   /** What earlier reads had stored when this one started. */
   readonly #before: SavedCursor | undefined;
+  /** True if this process has made all reads of the partition, so that no restore has hidden any. */
+  #knowsAllReads = false;
   #isReserved = false;
   #saving: Promise<void> | undefined;
   /** Set while the cluster stores no cursor. Resolves when it does again. */
@@ -90,10 +94,14 @@ export class CursorRead {
     const latest = await store.load(sourceId, partition);
     const epoch = await store.epoch(sourceId, partition);
     const cursor = latest?.epoch === epoch ? latest.cursor : undefined;
-    const reserved = latest
+    const knowsAllReads = parts.isAlone === true &&
+      (earlier ? earlier.#knowsAllReads : latest === undefined);
+    const reserved = latest && !knowsAllReads
       ? numberAfter(latest.reserved, systemClock.nowMs())
-      : firstNumber;
-    return new CursorRead(parts, { cursor, reserved, epoch }, latest);
+      : latest?.reserved ?? firstNumber;
+    const read = new CursorRead(parts, { cursor, reserved, epoch }, latest);
+    read.#knowsAllReads = knowsAllReads;
+    return read;
   }
 
   /** True if an operator has ever reset the partition. */

@@ -38,6 +38,8 @@ export interface SourceParts extends Admission {
   readonly gaps: SourceGaps;
   readonly log: Log;
   readonly backlog: Backlog;
+  /** As in CursorReadParts. */
+  readonly isAlone?: boolean;
   readonly types?: PipelineTypes | undefined;
 }
 
@@ -114,11 +116,11 @@ export class SourceReads {
     request: Request,
     signal: AbortSignal,
   ): Promise<void> {
-    const { store, gaps, log } = this.#parts;
+    const { store, gaps, log, isAlone } = this.#parts;
     const report = (reason: unknown): void =>
       log.warn("Cannot save the cursor of a source", { reason });
     const { partition, from } = request, earlier = this.#latest.get(partition);
-    const parts = { ...request, source, store, report, earlier };
+    const parts = { ...request, source, store, report, earlier, isAlone };
     const read = await CursorRead.start(parts);
     if (signal.aborted) return;
     this.#latest.set(partition, read);
