@@ -17,12 +17,14 @@ import type { Schema } from "./message_codec.ts";
 import {
   noBytes,
   type PartOutput,
+  type Reached,
   type RowEnd,
   type RowOutput,
 } from "./row.ts";
 
 export interface BinaryInput {
   readonly size: number;
+  readonly reached?: Reached;
   /** Returns fewer bytes only at the end of the file. The reader may keep them. */
   readAt(byte: number, length: number): Uint8Array | Promise<Uint8Array>;
 }

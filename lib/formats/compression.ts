@@ -3,7 +3,7 @@ import { messageOf } from "../base/errors.ts";
 import { nextTurn } from "../base/pause.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { type Compression, DamagedFile } from "./format.ts";
-import { readChunkBytes, zstdFrameBytes } from "./limits.ts";
+import { readChunkBytes, zstdFrameBytes, zstdStepBytes } from "./limits.ts";
 
 /** The number of bytes that `compressionOf` needs. */
 export const magicBytes = 4;
@@ -41,17 +41,31 @@ async function zstdFrames(bytes: Uint8Array): Promise<Uint8Array> {
   }
 }
 
-/** Throws DamagedFile, also if the data is cut off. */
+export interface Packing {
+  /** The stored bytes for each byte of the content so far. Zero while that is not known. */
+  ratio: number;
+}
+
+/** Keeps `packing` up to date. Throws DamagedFile, also if the data is cut off. */
 export async function* decompressed(
   chunks: AsyncIterable<Uint8Array>,
   compression: Compression,
+  packing: Packing = { ratio: 0 },
 ): AsyncGenerator<Uint8Array> {
-  if (compression === "gzip") return yield* gunzipped(chunks);
+  packing.ratio = 0;
+  if (compression === "gzip") return yield* gunzipped(chunks, packing);
   using decoder = (await import("./zstd.ts")).zstdDecoder();
+  let taken = 0, made = 0;
   for await (const packed of chunks) {
-    for (const chunk of decoder.push(packed)) {
-      yield chunk.slice();
-      await nextTurn();
+    for (let at = 0; at < packed.length; at += zstdStepBytes) {
+      const step = packed.subarray(at, at + zstdStepBytes), before = made;
+      for (const chunk of decoder.push(step)) {
+        made += chunk.length;
+        yield chunk.slice();
+        await nextTurn();
+      }
+      taken += step.length;
+      if (made > before) packing.ratio = taken / made;
     }
   }
   decoder.finish();
@@ -59,16 +73,23 @@ export async function* decompressed(
 
 async function* gunzipped(
   chunks: AsyncIterable<Uint8Array>,
+  packing: Packing,
 ): AsyncGenerator<Uint8Array> {
   const { pipeline, Readable } = await import("node:stream");
   const { createGunzip } = await import("node:zlib");
   try {
     // Unlike DecompressionStream, zlib reads files with several members, as log shippers write them.
-    yield* pipeline(
+    const gunzip = pipeline(
       Readable.from(chunks, { objectMode: false }),
       createGunzip({ chunkSize: readChunkBytes }),
       () => {},
     );
+    let made = 0;
+    for await (const chunk of gunzip) {
+      made += chunk.length;
+      packing.ratio = gunzip.bytesWritten / (made + gunzip.readableLength);
+      yield chunk;
+    }
   } catch (error) {
     if (!String(Object(error).code).startsWith("Z_")) throw error;
     throw new DamagedFile(`the gzip data is damaged: ${messageOf(error)}`);

@@ -3,7 +3,7 @@
  * recent chunks stay in memory for that, because a compressed file must otherwise be unpacked from its start.
  */
 import { Buffer } from "node:buffer";
-import { decompressed } from "./compression.ts";
+import { decompressed, type Packing } from "./compression.ts";
 import type { Compression } from "./format.ts";
 import { keptContentBytesMax } from "./limits.ts";
 
@@ -16,6 +16,7 @@ export interface Chunk {
 }
 
 export class ContentChunks implements AsyncDisposable {
+  readonly packing: Packing = { ratio: 1 };
   readonly #readAt: ReadAt;
   readonly #compression: Compression | undefined;
   readonly #firstBytesMin: number;
@@ -67,7 +68,7 @@ export class ContentChunks implements AsyncDisposable {
     compression: Compression,
   ): Promise<Chunk | undefined> {
     this.#unpacked ??= withLargeFirst(
-      decompressed(this.#packed(), compression),
+      decompressed(this.#packed(), compression, this.packing),
       this.#firstBytesMin,
     );
     for (;;) {

@@ -131,3 +131,5 @@ export const keptHeaderCharsMax = 16 * 1024;
 
 /** A Parquet file remembers the types of so many columns that only the files before it had. */
 export const goneColumnsMax = 100;
+/** Bytes of zstd that are unpacked at a time. After each step, a run knows how well its input is compressed. */
+export const zstdStepBytes = 16 * 1024;

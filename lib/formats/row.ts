@@ -98,6 +98,9 @@ export interface PartOutput extends RowOutput {
   readonly warn: Log["warn"];
 }
 
+/** Learns that the rows so far take about so many bytes of the stored file. A reader can have fetched far more. */
+export type Reached = (byte: number) => void;
+
 /** A row of CSV whose quote is still open at the end of a line. */
 export interface OpenQuote {
   /** The position of the row. */

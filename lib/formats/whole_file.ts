@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { compressionOf, magicBytes } from "./compression.ts";
 import { ContentChunks, type ReadAt } from "./content_chunks.ts";
+import type { Reached } from "./row.ts";
 import type { RowReader } from "./row_reader.ts";
 
 export type { ReadAt };
@@ -16,6 +17,7 @@ const mayBeMagic = /^(..|28b5(2f)?|5.2a(4d)?)$/;
 export async function* readWholeFile(
   reader: RowReader,
   readAt: ReadAt,
+  reached?: Reached,
 ): AsyncGenerator<void> {
   let bytes = await readAt(0);
   // A pipe can deliver the bytes that announce a compression one by one. Text need not wait for them.
@@ -32,15 +34,18 @@ export async function* readWholeFile(
     compressionOf(bytes),
     reader.firstBytesMin,
   );
+  const report = () => reached?.(reader.nextByte * content.packing.ratio);
   for (;;) {
     const byte = reader.nextByte;
     const chunk = await content.at(byte, reader.keptByte);
+    report();
     if (chunk === undefined) {
       yield reader.finish();
+      report();
       if (reader.nextByte >= byte) return;
     } else {
       if (byte === 0) reader.requireText(chunk.bytes);
-      yield* reader.steps(chunk.bytes, chunk.start);
+      for (const _ of reader.steps(chunk.bytes, chunk.start)) yield report();
     }
   }
 }

@@ -6,7 +6,7 @@ import { RecordView } from "../../proto/record_view.ts";
 import { sourceService } from "../../proto/services.ts";
 import { asConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
-import { pause } from "../base/pause.ts";
+import { inTime, pause } from "../base/pause.ts";
 import { systemRandom } from "../base/random.ts";
 import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
 import { systemScheduler } from "../base/scheduler.ts";
@@ -21,6 +21,7 @@ import type { AddressedSource } from "../records/pull/service_pulls.ts";
 import type { PullChannels } from "../records/pull/source_pull.ts";
 import { emptyStreamMs, quietStreamMs } from "../hosting/addresses/limits.ts";
 import type { StartedRecords } from "../router/start_records.ts";
+import { onceCommitMs } from "./limits.ts";
 
 const { pullRecords } = sourceService.methods;
 const view = new RecordView();
@@ -89,10 +90,15 @@ export class AddressToEnd {
         ports,
         this.#signals,
       );
-      const failure = await attempt.run().then(
+      const ended = attempt.run().then(
         () => undefined,
         (error) => failureOf(asConveyorError(error)),
       );
+      const done = ended.then(() => true);
+      while (!await inTime(onceCommitMs, done)) {
+        await flow.commitOffsets(sourceId);
+      }
+      const failure = await ended;
       attempt.close();
       await flow.commitOffsets(sourceId);
       this.#attempt = undefined;

@@ -6,3 +6,13 @@ export const onceLookMs = 100;
 export const onceQuickLookMs = 5;
 /** `once` gives up after this time without progress, if a stage needs a repair. */
 export const lastingTroubleMs = 1_000;
+/** With a data directory, a stage waits when it is this much work ahead of a slower stage. A kill repeats that work. */
+export const workAheadMs = 3_000;
+/** Work after which the pace of a stage or of a run counts as known. */
+export const paceKnownMs = 1_000;
+/** After a signal, a stage with more work than this finishes only its calls in flight. */
+export const stopBacklogMs = 7_000;
+/** Time between two commits of the offsets of a source with an address. A kill repeats the records of this time. */
+export const onceCommitMs = 1_000;
+/** The time left follows from the pace of at most this time. */
+export const paceWindowMs = 300_000;

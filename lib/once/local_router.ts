@@ -112,7 +112,7 @@ export class LocalRouter implements AsyncDisposable {
           workers,
           instances,
           unchecked: [],
-          shares: new Map(),
+          expected: new Map(),
           written: new Map(),
         },
       };

@@ -21,6 +21,7 @@ import { AddressToEnd } from "./address_to_end.ts";
 import type { IterableSource } from "./iterable_source.ts";
 import type { LocalRouter } from "./local_router.ts";
 import { SourceToEnd } from "./source_to_end.ts";
+import { StageHolds } from "./stage_holds.ts";
 import { isLasting, Stall, type Trouble } from "./stall.ts";
 import { retryWaitingTables } from "./waiting_tables.ts";
 
@@ -34,8 +35,10 @@ export interface OnceCounts {
 
 export interface OnceProgress {
   readonly counts: OnceCounts;
-  /** The share of the input that is read, from 0 to 1. Undefined unless each source knows its size. */
-  readonly share?: number | undefined;
+  /** The records of the sources that need no more work. */
+  readonly settled: number;
+  /** About how many records the run has in all. Undefined unless each source knows its size, or is read. */
+  readonly total?: number | undefined;
   readonly trouble?: Trouble | undefined;
 }
 
@@ -44,6 +47,8 @@ export interface OnceOptions {
   readonly waitMs: number;
   /** True if a server may stay away only after a record was written. Before that, its address is likely wrong. */
   readonly needsServers?: boolean | undefined;
+  /** Set if the next run goes on where this one ends. */
+  readonly dataDir?: string | undefined;
   /** Stops the reading. The records in flight get some time to settle. */
   readonly signal: AbortSignal;
   /** Called several times a second. */
@@ -58,6 +63,7 @@ export class OnceRun {
   readonly #router: LocalRouter;
   readonly #pipeline: CompiledPipeline;
   readonly #options: OnceOptions;
+  readonly #holds: StageHolds;
   readonly #draining = new AbortController();
   readonly #closing = new AbortController();
   /** By stage id. */
@@ -71,6 +77,7 @@ export class OnceRun {
     this.#router = router;
     this.#pipeline = pipeline;
     this.#options = options;
+    this.#holds = new StageHolds(pipeline.stages);
   }
 
   /** By stage id. */
@@ -161,7 +168,8 @@ export class OnceRun {
    * dead letters.
    */
   async watch(work: Promise<unknown>): Promise<void> {
-    const { waitMs, needsServers, signal, progress } = this.#options;
+    const { waitMs, needsServers, dataDir, signal, progress } = this.#options;
+    const { flow } = this.#router.records;
     const stall = new Stall(waitMs), atStart = new Stall(lastingTroubleMs);
     const done = work.then(() => true);
     try {
@@ -170,27 +178,53 @@ export class OnceRun {
         this.#router.failed.throwIfAborted();
         if (signal.aborted) throw interrupted();
         const troubles = this.#troubles(), nowMs = systemClock.monotonicMs();
-        const last = stall.observe(nowMs - lastMs, this.#progress(), troubles);
+        const last = stall.observe(
+          nowMs - lastMs,
+          this.#progress(),
+          troubles,
+          this.#callMs(),
+        );
         if (last) throw errorOf(last, waitMs);
         const first = needsServers && this.counts.written === 0 &&
           atStart.observe(nowMs - lastMs, this.#progress(), troubles);
         if (first) throw errorOf(first, lastingTroubleMs);
+        this.#holds.observe(nowMs - lastMs, this.reports);
+        if (dataDir !== undefined) {
+          flow.holdStages(this.#pipeline.id, this.#holds.whileRunning());
+        }
         lastMs = nowMs;
         progress({
           counts: this.counts,
-          share: this.#share(),
+          settled: this.#settled(),
+          total: this.#total(),
           trouble: troubles[0],
         });
       }
     } finally {
       this.#draining.abort();
-      this.#router.records.flow.endLingering();
-      const ended = done.catch(() => {});
-      const canDrain = signal.aborted && this.#troubles().length === 0;
-      if (!this.#router.failed.aborted) {
-        await inTime(canDrain ? drainTimeoutMs : lastingTroubleMs, ended);
-      }
-      this.#closing.abort();
+      flow.endLingering();
+      await this.#stop(done.catch(() => true));
+    }
+  }
+
+  /** Lets the records in flight settle, except those that wait for a slow stage. Their sources still have them. */
+  async #stop(ended: Promise<boolean>): Promise<void> {
+    const { records: { flow }, failed } = this.#router, { id } = this.#pipeline;
+    const canDrain = this.#options.signal.aborted &&
+      this.#troubles().length === 0;
+    const limitMs = canDrain ? drainTimeoutMs : lastingTroubleMs;
+    const endMs = systemClock.monotonicMs() + limitMs + 2 * this.#callMs();
+    while (!failed.aborted && systemClock.monotonicMs() < endMs) {
+      const held = this.#holds.whileStopping();
+      flow.holdStages(id, held);
+      if (await inTime(onceLookMs, ended)) break;
+      if (held.size > 0 && flow.isAtRest(id)) break;
+      this.#holds.observe(onceLookMs, this.reports);
+    }
+    this.#closing.abort();
+    if (failed.aborted) return;
+    for (const { sourceId } of this.#router.records.addressedSources()) {
+      await flow.commitOffsets(sourceId);
     }
   }
 
@@ -217,15 +251,27 @@ export class OnceRun {
     this.#router.records.flow.endLingering();
   }
 
-  /** Sources read side by side, so the slowest one counts. */
-  #share(): number | undefined {
-    const { shares } = this.#router.records.host.local!;
-    const least = Math.min(
-      ...this.#pipeline.sources.map(({ id }) =>
-        isBufferReader(id) ? 1 : shares.get(id) ?? NaN
-      ),
-    );
-    return least <= 1 ? least : undefined;
+  /** A buffer settles each record a first time when it has stored it. */
+  #settled(): number {
+    const { accepted } = this.#router.records.flow.counters;
+    const isBuffered = this.#sources.keys().some(isBufferReader);
+    return isBuffered ? Math.max(0, accepted - this.counts.read) : accepted;
+  }
+
+  #total(): number | undefined {
+    const { expected } = this.#router.records.host.local!, { reports } = this;
+    let total = 0;
+    for (const [id, { isRead }] of this.#sources) {
+      if (isBufferReader(id)) continue;
+      const read = reports.get(id)?.processed ?? 0;
+      total += isRead ? read : Math.max(read, expected.get(id) ?? Infinity);
+    }
+    return total > 0 && total < Infinity ? total : undefined;
+  }
+
+  /** The usual duration of a call at the slowest stage. */
+  #callMs(): number {
+    return Math.max(0, ...this.reports.values().map((it) => it.avgLatencyMs));
   }
 
   #progress(): number {

@@ -33,11 +33,15 @@ export class Stall {
     this.#waitMs = waitMs;
   }
 
-  /** `progress` rises with each record that passes a stage. Returns the trouble that ends the run. */
+  /**
+   * `progress` rises with each record that passes a stage. A call of the slowest stage takes `callMs`.
+   * Returns the trouble that ends the run.
+   */
   observe(
     elapsedMs: number,
     progress: number,
     troubles: readonly Trouble[],
+    callMs = 0,
   ): Trouble | undefined {
     if (progress !== this.#progress) {
       this.#progress = progress;
@@ -48,6 +52,8 @@ export class Stall {
     if (troubles.length > 0) this.#troubledMs += elapsedMs;
     if (lasting) this.#lastingMs += elapsedMs;
     if (lasting && this.#lastingMs >= lastingTroubleMs) return lasting;
-    return this.#troubledMs > this.#waitMs ? lasting ?? troubles[0] : undefined;
+    // A trouble stays until the next answer, so the call after a failure needs time to end.
+    const patienceMs = this.#waitMs + 2 * callMs;
+    return this.#troubledMs > patienceMs ? lasting ?? troubles[0] : undefined;
   }
 }

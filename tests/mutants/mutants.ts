@@ -5,6 +5,7 @@
 import { connectorMutants } from "./connectors.ts";
 import { diskMutants } from "./disks.ts";
 import { editMutants } from "./edits.ts";
+import { resumeMutants } from "./resumes.ts";
 import { counterMutants } from "./counters.ts";
 import { handoverMutants } from "./handover.ts";
 import { keptMutants } from "./kept.ts";
@@ -36,6 +37,7 @@ export const mutants: readonly Mutant[] = [
   ...connectorMutants,
   ...mirrorMutants,
   ...counterMutants,
+  ...resumeMutants,
   ...wholeMutants,
   ...cutoverMutants,
   ...mysqlCutoverMutants,

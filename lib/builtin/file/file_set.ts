@@ -155,7 +155,10 @@ export class FileSet implements Disposable {
       );
       this.#untried = [...files.waiting.keys()].reverse();
       this.#stage.run?.input.expect(
-        files.waiting.values().reduce((sum, { size }) => sum + size, 0),
+        [
+          ...files.waiting.values(),
+          ...files.open.values().map((it) => it.found),
+        ].reduce((sum, { size }) => sum + size, 0),
       );
     }
     if (this.#lastReadMs > -Infinity) this.#secondReadMs ??= nowMs;

@@ -16,7 +16,6 @@ import { DamagedFile } from "../../formats/format.ts";
 import { binarySampleBytes, readChunkBytes } from "../../formats/limits.ts";
 import type { ReadRows } from "../../connector/contract.ts";
 import { FileRecords } from "../../connector/files/file_records.ts";
-import type { InputShare } from "../../connector/source/input_share.ts";
 import { ContentSum } from "./content_sum.ts";
 import { readAt } from "./disk.ts";
 import {
@@ -162,7 +161,7 @@ class OpenBinaryFile implements SourceFile {
     await this.#sum.extend(end, isUnread && !isReported);
     const { summed, sum } = this.#sum;
     this.bookmark = { ...before, ...times, summed, sum };
-    if (isReported) return;
+    if (isReported) return this.#settings.stage.run?.input.skip(size);
     this.bookmark = {
       ...this.bookmark,
       checksum,
@@ -210,7 +209,7 @@ class OpenBinaryFile implements SourceFile {
   async *#rows(others: string): AsyncGenerator<ReadRows> {
     const format = await binaryReader(this.#settings.name);
     const from = this.bookmark, records = this.#records();
-    const input = this.#input(this.size, this.#settings.stage.run?.input);
+    const input = { ...this.#input(this.size), reached: records.reached };
     const take = (): readonly ReadRows[] => {
       const { byte, line } = records.last ?? from;
       const checked = records.mustKeepFile ? 1 : from.checked;
@@ -260,15 +259,12 @@ class OpenBinaryFile implements SourceFile {
     });
   }
 
-  #input(size: number, share?: InputShare): BinaryInput {
+  #input(size: number): BinaryInput {
     return {
       size,
       // A resume can pass gigabytes without a row, and other stages share the thread.
       readAt: (byte, length) =>
-        nextTurn().then(() => {
-          share?.add(length);
-          return readAt(this.handle, byte, length);
-        }),
+        nextTurn().then(() => readAt(this.handle, byte, length)),
     };
   }
 }

@@ -319,10 +319,11 @@ export class OpenFile {
         this.isOverwritten = true;
         break;
       }
+      records.reached(start);
       if (!length) break;
-      this.#context.stage.run?.input.add(length);
       this.#check.add(buffer.subarray(0, length), start);
       for (const _ of reader.steps(buffer.subarray(0, length), start)) {
+        records.reached(reader.nextByte);
         if (records.isFull) yield* this.#take(others);
       }
     } while (this.#pass.reader.nextByte < size);
@@ -345,12 +346,8 @@ export class OpenFile {
     );
     const steps = readWholeFile(
       reader,
-      (byte) => {
-        this.#context.stage.run?.input.add(
-          Math.min(readChunkBytes, this.size - byte),
-        );
-        return readAt(this.handle, byte, readChunkBytes);
-      },
+      (byte) => readAt(this.handle, byte, readChunkBytes),
+      records.reached,
     );
     try {
       for await (const _ of steps) {

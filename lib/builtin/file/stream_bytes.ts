@@ -59,13 +59,16 @@ export async function openPipe(
 export class StreamBytes {
   /** Sees each chunk that `readAt` returns. */
   onRead: ((chunk: Uint8Array) => void) | undefined;
+  /** The bytes that have arrived for each byte of this stream. */
+  readonly ratio: () => number;
   readonly #read: Stream["read"];
   /** What `start` has read ahead. */
   #held: Uint8Array = new Uint8Array(0);
   #position = 0;
   #hasEnded = false;
 
-  constructor(read: Stream["read"]) {
+  constructor(read: Stream["read"], ratio = () => 1) {
+    this.ratio = ratio;
     this.#read = read;
   }
 
@@ -73,8 +76,10 @@ export class StreamBytes {
   async unpacked(packingsMax = streamPackingsMax): Promise<StreamBytes> {
     const compression = compressionOf(await this.start(magicBytes));
     if (!compression || packingsMax === 0) return this;
-    const chunks = decompressed(this.#chunks(), compression);
-    return new StreamBytes(async () => (await chunks.next()).value)
+    const packing = { ratio: 0 };
+    const chunks = decompressed(this.#chunks(), compression, packing);
+    const ratio = () => this.ratio() * packing.ratio;
+    return new StreamBytes(async () => (await chunks.next()).value, ratio)
       .unpacked(packingsMax - 1);
   }
 

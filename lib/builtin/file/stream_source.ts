@@ -10,6 +10,7 @@ import { binaryNameOf, binaryReader } from "../../formats/binary_format.ts";
 import { magicBytes } from "../../formats/compression.ts";
 import { JsonOutline } from "../../formats/json_outline.ts";
 import { keptContentBytesMax, readChunkBytes } from "../../formats/limits.ts";
+import type { Reached } from "../../formats/row.ts";
 import { RowReader } from "../../formats/row_reader.ts";
 import { readWholeFile } from "../../formats/whole_file.ts";
 import type {
@@ -107,11 +108,7 @@ export class StreamReader implements Reader {
       const { page, read } = stream, outline = new JsonOutline(encoding);
       let checksum = 0;
       if (number === 1 && !page?.next) input.expect(stream.size ?? 0);
-      const bytes = await new StreamBytes(async () => {
-        const chunk = await read();
-        input.add(chunk?.length ?? 0);
-        return chunk;
-      }).unpacked();
+      const bytes = await new StreamBytes(read).unpacked();
       if (page) {
         bytes.onRead = (chunk) => {
           checksum = crc32(chunk, checksum);
@@ -212,12 +209,17 @@ export class StreamReader implements Reader {
     }
     // A web page is refused also in place of a binary format.
     const format = streamFormat(start, stream, options);
+    const reached: Reached = (byte) => records.reached(byte * bytes.ratio());
     const steps = (binary
       ? (await binaryReader(binary))
-        .read(await bytes.seekable(stack), records, 0, { line: 0, options })
+        .read({ ...await bytes.seekable(stack), reached }, records, 0, {
+          line: 0,
+          options,
+        })
       : textSteps(
         new RowReader(events ?? format, options, events ?? records),
         bytes,
+        reached,
       ))[Symbol.asyncIterator]();
     stack.defer(() => void steps.return?.().catch(() => {}));
     try {
@@ -254,8 +256,9 @@ export function openStream(
 async function* textSteps(
   reader: RowReader,
   { readAt }: StreamBytes,
+  reached: Reached,
 ): AsyncGenerator<void> {
-  for await (const _ of readWholeFile(reader, readAt)) {
+  for await (const _ of readWholeFile(reader, readAt, reached)) {
     const { openQuote: open, nextByte } = reader;
     const isLong = open && nextByte - open.start > keptContentBytesMax;
     yield isLong && open.looksStray ? reader.dropQuote() : undefined;

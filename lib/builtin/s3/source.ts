@@ -87,7 +87,7 @@ function setReader(options: S3SourceOptions, stage: StageContext): Reader {
         bucket,
         options,
         signal,
-        rangeOf.bind(null, { bucket, signal, stage }),
+        rangeOf.bind(null, { bucket, signal }),
       );
     },
   };
@@ -342,6 +342,7 @@ async function* stepsOf(
     return yield* readWholeFile(
       new RowReader(format, options, records, from),
       (byte) => byte === 0 ? first : rangeOf(reading, object, byte),
+      records.reached,
     );
   }
   const readAt = (byte: number, length: number) =>
@@ -349,7 +350,7 @@ async function* stepsOf(
       ? first.subarray(byte, byte + length)
       : rangeOf(reading, object, byte, length);
   yield* (await binaryReader(name)).read(
-    { size, readAt },
+    { size, readAt, reached: records.reached },
     records,
     from.byte,
     { line: from.line, options },
@@ -358,7 +359,7 @@ async function* stepsOf(
 
 /** Each range is a request of its own, so backpressure keeps no download open. */
 async function rangeOf(
-  { bucket, signal, stage }: Pick<Reading, "bucket" | "signal" | "stage">,
+  { bucket, signal }: Pick<Reading, "bucket" | "signal">,
   { key, etag, size }: ListedObject,
   byte: number,
   lengthMax = objectRangeBytes,
@@ -386,7 +387,6 @@ async function rangeOf(
     throw new DamagedFile("the object is archived");
   }
   if (!answer.ok) throw fault(s3Error(answer));
-  stage.run?.input.add(length);
   return answer.body;
 }
 

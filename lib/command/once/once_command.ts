@@ -21,7 +21,11 @@ export async function onceCommand(
   await using stack = new AsyncDisposableStack();
   stack.use(trimWhenGrown(onceFrugalBytes));
   const prints = pipeline.plan.stages.some(({ facts }) => facts.prints);
-  const line = stack.use(new ProgressLine(prints)), borrowed: string[] = [];
+  // A program that reads the report may have joined both outputs.
+  const logs = !Deno.stderr.isTerminal() &&
+    (flags.text("output") ?? "table") === "table";
+  const line = stack.use(new ProgressLine(prints, logs ? note : undefined));
+  const borrowed: string[] = [];
   const signal = endSignal(call, stack, borrowed);
   const job = stack.use(new AsyncDisposableStack());
   const outcome = await runJob(pipeline, {

@@ -36,9 +36,7 @@ const replayModule = new URL("./once_replay.ts", import.meta.url);
 type Replay = typeof import("./once_replay.ts");
 
 export interface Job
-  extends
-    OnceOptions,
-    Pick<RunOnceOptions, "dataDir" | "replay" | "fromSource"> {
+  extends OnceOptions, Pick<RunOnceOptions, "replay" | "fromSource"> {
   readonly workers: ConnectorWorkers;
   readonly own?: OwnStages;
   readonly variables?: Variables | undefined;

@@ -1,33 +1,47 @@
 /**
  * The line that shows the progress of a run on a terminal:
  *
- *   [######--------------]  31 %  310,000 read, 95,000 a second, 7 s left
+ *   [######--------------]  31 %  310,000 done, 95,000 a second, 7 s left
  *
- * A pipe has no size, so its line has only the count and the rate.
+ * A pipe has no size, so its line has only the count and the rate. Without a terminal, a long run logs a line
+ * now and then.
  */
 import { systemClock } from "../../base/clock.ts";
 import { print } from "../../base/platform.ts";
 import type { OnceProgress } from "../../once/once_run.ts";
+import { type Forecast, Pace } from "../../once/pace.ts";
 
 const barCells = 20;
-/** Before this time, the start of the run would spoil the rate. */
-const steadyMs = 1_000;
-
-/** The progress at a time of the monotonic clock. */
-type Moment = OnceProgress & { readonly atMs: number };
+/** The pause before the first line in a log. Each pause is twice as long as the last, up to the maximum. */
+const logPauseMs = 10_000, logPauseMsMax = 60_000;
 
 /** The cursor stays at the start of the line. A text that can be shorter needs `clearLine` first. */
 export class ProgressLine implements Disposable {
-  #first: Moment | undefined;
+  readonly #pace = new Pace();
+  #pauseMs = logPauseMs;
+  #loggedMs: number | undefined;
 
-  constructor(readonly printsRecords: boolean) {}
+  /** `log` gets the lines in place of the terminal. */
+  constructor(
+    readonly printsRecords: boolean,
+    readonly log?: (line: string) => void,
+  ) {}
 
-  show(progress: OnceProgress): void {
+  show(now: OnceProgress, nowMs: number = systemClock.monotonicMs()): void {
     if (this.printsRecords && Deno.stdout.isTerminal()) return;
-    const now = { ...progress, atMs: systemClock.monotonicMs() };
-    if (now.counts.read > 0) this.#first ??= now;
-    // Wrapping is off meanwhile, because a carriage return goes back only one row.
-    clearLine(`\x1b[?7l${progressText(now, this.#first)}\x1b[?7h\r`);
+    this.#pace.observe(nowMs, now.settled);
+    const text = progressText(now, this.#pace.forecast(nowMs, now.total));
+    const percent = percentOf(now);
+    if (!this.log) {
+      // Wrapping is off meanwhile, because a carriage return goes back only one row.
+      return clearLine(`\x1b[?7l${barOf(percent)}${text}\x1b[?7h\r`);
+    }
+    if (nowMs - (this.#loggedMs ??= nowMs) < this.#pauseMs) return;
+    this.#loggedMs = nowMs;
+    this.#pauseMs = Math.min(2 * this.#pauseMs, logPauseMsMax);
+    this.log(
+      `Progress: ${percent === undefined ? "" : `${percent} %, `}${text}`,
+    );
   }
 
   [Symbol.dispose](): void {
@@ -39,32 +53,36 @@ export function clearLine(next = ""): void {
   if (Deno.stderr.isTerminal()) print("stderr", `\x1b[K${next}`);
 }
 
-/** `first` is the first moment with a record. */
-export function progressText(now: Moment, first = now): string {
-  const { counts: { read, filtered, refused }, share, trouble } = now;
-  const ms = now.atMs - first.atMs, isSteady = ms >= steadyMs && !trouble;
-  const gained = (share ?? 0) - (first.share ?? 0);
+function progressText(
+  now: OnceProgress,
+  forecast: Forecast | undefined,
+): string {
+  const { counts: { filtered, refused }, settled, total, trouble } = now;
   const parts = [
-    `${grouped(read)} read`,
+    `${grouped(settled)} done`,
     filtered > 0 && `${grouped(filtered)} filtered`,
     refused > 0 && `${grouped(refused)} refused`,
-    isSteady && share !== 1 &&
-    `${grouped((read - first.counts.read) * 1_000 / ms)} a second`,
-    isSteady && gained > 0 &&
-    (share === 1
-      ? "finishing"
-      : `${timeText((1 - share!) * ms / gained)} left`),
+    forecast && `${rateText(forecast.perSecond)} a second`,
+    forecast?.leftMs && `${timeText(forecast.leftMs)} left`,
+    settled === total && "finishing",
     trouble && `"${trouble.stageId}" waits`,
   ];
-  return (share === undefined ? "" : barOf(share)) +
-    parts.filter(Boolean).join(", ");
+  return parts.filter(Boolean).join(", ");
 }
 
-/** The run goes on after its last read, so the bar stops short of its end. */
-function barOf(share: number): string {
-  const percent = Math.min(99, Math.floor(100 * share));
+/** The run goes on after its last record, so it stops short of 100. */
+function percentOf({ settled, total }: OnceProgress): number | undefined {
+  return total && Math.min(99, Math.floor(100 * settled / total));
+}
+
+function barOf(percent: number | undefined): string {
+  if (percent === undefined) return "";
   const cells = "#".repeat(percent * barCells / 100).padEnd(barCells, "-");
   return `[${cells}] ${`${percent}`.padStart(3)} %  `;
+}
+
+function rateText(rate: number): string {
+  return rate < 10 ? rate.toPrecision(2) : grouped(rate);
 }
 
 function grouped(count: number): string {

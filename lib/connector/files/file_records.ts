@@ -22,6 +22,7 @@ import {
   type Part,
   type PartOutput,
   partWords,
+  type Reached,
   type RowEnd,
 } from "../../formats/row.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
@@ -62,6 +63,7 @@ interface RecordOptions {
 export class FileRecords implements PartOutput {
   /** True if data of the file is in no record. */
   mustKeepFile = false;
+  readonly reached: Reached;
   readonly #recordType: string;
   readonly #file: string;
   readonly #stage: StageContext;
@@ -107,6 +109,8 @@ export class FileRecords implements PartOutput {
     this.#options = options;
     this.#rows = new PendingRows(options.wantsBlocks ?? false);
     if (folder_columns !== false) this.#memberTypes = new FolderTypes();
+    const follow = stage.run?.input.file();
+    this.reached = (byte) => follow?.(byte, this.#rows.total);
     this.#file = file;
     this.#stage = stage;
     this.#readings = ReadingLog.of(stage.log, types);

@@ -48,6 +48,7 @@ export class PendingRows {
   /** The records that must come before the next line is tried. */
   #pause = 0;
   #count = 0;
+  #taken = 0;
   /** The numbers of a RowMark for each row. Later rows reuse the array. */
   #marks: number[] = [];
   #lastTaken: RowMark | undefined;
@@ -66,6 +67,11 @@ export class PendingRows {
     return this.#pause > 0 || this.#ready.length > 0
       ? undefined
       : this.#run?.rows;
+  }
+
+  /** The number of all rows so far, with those that were taken. */
+  get total(): number {
+    return this.#taken + this.#count;
   }
 
   get isFull(): boolean {
@@ -136,6 +142,7 @@ export class PendingRows {
     const all = this.#ready.splice(0);
     if (this.#batch?.count) all.push(this.#batch);
     this.#batch = undefined;
+    this.#taken += this.#count;
     let next = this.#count = 0;
     return all.map((batch) => {
       const from = next;

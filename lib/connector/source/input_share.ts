@@ -1,18 +1,25 @@
 // Pure: no I/O, no clock, no randomness.
-/** How much of its input a source has read, for the bar of a run. The unit is the source's own: bytes or rows. */
+/**
+ * Estimates the records of a run from the share of its input that a source has made into records. The unit of the
+ * input is the source's own: bytes or rows.
+ *
+ * A file has 10 MB, and an earlier run has read 4 MB. If the next 1 MB has 5,000 rows, this run has 30,000.
+ */
 
-/** A message between threads costs time, so a source tells its share at most this often. */
-const steps = 1_000;
-/** Beyond this share the total was wrong, as a stale estimate is. The share is then told as infinite. */
+/** A message between threads costs time, so a source tells only an estimate that has changed by this share. */
+const change = 0.002;
+/** Beyond this share the total was wrong, as a stale estimate is. The records are then told as infinite. */
 const overrun = 1.2;
 
 export class InputShare {
-  readonly #tell: (share: number) => void;
+  readonly #tell: (records: number) => void;
   #total = 0;
+  #skipped = 0;
   #done = 0;
-  #toldSteps = 0;
+  #records = 0;
+  #told = 0;
 
-  constructor(tell: (share: number) => void = () => {}) {
+  constructor(tell: (records: number) => void = () => {}) {
     this.#tell = tell;
   }
 
@@ -21,12 +28,29 @@ export class InputShare {
     this.#total ||= total;
   }
 
-  add(amount: number): void {
-    if (!this.#total || this.#toldSteps > steps) return;
-    const share = (this.#done += amount) / this.#total;
-    const now = share > overrun
-      ? Infinity
-      : Math.floor(steps * Math.min(1, share));
-    if (now > this.#toldSteps) this.#tell((this.#toldSteps = now) / steps);
+  /** Notes a part of the total that has no records for this run. */
+  skip(amount: number): void {
+    this.#skipped += amount;
+  }
+
+  /** Notes a part of the total that has become so many records. */
+  add(amount: number, records: number): void {
+    if (!this.#total) return;
+    this.#done += amount;
+    this.#records += records;
+    if (this.#done <= 0) return;
+    const share = this.#done / Math.max(0, this.#total - this.#skipped);
+    const now = share > overrun ? Infinity : Math.round(this.#records / share);
+    if (Math.abs(now / this.#told - 1) > change) this.#tell(this.#told = now);
+  }
+
+  /** Follows one file by its position and its records so far. The bytes before its first record are skipped. */
+  file(): (byte: number, records: number) => void {
+    let last = { byte: 0, records: 0 };
+    return (byte, records) => {
+      if (records === 0) this.skip(byte - last.byte);
+      else this.add(byte - last.byte, records - last.records);
+      last = { byte, records };
+    };
   }
 }

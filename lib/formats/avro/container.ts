@@ -191,6 +191,10 @@ async function* read(
     const { position } = file, before = rows;
     const { count, packed } = await file.next((bytes) => blockIn(bytes, sync));
     if ((rows += count) <= skipped && (count > 0 || rows < skipped)) continue;
+    const rowBytes = (file.position - position) / (count || 1);
+    const report = (row: number) =>
+      input.reached?.(position + (row - before) * rowBytes);
+    report(Math.max(before, skipped));
     let block: ByteReader;
     try {
       block = await checked(unpack(packed), count, readRow);
@@ -215,8 +219,9 @@ async function* read(
       }
       if (row <= skipped) payload.length = start;
       else endBinaryRow(out, row);
-      if (out.isFull) yield;
+      if (out.isFull) yield report(row);
     }
+    report(rows);
   }
 }
 

@@ -53,6 +53,10 @@ export async function* read(
   await out.describe?.(parquetDataType(schema.row, schema.leaves));
   const lines = ParquetLines.of(schema.row, schema.leaves);
   if (lines) out.offer?.(lines);
+  const total = groups.reduce((sum, { count }) => sum + count, 0);
+  const report = (rows: number) =>
+    input.reached?.(input.size * rows / (total || 1));
+  report(skipped);
   let before = 0;
   for (const [n, { at, count }] of groups.entries()) {
     if (count > 0 && before + count > skipped) {
@@ -65,7 +69,10 @@ export async function* read(
         done: Math.max(0, skipped - before),
       };
       try {
-        yield* rowsOf(group, await columnsOf(groupAt(at), schema, input), out);
+        const columns = await columnsOf(groupAt(at), schema, input);
+        for await (const _ of rowsOf(group, columns, out)) {
+          yield report(before + group.done);
+        }
       } catch (error) {
         if (!(error instanceof Misfit)) throw error;
         const fault = `the Parquet row group ${
@@ -80,6 +87,7 @@ export async function* read(
     }
     before += count;
   }
+  report(total);
 }
 
 export async function footerOf(input: BinaryInput): Promise<Uint8Array> {

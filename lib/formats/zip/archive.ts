@@ -17,6 +17,7 @@ import {
   zipMembersMax,
   zipRatioMax,
 } from "../limits.ts";
+import type { Reached } from "../row.ts";
 import { type Entry, yauzl, type ZipFile } from "./yauzl.ts";
 
 export interface Member
@@ -35,8 +36,18 @@ export class Archive {
   readonly members: readonly Member[];
   readonly #reader: WindowReader;
   readonly #zip: ZipFile;
+  readonly #reached: Reached | undefined;
+  /** The packed bytes of each member that are done, and their sum. */
+  readonly #passed = new Map<Member, number>();
+  #passedBytes = 0;
 
-  private constructor(reader: WindowReader, zip: ZipFile, members: Member[]) {
+  private constructor(
+    reader: WindowReader,
+    zip: ZipFile,
+    members: Member[],
+    reached: Reached | undefined,
+  ) {
+    this.#reached = reached;
     this.#reader = reader;
     this.#zip = zip;
     this.members = members;
@@ -55,7 +66,7 @@ export class Archive {
       );
     }
     const members = await membersOf(zip).catch((error) => reader.fail(error));
-    return new Archive(reader, zip, members);
+    return new Archive(reader, zip, members, input.reached);
   }
 
   /** Throws DamagedFile if these members are far larger than the `packedBytes` that hold them. */
@@ -82,8 +93,21 @@ export class Archive {
       look?.(chunk);
       if (isSmall) held.push(chunk);
     }
-    if (!isSmall) return yield* this.#unpacked(member);
-    if (held.length > 0) yield Buffer.concat(held);
+    const whole = held.length > 0 ? [Buffer.concat(held)] : [];
+    let size = 0;
+    for await (const chunk of isSmall ? whole : this.#unpacked(member)) {
+      yield chunk;
+      size += chunk.length;
+      this.pass(member, size / member.uncompressedSize);
+    }
+  }
+
+  /** Notes that a share of a member is read or left out, for the progress of a run. */
+  pass(member: Member, share = 1): void {
+    const bytes = share * member.compressedSize;
+    this.#passedBytes += bytes - (this.#passed.get(member) ?? 0);
+    this.#passed.set(member, bytes);
+    this.#reached?.(this.#passedBytes);
   }
 
   /** Holds a member in memory, for a format whose reader jumps around. Throws DamagedFile. */

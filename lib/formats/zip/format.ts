@@ -61,9 +61,15 @@ export const format: BinaryReader = {
     if (others && !reading.options.members) {
       out.warn('Members without data are left out: see "members"', { others });
     }
+    for (const each of archive.members) {
+      if (!chosen.has(each)) archive.pass(each);
+    }
     for (const [index, member] of archive.members.entries()) {
       const offset = index * zipMemberBytesMax, last = zipMemberBytesMax - 1;
-      if (!chosen.has(member) || skipped >= offset + last) continue;
+      if (!chosen.has(member) || skipped >= offset + last) {
+        archive.pass(member);
+        continue;
+      }
       const from = Math.max(0, skipped - offset);
       const inner = { ...reading, line: from > 0 ? reading.line : 0 };
       out.enter({ offset, member: member.name });
@@ -76,6 +82,7 @@ export const format: BinaryReader = {
         const end = { byte: last, line: 0, start: last, raw: noBytes };
         yield out.endRow(end, error.message);
       }
+      archive.pass(member);
     }
   },
 };

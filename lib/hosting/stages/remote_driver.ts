@@ -87,8 +87,8 @@ export interface LocalRun {
   /** A stored id, so it is set when the state is loaded. */
   reads: string | undefined;
   readonly run: Omit<StageRun, "input" | "wrote">;
-  /** By stage id: the share of its input that a source has read. */
-  readonly shares: Map<string, number>;
+  /** By stage id: about how many records a source has for this run. */
+  readonly expected: Map<string, number>;
   /** The rows of each table of a snapshot that each sink has written. */
   readonly written: Map<string, TableRows & { stageId: string }>;
   /** Gets the reason of each stage whose server did not answer its check. */
@@ -182,7 +182,7 @@ export class RemoteDriver implements Tenant {
       },
       outputClosed: () => host.local!.run.outputClosed(),
       awsKeys: (login) => host.local!.run.awsKeys(login),
-      hasRead: (share) => void host.local!.shares.set(stage.stageId, share),
+      expects: (count) => void host.local!.expected.set(stage.stageId, count),
       wrote: (table) => {
         const { written } = host.local!, { stageId } = stage;
         const key = JSON.stringify([stageId, table.schema, table.name]);

@@ -121,7 +121,7 @@ export class DriverHost implements DriverCalls {
           id: runId,
           outputClosed: () => this.#router.call("outputClosed", undefined),
           awsKeys: (login) => this.#router.call("awsKeys", login),
-          input: new InputShare((it) => this.#router.notify("hasRead", it)),
+          input: new InputShare((it) => this.#router.notify("expects", it)),
           wrote: ({ schema, name }, rows) =>
             this.#router.notify("wrote", { schema, name, rows }),
         },
@@ -402,6 +402,7 @@ export class DriverHost implements DriverCalls {
     }
     return this.#reads = new SourceReads(open, {
       store: routerCursors(this.#router),
+      isAlone: stage.run !== undefined,
       gaps: gapsOf(this.#router),
       log: stage.log,
       types: stage.types,

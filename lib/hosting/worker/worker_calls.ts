@@ -211,7 +211,7 @@ export interface RouterCalls {
   /** These four are for a StageRun. */
   outputClosed(): Promise<void>;
   awsKeys(login: UserLogin): Promise<DatedKeys>;
-  hasRead(share: number): void;
+  expects(records: number): void;
   wrote(written: TableRows): void;
   loadCursor(partition: number): Promise<SavedCursor | undefined>;
   epoch(partition: number): Promise<number>;

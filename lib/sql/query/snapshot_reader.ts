@@ -178,7 +178,7 @@ export class SnapshotReader implements Reader {
     const eventOf = (batch: BatchBuilder | Block): SourceEvent => {
       const first = sent + 1;
       sent += batch.count;
-      this.#stage.run?.input.add(batch.count);
+      this.#stage.run?.input.add(batch.count, batch.count);
       const cursorAfter = (i: number) => `snapshot:${run}:${first + i}`;
       return { kind: "records", batch, cursorAfter };
     };

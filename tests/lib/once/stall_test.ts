@@ -32,3 +32,9 @@ Deno.test("Stall knows an obstacle by its data, and not by the words of a server
   assertEquals(observe(quoted), undefined);
   assertEquals(observe(missing), missing);
 });
+
+Deno.test("Stall lets the call of a slow service end after a failure", () => {
+  const stall = new Stall(1_000);
+  assertEquals(stall.observe(6_000, 0, [away], 5_000), undefined);
+  assertEquals(stall.observe(6_000, 0, [away], 5_000), away);
+});

@@ -303,6 +303,24 @@ export class Flow implements AsyncDisposable {
     return this.#committer.commitOf(sourceId);
   }
 
+  /** These stages begin no new batch, and all others go on. */
+  holdStages(pipelineId: string, stageIds: ReadonlySet<string>): void {
+    for (const stage of this.#pipelines.get(pipelineId)?.stages ?? []) {
+      const wasHeld = stage.isHeld;
+      stage.isHeld = stageIds.has(stage.settings.id);
+      if (wasHeld && !stage.isHeld) stage.wake();
+    }
+    this.#flushAcks();
+  }
+
+  /** True if no call is in flight, and only held stages have records. */
+  isAtRest(pipelineId: string): boolean {
+    const stages = this.#pipelines.get(pipelineId)?.stages ?? [];
+    return stages.every(({ busy, isHeld, buffered }) =>
+      !busy && (isHeld || buffered === 0)
+    );
+  }
+
   /** From now on, no stage waits for a full batch. */
   endLingering(): void {
     this.#pipelines.endIntake();

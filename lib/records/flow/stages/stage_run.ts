@@ -41,6 +41,8 @@ export class StageRun implements LaneStage, FlushedStage {
   conditionFailure: string | undefined;
   /** Failed conditions of this version. A newer version may have corrected them. */
   conditionFailures = 0;
+  /** True while the stage must begin no new batch. Call `wake` after clearing it. */
+  isHeld = false;
   /** Defined for a dedupe stage, which has no lanes. */
   readonly #dedupe: DedupeRun | undefined;
   readonly #service: Workers["service"];
@@ -179,6 +181,7 @@ export class StageRun implements LaneStage, FlushedStage {
   }
 
   takeable(count: number): number {
+    if (this.isHeld) return 0;
     if (this.deadLetters.blocks || this.flusher?.blocks) return 0;
     let takeable = Math.min(count, this.settings.batch.recordsMax);
     for (const target of this.#targets) {

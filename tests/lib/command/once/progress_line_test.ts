@@ -1,30 +1,36 @@
 import { assertEquals } from "@std/assert";
-import { progressText } from "../../../../lib/command/once/progress_line.ts";
+import { ProgressLine } from "../../../../lib/command/once/progress_line.ts";
 
-const at = (atMs: number, read: number, share?: number) => (
-  { atMs, share, counts: { read, written: read, filtered: 0, refused: 0 } }
-);
+/** The log of 100 s of a run that has read 1,000 records at once. */
+function logOf(
+  settledAt: (second: number) => number,
+  total?: number,
+): string[] {
+  const lines: string[] = [];
+  const line = new ProgressLine(false, (text) => lines.push(text));
+  const counts = { read: 1_000, written: 0, filtered: 0, refused: 0 };
+  for (let second = 0; second < 100; second++) {
+    line.show({ counts, settled: settledAt(second), total }, second * 1_000);
+  }
+  return lines;
+}
 
-Deno.test("progressText() has a bar and the time left only if the size is known", () => {
-  assertEquals(
-    progressText(at(2_500, 250_000, 0.25), at(500, 50_000, 0.05)),
-    "[#####---------------]  25 %  250,000 read, 100,000 a second, 8 s left",
-  );
-  assertEquals(
-    progressText(at(2_000, 900), at(0, 100)),
-    "900 read, 400 a second",
-  );
+Deno.test("ProgressLine takes the time left from settled records, also in rare batches", () => {
+  assertEquals(logOf((second) => 40 * Math.floor(second / 8), 1_000), [
+    "Progress: 4 %, 40 done",
+    "Progress: 12 %, 120 done, 5.0 a second, 3 min left",
+    "Progress: 32 %, 320 done, 5.0 a second, 2 min left",
+  ]);
 });
 
-Deno.test("progressText() promises no time at the start, while a stage waits, or after the last read", () => {
-  const first = at(0, 10, 0.1),
-    end = (now: Parameters<typeof progressText>[0]) =>
-      progressText(now, first).slice(24);
-  assertEquals(end(at(200, 20, 0.2)), "20 %  20 read");
-  assertEquals(end(at(9_000, 100, 1)), "99 %  100 read, finishing");
-  const trouble = { stageId: "write", code: "UNAVAILABLE", message: "" };
+Deno.test("ProgressLine promises no time without a size, at a standstill, or at a changing pace", () => {
+  assertEquals(logOf((second) => second)[0], "Progress: 10 done, 1.0 a second");
   assertEquals(
-    end({ ...at(9_000, 20, 0.2), trouble }),
-    '20 %  20 read, "write" waits',
+    logOf((second) => Math.min(second, 20), 1_000)[1],
+    "Progress: 2 %, 20 done",
+  );
+  assertEquals(
+    logOf((second) => 2 ** second, 10_000)[0],
+    "Progress: 10 %, 1,024 done, 198 a second",
   );
 });

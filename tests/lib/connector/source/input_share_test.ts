@@ -1,12 +1,23 @@
 import { assertEquals } from "@std/assert";
 import { InputShare } from "../../../../lib/connector/source/input_share.ts";
 
-Deno.test("InputShare tells few steps, none without a size, and that an estimate was wrong", () => {
+Deno.test("InputShare tells few estimates, none without a size, and that an estimate was wrong", () => {
   const told: number[] = [], input = new InputShare((it) => told.push(it));
   input.expect(0);
-  input.add(5);
+  input.add(5, 5);
   input.expect(10_000);
   input.expect(1);
-  for (const amount of [4, 4, 4, 4_988, 6_000, 1, 9_000, 1]) input.add(amount);
-  assertEquals(told, [0.001, 0.5, 1, Infinity]);
+  for (const amount of [4, 4, 4_992, 6_000, 9_000, 2]) {
+    input.add(amount, amount / 2);
+  }
+  assertEquals(told, [5_000, Infinity]);
+});
+
+Deno.test("InputShare leaves out what an earlier run has read", () => {
+  const told: number[] = [], input = new InputShare((it) => told.push(it));
+  input.expect(10_000_000);
+  const reached = input.file();
+  reached(4_000_000, 0);
+  reached(5_000_000, 5_000);
+  assertEquals(told, [30_000]);
 });
