@@ -108,6 +108,7 @@ const laterFields: Readonly<Record<string, object>> = {
   "Stage.autoParallelism": { autoParallelism: true },
   "Stage.was": { was: "a" },
   "Stage.shownId": { shownId: "a" },
+  "Stage.rate": { rate: 5 },
   "Stage.routers": { routers: [1] },
   "Stage.replacesBy": { replacesBy: ["key"] },
   "Stage.ownKeys": { ownKeys: true },
