@@ -23,27 +23,27 @@ groups:
           summary: Router {{ $labels.instance }} meets a router with another history, so two clusters may run the same pipelines.
           action: Run "conveyor nodes" for this router, or read its log, and do what the alert there says.
       - alert: ConveyorStageStuck
-        expr: conveyor_stage_waiting_records > 0 and rate(conveyor_stage_records_total[5m]) == 0
+        expr: conveyor_stage_waiting_records > 0 and rate(conveyor_stage_records_total[5m]) == 0 unless conveyor_stage_held_back == 1
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: Records wait at stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }}, and none gets through.
           action: Run "conveyor status {{ $labels.pipeline }}", and repair or start the service that it names.
       - alert: ConveyorStageSlow
-        expr: min_over_time(conveyor_stage_waiting_records[10m]) > 5000
+        expr: min_over_time(conveyor_stage_waiting_records[10m]) > 5000 unless max_over_time(conveyor_stage_held_back[10m]) > max_over_time(conveyor_stage_limiting[10m])
         labels: { severity: warning }
         annotations:
           summary: Over 5,000 records have waited at stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} for 10 minutes.
-          action: Start more instances of its service, or raise the parallelism of the stage.
+          action: Run "conveyor status {{ $labels.pipeline }}", which says why the stage is no faster, and what would help.
       - alert: ConveyorSourceBehind
         expr: max by (pipeline, stage) (conveyor_source_lag_seconds) > 600
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: Source {{ $labels.stage }} of pipeline {{ $labels.pipeline }} is more than 10 minutes behind its server.
-          action: Run "conveyor status {{ $labels.pipeline }}", and repair or speed up the last stage at which records wait.
+          action: Run "conveyor status {{ $labels.pipeline }}", and repair or speed up the stage that it names.
       - alert: ConveyorRecordsOld
-        expr: max by (pipeline, stage) (conveyor_stage_oldest_record_seconds) > 300
+        expr: max by (pipeline, stage) (conveyor_stage_oldest_record_seconds unless on (instance, pipeline) conveyor_stage_limiting == 1) > 300
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -55,14 +55,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Over 1 % of the records of pipeline {{ $labels.pipeline }} take more than 10 s from arrival to settlement.
-          action: Run "conveyor status {{ $labels.pipeline }}", and speed up the last stage at which many records wait.
+          action: Run "conveyor status {{ $labels.pipeline }}", and speed up the stage that it names. If one call or a linger takes this long, raise the 10 s of this rule.
       - alert: ConveyorServiceSlow
-        expr: histogram_quantile(0.99, sum by (pipeline, stage, le) (rate(conveyor_stage_latency_seconds_bucket[5m]))) > 5
+        expr: histogram_quantile(0.99, sum by (pipeline, stage, le) (rate(conveyor_stage_latency_seconds_bucket[5m]))) > 5 unless sum by (pipeline, stage) (max_over_time(conveyor_stage_limiting[5m]) + increase(conveyor_stage_errors_total[5m])) == 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Calls of stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} take more than 5 s.
-          action: Look at the load of its service, or lower batch.max_records of the stage.
+          summary: Calls of stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} take more than 5 s, and the stage fails or does not keep up.
+          action: Look at the load of its service, and run "conveyor status {{ $labels.pipeline }}".
       - alert: ConveyorPullsFailing
         expr: conveyor_pulls_failing > 0
         for: 5m

@@ -2,6 +2,8 @@
 
 /** Time between the looks of `once` at its progress and its troubles. */
 export const onceLookMs = 100;
+/** A shorter run does not name the stage that limits it. */
+export const limitNoteMs = 10_000;
 /** The same while `once` waits for a source to open, or for the last batch of a stage. */
 export const onceQuickLookMs = 5;
 /** `once` gives up after this time without progress, if a stage needs a repair. */

@@ -40,6 +40,8 @@ export interface OnceProgress {
   /** About how many records the run has in all. Undefined unless each source knows its size, or is read. */
   readonly total?: number | undefined;
   readonly trouble?: Trouble | undefined;
+  /** By stage id. */
+  readonly reports?: ReadonlyMap<string, StageReport>;
 }
 
 export interface OnceOptions {
@@ -198,6 +200,7 @@ export class OnceRun {
           settled: this.#settled(),
           total: this.#total(),
           trouble: troubles[0],
+          reports: this.reports,
         });
       }
     } finally {

@@ -135,6 +135,8 @@ export const idleReplicaMs = 1_000;
 /** A backlog must last this long, and as long as so many calls, before the status names its stage as the limit. */
 export const backlogMs = 5_000;
 export const backlogCalls = 4;
+/** A large batch with this share of its records or bytes continues a backlog. */
+export const fullBatchShare = 0.75;
 /** What is left of the longest recent call after each further call. */
 export const recentCallShare = 0.95;
 /** Waiting records of a stage whose keys a report counts. */

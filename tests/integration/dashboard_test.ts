@@ -187,11 +187,15 @@ async function operatesTowns(page: Page, towns: Towns): Promise<void> {
   assertEquals(await page.locator("main script, main img").count(), 0);
 
   const release = towns.holdSink();
-  const pushed = towns.push(...Array(50).fill("Oslo"));
+  const pushed = towns.push(...Array(500).fill("Oslo"));
   await shows(page, ".stage", /^map.*Waits for out/);
   await shows(page, ".stage.warn", /^out.*Causes the wait/);
   await shows(page, ".notice", "Records wait for stage out");
+  towns.writeMs = 100;
   release();
+  await shows(page, ".stage.good", /^out.*Limits the pipeline/);
+  await shows(page, ".notice.calm", /Stage out limits.*"batch.max_records"/);
+  towns.writeMs = 0;
   await pushed;
 }
 

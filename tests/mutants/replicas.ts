@@ -4,6 +4,14 @@ import type { Mutant } from "./mutant.ts";
 const lanes = "lib/records/flow/stages/lanes";
 
 export const replicaMutants: readonly Mutant[] = [{
+  name: "a stage that waits for room is named as the limit of its pipeline",
+  job: "lib/records/flow/limit/limiting_stages",
+  edits: [{
+    file: "lib/records/flow/limit/limiting_stages.ts",
+    from: "full.length > 0 || ",
+    to: "",
+  }],
+}, {
   name: "lanes forward records without a key out of turn",
   job: lanes,
   edits: [{

@@ -26,7 +26,7 @@ export async function runCopy<Result>(
   timeoutMs: number,
   run: (
     pipeline: FilePipeline,
-    manner: Required<Omit<Manner, "needsServers">>,
+    manner: Required<Omit<Manner, "needsServers" | "namesLimit">>,
   ) => Promise<Result>,
 ): Promise<Result> {
   const { from, to, given, copy, variables, tell } = plan;

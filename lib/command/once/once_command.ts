@@ -4,6 +4,7 @@ import { onceFrugalBytes } from "../../base/limits.ts";
 import { trimWhenGrown } from "../../cli/heap_trim.ts";
 import type { Call } from "../command.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
+import { limitNote } from "./limit_note.ts";
 import { endSignal, waitOf } from "./local_job.ts";
 import { type Manner, runJob } from "./once_job.ts";
 import { reportRun } from "./once_report.ts";
@@ -27,6 +28,7 @@ export async function onceCommand(
   const line = stack.use(new ProgressLine(prints, logs ? note : undefined));
   const borrowed: string[] = [];
   const signal = endSignal(call, stack, borrowed);
+  const noteLimit = manner.namesLimit ? limitNote(note) : undefined;
   const job = stack.use(new AsyncDisposableStack());
   const outcome = await runJob(pipeline, {
     dataDir: flags.text("data-dir"),
@@ -39,7 +41,10 @@ export async function onceCommand(
     variables: manner.variables,
     storing: session.patient,
     signal,
-    progress: (now) => line.show(now),
+    progress: (now) => {
+      noteLimit?.(now);
+      line.show(now);
+    },
     onWarning: (warning) => {
       clearLine();
       note(`Warning: ${warning}`);

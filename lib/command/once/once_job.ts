@@ -49,6 +49,8 @@ export interface Job
 
 /** What `copy` does differently. */
 export interface Manner extends Pick<Job, "needsServers" | "variables"> {
+  /** True if the user has a pipeline file, and so can follow the advice for its limit. */
+  readonly namesLimit?: boolean;
   /** Replaces the advice for dead letters, which needs the file of a pipeline. */
   readonly letterStep?: (result: OnceResult) => string;
   /** Reads the columns of the target, if the run has written it. It can end the job first. */

@@ -21,6 +21,7 @@ import { mirrorText } from "../mirrors/mirrors.ts";
 import { type Column, fieldAt, rowsOf } from "../output.ts";
 import { existing } from "../pipelines/pipelines.ts";
 import { lagText, oldestText } from "./lag_text.ts";
+import { limitLines } from "./limit_lines.ts";
 
 const stageType = schema.lookupType("conveyor.router.StageStatus");
 const mirrorType = schema.lookupType("conveyor.router.MirrorStatus");
@@ -203,7 +204,12 @@ export async function status(call: Call): Promise<void> {
         ...withRate ? [rateColumn] : [],
         ...columns.slice(-1),
       ], forms),
-    below: [...mirrors.values(), ...placeLines, ...leaseLines],
+    below: [
+      ...limitLines(forms, !isAlone),
+      ...mirrors.values(),
+      ...placeLines,
+      ...leaseLines,
+    ],
   });
   for (const text of warnings) call.note(text);
   await noteUnasked(call);

@@ -49,6 +49,8 @@ export class StageCounters {
   /** The longest and the largest of the recent calls. Each fades with the calls after it. */
   recentCallMs = 0;
   recentCallRecords = 0;
+  /** When the latest answer came, by the monotonic clock. */
+  answeredMs = 0;
   /** For each record, the duration of its call. At a source stage, the time from arrival to settlement. */
   readonly latency: Histogram = new Histogram();
   /** Records sent along each edge, by the id of its target. Undefined until the first is sent. */
@@ -56,8 +58,9 @@ export class StageCounters {
   /** Counts the records against the `rate` of the newest version. */
   rate: StageRate | undefined;
 
-  countCall(ms: number, records: number): void {
+  countCall(ms: number, records: number, endMs: number): void {
     this.calls++;
+    this.answeredMs = endMs;
     this.callMs += ms;
     this.recentCallMs = Math.max(ms, this.recentCallMs * recentCallShare);
     this.recentCallRecords = Math.max(

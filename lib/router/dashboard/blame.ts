@@ -1,16 +1,20 @@
 // Pure: no I/O, no clock, no randomness.
-/** Finds the stage that causes a wait. Backpressure fills all queues before that stage, so it is the last one with a backlog. */
-import { stageQueueRecords } from "../../records/limits.ts";
+/**
+ * Finds the stage that late records wait for: one that fails, or that limits the pipeline. An older router reports no
+ * limit, and neither does a stage that hangs. The cause is then the last stage with a backlog.
+ */
+import { backlogCalls, stageQueueRecords } from "../../records/limits.ts";
 import { blameMs } from "./limits.ts";
 import type { EdgeRow, StageRow } from "./types.ts";
 
 export interface Queue extends
   Pick<
     StageRow,
-    "id" | "type" | "waiting" | "rate" | "oldestMs" | "troubles"
+    "id" | "type" | "waiting" | "rate" | "oldestMs" | "troubles" | "limits"
   > {
   /** 0 for the default. */
   readonly queueRecords: number;
+  readonly callMs: number;
 }
 
 /** For each stage, the id of the stage that its late records wait for, or an empty text. */
@@ -29,14 +33,27 @@ export function causesOf(
     return [...ids].flatMap((id) => byId.get(id) ?? []);
   };
   const longest = Math.max(...stages.map(({ waiting }) => waiting));
+  // Records are old after the limit, but they do not wait there.
+  const afterLimit = new Set(
+    stages.filter(({ limits }) => limits.length > 0).flatMap((stage) =>
+      reachedFrom(stage).slice(1)
+    ),
+  );
+  // Long calls make records old, also in a pipeline that keeps up.
+  const usualMs = backlogCalls *
+    stages.reduce((ms, { callMs }) => ms + callMs, 0);
   return stages.map((stage) => {
     if (stage.troubles.length > 0) return stage.id;
     if (stage.oldestMs < blameMs) return "";
     const queues = reachedFrom(stage).filter(({ type, waiting }) =>
       type !== "source" && waiting > 0
     );
-    const full = queues.filter((each) => hasBacklog(each, longest));
+    const full = queues.filter((each) =>
+      stage.oldestMs > usualMs && hasBacklog(each, longest) &&
+      !afterLimit.has(each)
+    );
     const cause = queues.find(({ troubles }) => troubles.length > 0) ??
+      queues.find(({ limits }) => limits.length > 0) ??
       full.findLast((each) =>
         !reachedFrom(each).slice(1).some((later) => full.includes(later))
       );

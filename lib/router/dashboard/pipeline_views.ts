@@ -26,6 +26,7 @@ import type {
   PipelineGraph,
   PipelineRow,
   PipelineView,
+  Reason,
   Totals,
 } from "./types.ts";
 import { shownIds, storedIds } from "../../plan/shown_ids.ts";
@@ -184,6 +185,13 @@ function rowOf(
   };
 }
 
+function reasonsOf(places: ReadonlyMap<string, readonly string[]>): Reason[] {
+  return [...places.keys()].sort().map((reason) => ({
+    reason,
+    places: places.get(reason)!.toSorted(),
+  }));
+}
+
 async function graphOf(
   state: State,
   pipeline: Readonly<Pipeline>,
@@ -210,16 +218,15 @@ async function graphOf(
       errors,
       written: isSink ? traffic.passed : 0,
       filtered: traffic.filtered,
+      callMs: traffic.callMs,
       lags,
       lagError,
       conditionFailure,
       deadLetters: letterCount(
         letters.filter((each) => each.stage === stage.id),
       ),
-      troubles: [...troubles.keys()].sort().map((reason) => ({
-        reason,
-        places: troubles.get(reason)!.toSorted(),
-      })),
+      troubles: reasonsOf(troubles),
+      limits: reasonsOf(traffic.limits),
     };
   });
   const causes = causesOf(rows, shape.edges);

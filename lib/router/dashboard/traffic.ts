@@ -12,6 +12,7 @@ import {
   readerSuffix,
   writerSuffix,
 } from "../../records/pipeline/buffer_stages.ts";
+import { reasonText } from "../../records/flow/limit/limit_reason.ts";
 import { historiesMax, pointMs, reasonsMax } from "./limits.ts";
 import { Series } from "./series.ts";
 
@@ -28,26 +29,28 @@ export class StageTraffic extends Series {
   /** The finished records that were neither filtered nor dead letters. */
   passed = 0;
   filtered = 0;
+  /** The average duration of a call, at the slowest process. */
+  callMs = 0;
   conditionFailure = "";
   lagError = "";
   /** The processes at which the stage waits, by reason. */
   readonly troubles: Map<string, string[]> = new Map();
+  /** The processes at which it limits its pipeline, by reason and advice. */
+  readonly limits: Map<string, string[]> = new Map();
   /** Records per second, by the id of the next stage. */
   readonly edgeRates: Map<string, number> = new Map();
 
   override beginSurvey(): void {
     super.beginSurvey();
-    this.errors = this.passed = this.filtered = 0;
+    this.errors =
+      this.passed =
+      this.filtered =
+      this.callMs =
+        0;
     this.conditionFailure = this.lagError = "";
     this.troubles.clear();
+    this.limits.clear();
     this.edgeRates.clear();
-  }
-
-  addTrouble(reason: string, place: string): void {
-    const places = this.troubles.get(reason);
-    if (places === undefined) {
-      if (this.troubles.size < reasonsMax) this.troubles.set(reason, [place]);
-    } else if (places.length < reasonsMax) places.push(place);
   }
 }
 
@@ -138,9 +141,12 @@ export class Traffic {
         Number(recordsProcessed - recordsFiltered - recordsDeadLettered),
       );
       stage.filtered += Number(recordsFiltered);
+      stage.callMs = Math.max(stage.callMs, status.avgLatencyMs);
       stage.errors += Number(status.errors);
       stage.conditionFailure ||= status.conditionFailure;
-      if (status.trouble !== "") stage.addTrouble(status.trouble, place);
+      const { trouble, limit } = status;
+      if (trouble !== "") addPlace(stage.troubles, trouble, place);
+      if (limit) addPlace(stage.limits, reasonText(limit), place);
     }
   }
 
@@ -189,6 +195,17 @@ export class Traffic {
       yield* pipeline.stages.values();
     }
   }
+}
+
+function addPlace(
+  reasons: Map<string, string[]>,
+  reason: string,
+  place: string,
+): void {
+  const places = reasons.get(reason);
+  if (places === undefined) {
+    if (reasons.size < reasonsMax) reasons.set(reason, [place]);
+  } else if (places.length < reasonsMax) places.push(place);
 }
 
 /** How much the counters of a stage have grown between two reports of one process. */

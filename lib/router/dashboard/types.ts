@@ -123,13 +123,15 @@ export interface StageRow extends Figures, Totals {
   readonly deadLetters: number;
   /** The stage that causes its wait, which can be itself. Empty if its records are not late. */
   readonly waitsFor: string;
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly Reason[];
+  /** Empty unless the stage limits its pipeline. */
+  readonly limits: readonly Reason[];
   /** The first condition behind the stage that failed on a record. Empty if none has. */
   readonly conditionFailure: string;
 }
 
-/** Why a stage waits, and at which routers and sidecars. */
-export interface Trouble {
+/** Why a stage waits or is no faster, and at which routers and sidecars. */
+export interface Reason {
   readonly reason: string;
   readonly places: readonly string[];
 }

@@ -34,7 +34,7 @@ const none = new Uint32Array(0);
 
 export class LaneBatch {
   count = 0;
-  /** When its first record was queued, and when that queue was last empty. */
+  /** When its first record was queued, and when that queue was last worked off. */
   sinceMs = 0;
   filledMs = 0;
   /** The buffers of the records. */

@@ -76,6 +76,18 @@ const stageMetrics: readonly (readonly [
     "Time since the oldest record at a stage arrived.",
     ({ oldestMs }) => Math.round(oldestMs) / 1_000,
   ],
+  [
+    "limiting",
+    "gauge",
+    "1 if a stage works, and limits the speed of its pipeline.",
+    ({ limit }) => limit ? 1 : 0,
+  ],
+  [
+    "held_back",
+    "gauge",
+    "1 if the records of a stage wait only for a later stage or another sidecar.",
+    ({ isHeldBack }) => isHeldBack ? 1 : 0,
+  ],
 ];
 
 /** Reads the current value of every metric. `backlog` is what the ports of sources hold for the flow. */

@@ -4,6 +4,7 @@
  * depends on the service says so.
  */
 import type { StageLimit } from "../../../../proto/messages/router.ts";
+import { quote } from "../../../base/errors.ts";
 import { idleReplicaMs, smallBatchRecords } from "../../limits.ts";
 import type {
   ConnectorSettings,
@@ -35,6 +36,17 @@ export function idleAdvice(stage: StageFacts): string | undefined {
     '"parallelism" keeps the order of each key, or of each partition without keys: give the records more keys';
   const hasLanes = allowedCalls(stage) >= healthyOf(stage);
   return `${idleText(stage)}. ${hasLanes ? keys : useReplicas}`;
+}
+
+type Words = Pick<StageLimit, "reason" | "advice">;
+
+/** The sentence of `status` and `once`. */
+export function limitText(stageId: string, limit: Words): string {
+  return `Stage ${quote(stageId)} limits the pipeline: ${reasonText(limit)}`;
+}
+
+export function reasonText({ reason, advice }: Words): string {
+  return advice ? `${reason}. ${advice}.` : `${reason}.`;
 }
 
 const useReplicas =
@@ -155,7 +167,7 @@ function ofConnector(
   if (requestsPer === "batch") return withBatches(stage, limit);
   return limit.kind !== "order" ? limit : {
     ...busy,
-    option: "connector.concurrency",
+    option: "concurrency",
     advice: 'Raise "concurrency" of the connector, if order does not matter',
   };
 }

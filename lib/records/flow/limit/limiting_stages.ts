@@ -26,8 +26,9 @@ export function limitsOf(
     const later = laterStages(stages, stage);
     if (full.length > 0 || later.some((it) => isSlower(it, stage))) continue;
     for (const each of later) catchingUp.add(each);
+    if (isStopped(stage) || isSilent(stage)) continue;
     // The sidecar that runs a relayed stage knows the reason.
-    if (isStopped(stage) || stage.settings.kind === "relay") continue;
+    if (stage.settings.kind === "relay") continue;
     limits.set(stage.settings.index, reasonOf(stage));
   }
   for (const { settings } of catchingUp) limits.delete(settings.index);
@@ -44,10 +45,14 @@ export function isHeldBack(stage: StageFacts): boolean {
 /** Records also wait at a stage that keeps up, but only for their linger and for the calls before theirs. */
 function isBehind(stage: StageFacts): boolean {
   const { lingerMs, recordsMax } = stage.settings.batch;
-  if (stage.callRecords === 0) return false;
-  const usualMs = lingerMs + backlogCalls * stage.callMs;
-  if (stage.backlogMs < Math.max(usualMs, lingerMs + backlogMs)) return false;
-  return stage.waitMs > usualMs || stage.queued >= recordsMax * stage.openCalls;
+  const { callRecords, callMs, openCalls, queued, waitMs } = stage;
+  if (callRecords === 0 || stage.backlogMs < lingerMs + backlogMs) return false;
+  const fullRounds = queued / recordsMax / Math.max(1, openCalls);
+  if (fullRounds >= backlogCalls && stage.backlogMs > callMs) return true;
+  const usualMs = lingerMs + backlogCalls * callMs;
+  if (stage.backlogMs < usualMs) return false;
+  // Several calls leave a share of their queue to each other, so a short queue may never be empty.
+  return openCalls <= 1 || fullRounds >= 1 || waitMs > usualMs;
 }
 
 /** The results of one long call make a backlog at a faster stage too, but it ends before the next results come. */
@@ -59,6 +64,13 @@ function isSlower(later: StageFacts, earlier: StageFacts): boolean {
 /** The trouble of such a stage says why records wait. */
 function isStopped({ isTroubled, isPaced }: StageFacts): boolean {
   return isTroubled && !isPaced;
+}
+
+/** No option helps a service that hangs. A low rate or quota makes long pauses too. */
+function isSilent(stage: StageFacts): boolean {
+  if (stage.isAtRate || stage.isPaced) return false;
+  const usualMs = Math.max(backlogMs, backlogCalls * stage.callMs);
+  return stage.silentMs >= stage.settings.batch.lingerMs + usualMs;
 }
 
 function laterStages(

@@ -12,6 +12,8 @@ export interface StageFacts extends Load {
   /** The duration and the size of its longest and its largest recent call. 0 before the first answer. */
   readonly callMs: number;
   readonly callRecords: number;
+  /** Time since the latest answer. */
+  readonly silentMs: number;
   readonly replicas: Replicas | undefined;
   /** True if an earlier stage must wait because of the records in its queue. */
   readonly isFull: boolean;
@@ -36,7 +38,7 @@ export interface Load {
 
 /** A queue, or a batch that was taken from one. */
 interface Holder {
-  /** When its first record was queued, and when that queue was last empty. */
+  /** When its first record was queued, and when that queue was last worked off. */
   readonly sinceMs: number;
   readonly filledMs: number;
   readonly count: number;

@@ -3,6 +3,7 @@
  * The queue of a lane, first in, first out. A batch is due when enough records or bytes are queued, or when the first
  * record has waited long enough.
  */
+import { batchRecordsWaiting, fullBatchShare } from "../../limits.ts";
 import type { BatchSettings } from "../../pipeline/types.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
@@ -24,8 +25,10 @@ export class LaneQueue {
   #first = 0;
   #count = 0;
   #bytes = 0;
-  /** When the queue was last empty. */
+  /** When the queue was last worked off. */
   filledMs = 0;
+  /** The latest batch, if it was large and nearly full without a linger. */
+  #fullBatch: LaneBatch | undefined;
 
   constructor(bounds: BatchSettings) {
     this.#bounds = bounds;
@@ -50,7 +53,7 @@ export class LaneQueue {
     if (count === 0) return;
     buffer.retain();
     buffer.queuedMs ??= nowMs;
-    if (this.#count === 0) this.filledMs = nowMs;
+    this.#noteArrival(nowMs);
     this.#pieces.push({ buffer, records, sinceMs: nowMs, taken: 0 });
     this.#count += count;
     this.#bytes += bytesOf(buffer, records);
@@ -59,7 +62,7 @@ export class LaneQueue {
   /** Queues records before all others. */
   putBack(buffer: RecordBuffer, records: Uint32Array, nowMs: number): void {
     buffer.retain();
-    if (this.#count === 0) this.filledMs = nowMs;
+    this.#noteArrival(nowMs);
     const piece = { buffer, records, sinceMs: nowMs, taken: 0 };
     this.#pieces.splice(this.#first, 0, piece);
     this.#count += records.length;
@@ -109,6 +112,7 @@ export class LaneQueue {
     }
     this.#count -= count;
     this.#bytes -= bytes;
+    this.#fullBatch = this.#isFull(count, bytes) ? batch : undefined;
   }
 
   /** The queued records, in their order. */
@@ -169,6 +173,17 @@ export class LaneQueue {
       each(buffer, all.subarray(taken), sinceMs);
     }
     this.#count = this.#bytes = 0;
+  }
+
+  /** A source has only two large batches in flight. So a slow database empties its queue with each call, and is still behind. */
+  #noteArrival(nowMs: number): void {
+    if (this.#count === 0 && !this.#fullBatch?.count) this.filledMs = nowMs;
+  }
+
+  #isFull(count: number, bytes: number): boolean {
+    const { recordsMax, bytesMax, lingerMs } = this.#bounds;
+    return recordsMax >= batchRecordsWaiting && lingerMs === 0 &&
+      Math.max(count / recordsMax, bytes / bytesMax) >= fullBatchShare;
   }
 
   #shift(): void {

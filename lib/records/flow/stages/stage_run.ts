@@ -143,11 +143,12 @@ export class StageRun implements LaneStage, FlushedStage {
       next: this.#targets.map((target) => target.settings.index),
       callMs: counters.recentCallMs,
       callRecords: counters.recentCallRecords,
+      silentMs: nowMs - counters.answeredMs,
       replicas: hasWork ? this.#service?.replicas : undefined,
       isFull: hasWork && (this.#wasFull || this.#isFull),
       lacksRoom: this.#targets.some((target) => target.#blocked.has(this)),
       isTroubled: this.trouble !== undefined,
-      isAtRate: false,
+      isAtRate: this.rate?.isLimiting(nowMs) === true,
       isPaced: this.#service?.isPaced === true,
     };
   }

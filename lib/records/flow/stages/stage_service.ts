@@ -281,7 +281,7 @@ export class StageService<Kind extends ServedKind> {
     this.#outages = this.#failures = this.unproven = 0;
     this.#trouble = undefined;
     const ms = endMs - startMs;
-    counters.countCall(ms, records);
+    counters.countCall(ms, records, endMs);
     // Records at another sidecar are measured there.
     if (this.#served.kind !== "relay") counters.latency.observe(ms, records);
     if (startMs >= (this.#passes.get(id)?.startMs ?? -Infinity)) {

@@ -132,8 +132,9 @@ function stageBox(
   isSlow: boolean,
 ): Element {
   const { id, type, worker, troubles: [trouble], deadLetters } = stage;
+  const isLimit = stage.limits.length > 0;
   const problem = trouble?.reason.replace(/^[A-Z_]+: /, "") ??
-    (isSlow
+    (isSlow && !isLimit
       ? "Causes the wait"
       : deadLetters > 0
       ? plural(deadLetters, "dead letter")
@@ -142,7 +143,7 @@ function stageBox(
     ? "bad"
     : problem
     ? "warn"
-    : stage.rate > 0
+    : stage.rate > 0 || isLimit
     ? "good"
     : "calm";
   const behind = lag(stage.lags, rough);
@@ -171,6 +172,8 @@ function stageBox(
     ),
     problem
       ? h("small.problem", {}, problem)
+      : isLimit
+      ? h("small", {}, h("b", {}, "Limits the pipeline"))
       : stage.waitsFor && h("small", {}, `Waits for ${stage.waitsFor}`),
   );
 }

@@ -235,7 +235,7 @@ function gaps(shown: PipelineGraph): Child {
 }
 
 function troubles({ stages }: PipelineGraph): Child {
-  return stages.map(({ id, troubles, conditionFailure, lagError }) => [
+  return stages.map(({ id, troubles, limits, conditionFailure, lagError }) => [
     troubles.map(({ reason, places }) =>
       notice(
         "bad",
@@ -244,7 +244,15 @@ function troubles({ stages }: PipelineGraph): Child {
         h("span.dim", {}, ` (${places.join(", ")})`),
       )
     ),
-    troubles.length === 0 && isCause(id, stages) &&
+    limits.map(({ reason, places }) =>
+      notice(
+        "calm",
+        h("b", {}, `Stage ${id} limits the pipeline: `),
+        reason,
+        h("span.dim", {}, ` (${places.join(", ")})`),
+      )
+    ),
+    troubles.length + limits.length === 0 && isCause(id, stages) &&
     notice(
       "warn",
       h("b", {}, `Records wait for stage ${id}. `),

@@ -14,6 +14,8 @@ function causes(...queues: Partial<Queue>[]): string {
     oldestMs: 9_000,
     queueRecords: 0,
     troubles: [],
+    limits: [],
+    callMs: 1,
     ...queues[at],
   }));
   return causesOf(stages, [{ from: "in", to: "map" }, {
@@ -33,6 +35,15 @@ Deno.test("causesOf() blames the last stage with a backlog, not the stage with t
   );
   assertEquals(causes({}, {}, empty), "map,map,");
   assertEquals(causes({}, {}, { waiting: 500 }), "map,map,");
+});
+
+Deno.test("causesOf() follows the limit that the routers report", () => {
+  const limits = [{ reason: "slow", places: [] }];
+  assertEquals(causes({}, { limits }, {}), "map,map,");
+});
+
+Deno.test("causesOf() blames no stage for the usual time of its calls", () => {
+  assertEquals(causes(empty, { waiting: 3, callMs: 8_000 }, empty), ",,");
 });
 
 Deno.test("causesOf() prefers a stage in trouble, and explains the lag of a source", () => {

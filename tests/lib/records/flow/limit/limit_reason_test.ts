@@ -49,7 +49,7 @@ Deno.test("reasonOf() advises more calls only to a connector whose requests are 
   );
   assertEquals(
     said(oneKey, { selector, requestsPer: "record", ...small }),
-    "connector connector.concurrency",
+    "connector concurrency",
   );
 });
 

@@ -19,6 +19,7 @@ const fresh = { waitMs: 10, backlogMs: 10 };
 
 Deno.test("limitsOf() names the last stage that is behind or full", () => {
   assertEquals(named({}, {}, fresh), [1]);
+  assertEquals(named({ callMs: 25_000, queued: 9_000 }), [0]);
   assertEquals(named({}, fresh, {}), [2]);
   assertEquals(named({}, { ...fresh, isFull: true }, fresh), [1]);
   assertEquals(named({ next: [1, 2] }, { next: [] }, {}), [1, 2]);
@@ -34,12 +35,13 @@ Deno.test("limitsOf() names no stage for a burst, a long call, a linger or a sho
   assertEquals(named({ callMs: 25_000 }), []);
   assertEquals(named({ callMs: 0, callRecords: 0 }), []);
   assertEquals(named({ settings: { ...transform, batch } }), []);
-  assertEquals(named({ waitMs: 3_000, queued: 40 }), []);
+  assertEquals(named({ waitMs: 3_000, queued: 40, openCalls: 8 }), []);
   assertEquals(named(fresh, { ...fresh, isFull: true }), []);
 });
 
 Deno.test("limitsOf() leaves a failing stage to its trouble, and a relayed one to its sidecar", () => {
   assertEquals(named({}, { isTroubled: true }), []);
+  assertEquals(named({}, { silentMs: 6_000 }), []);
   assertEquals(named({}, { isTroubled: true, isPaced: true }), [1]);
   assertEquals(named({}, { settings: { ...transform, kind: "relay" } }), []);
 });

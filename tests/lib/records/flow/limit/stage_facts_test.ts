@@ -4,7 +4,11 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import type { Stage } from "../../../../../proto/messages/router.ts";
-import { batches, through } from "../../../../fixtures/flow/flow_pipelines.ts";
+import {
+  batches,
+  straight,
+  through,
+} from "../../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
 import {
   passesOn,
@@ -126,4 +130,26 @@ Deno.test("a larger queue helps the stage before it, if that has no room for its
     arrivals: 60,
     ...queued(101),
   }, queued(1_000));
+});
+
+Deno.test("a higher rate helps a stage that keeps to its rate", () => {
+  const at = (rate: number) => ({ enrich: { stage: { rate } } });
+  assertHelps("enrich rate", at(5), at(20));
+});
+
+Deno.test("a sink that takes its whole queue is the limit only if its batches follow without a pause", () => {
+  for (const [inFlight, isNamed] of [[2, true], [1, false]] as const) {
+    const world = new FlowWorld(), size = 2_000;
+    world.serve("archive", (all) => ({ ...writesAll(all), afterMs: 1_000 }));
+    world.flow.setPipeline(straight(batches(size, 0)));
+    const source = world.source();
+    for (let ms = 0, sent = 0; ms < 9_000; ms += 100) {
+      if (sent - source.acks.length <= (inFlight - 1) * size) {
+        source.push(orders(sent + 1, sent += size));
+      }
+      world.time.pass(100);
+      const { limit } = world.flow.report("orders")!.stages.get("archive")!;
+      if (ms > 6_000) assertEquals(limit !== undefined, isNamed, `at ${ms} ms`);
+    }
+  }
 });

@@ -1,0 +1,22 @@
+/** Names the stage that limits a long run, once. */
+import { systemClock } from "../../base/clock.ts";
+import { limitNoteMs } from "../../once/limits.ts";
+import type { OnceProgress } from "../../once/once_run.ts";
+import { limitText } from "../../records/flow/limit/limit_reason.ts";
+import { clearLine } from "./progress_line.ts";
+
+/** Returns a listener for the progress. Every long run has a limit, so one without advice gets no note. */
+export function limitNote(
+  note: (text: string) => void,
+): (progress: OnceProgress) => void {
+  let dueMs = systemClock.monotonicMs() + limitNoteMs;
+  return ({ reports = [] }) => {
+    if (systemClock.monotonicMs() < dueMs) return;
+    for (const [stageId, { limit }] of reports) {
+      if (!limit?.advice) continue;
+      dueMs = Infinity;
+      clearLine();
+      note(limitText(stageId, limit));
+    }
+  };
+}
