@@ -12,8 +12,8 @@ options.add_session_config_entry("session.intra_op.allow_spinning", "0")
 session = onnxruntime.InferenceSession(hf_hub_download(NAME, "onnx/model.onnx"), options)
 
 
-def embed(texts, batch_size=32):
-    """Yields a vector of length 1 for each text. The batch size bounds the model's memory."""
+def embed(texts, batch_size=8):
+    """Yields a vector of length 1 for each text. On a CPU, small batches are fastest."""
     for start in range(0, len(texts), batch_size):
         tokens = tokenizer.encode_batch(texts[start:start + batch_size], padding=Padding(), truncation=Truncation(256))
         ids = np.array([each.ids for each in tokens], np.int64)
