@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "41e2ffd66a523673c7932844626ab4727e3921c89c470ac33fcbc97ae39d2743";
+  "ca1c92de566a019bf67fec4bb5d64fa5a934d869393191181b7abf9f9aed1122";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -2447,7 +2447,7 @@ export const protoLines: Record<string, string[]> = {
   "  repeated RoutingRule routing_rules = 5;",
   "  // Number of lanes, which process records in parallel. Order is kept within a lane. 0: one lane,",
   "  // or \"auto\" for a stage with an address. Files can write \"auto\", which sets auto_parallelism.",
-  "  // With a number, each lane has one call open. Without, it can have several at a lookup or transform",
+  "  // A number is that of the open calls. Without one, a lane can have several at a lookup or transform",
   "  // that states any_order.",
   "  uint32 parallelism = 6;",
   "  // Settings for a transform, sent as transform_config.",

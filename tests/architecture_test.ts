@@ -39,6 +39,7 @@ const layers: readonly string[] = [
   "lib/records/flow/admission/",
   "lib/records/flow/pipelines/",
   "lib/records/flow/stages/",
+  "lib/records/flow/scheduling/",
   "lib/records/flow/calls/",
   "lib/records/",
   "lib/metadata/",

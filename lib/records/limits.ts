@@ -126,6 +126,8 @@ export const parallelismMax = 1_024;
 /** Lanes of a stage with `parallelism: auto`, and the buckets of keys that they divide. Further replicas take turns. */
 export const autoLanesMax = 64;
 export const laneBuckets = 1_024;
+/** Lanes for each call of a slow stage that has a backlog of keys. */
+export const lanesForCall = 4;
 /** Batches in flight of a lane whose order allows it. Further ones wait in its queue. */
 export const overlapBatchesMax = 4;
 /** Time after a failure in which such a lane has one batch in flight. */
@@ -252,8 +254,13 @@ export const stageQueueBytesMax = 64 * 1024 * 1024;
 export const unavailableAfterFailures = 3;
 /** Pause before a stage looks again for room at instances that have their maximum of calls. */
 export const busyPauseMs = 20;
-/** Instances of a stage with recorded failures. The oldest are removed first. */
-export const breakersKeptMax = 1_000;
+/** Replicas that a stage remembers. The oldest are removed first. */
+export const replicasKeptMax = 1_000;
+/** Batches of a lane that work or wait for earlier ones. With as many, the lane begins no further one. */
+export const windowBatchesMax = 4_096;
+/** Tests that must pass before a record that gets "busy" is blamed, and the rounds in which no test waits for a token. */
+export const quotaProofs = 2;
+export const suspectFirstRounds = 16;
 /** Dead letters in a row without proof that the records, and not the service, are at fault. */
 export const givenUpInARowMax = 3;
 /**

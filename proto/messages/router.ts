@@ -174,8 +174,8 @@ export interface Stage {
   /**
    * Number of lanes, which process records in parallel. Order is kept within a
    * lane. 0: one lane, or "auto" for a stage with an address. Files can write
-   * "auto", which sets auto_parallelism. With a number, each lane has one call
-   * open. Without, it can have several at a lookup or transform that states
+   * "auto", which sets auto_parallelism. A number is that of the open calls.
+   * Without one, a lane can have several at a lookup or transform that states
    * any_order.
    */
   parallelism: number;

@@ -6,8 +6,8 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
   [
     [
       "calls a sink with the records of a closed fence",
-      "lib/records/flow/stages/lane.ts",
-      "    if (fences.some(isClosed)) return this.#stage.withdraw();\n",
+      "lib/records/flow/stages/batch_run.ts",
+      "    if (fences.some(isClosed)) return void this.#stage.withdraw();\n",
       "",
     ],
     [

@@ -20,6 +20,7 @@ import { rateMutants } from "./rates.ts";
 import { recordMutants } from "./records.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
+import { schedulingMutants } from "./scheduling.ts";
 import { wholeMutants } from "./whole.ts";
 
 export const mutants: readonly Mutant[] = [
@@ -28,6 +29,7 @@ export const mutants: readonly Mutant[] = [
   ...recoveryMutants,
   ...diskMutants,
   ...recordMutants,
+  ...schedulingMutants,
   ...replicaMutants,
   ...rateMutants,
   ...handoverMutants,

@@ -122,7 +122,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "lib/records/flow/lookups",
   filter: "from the cache once",
   edits: [{
-    file: "lib/records/flow/stages/lane_retries.ts",
+    file: "lib/records/flow/stages/batch_retries.ts",
     from: "calls.takeOut((at) => batch.statuses[at] === RecordStatus.Done);",
     to: "",
   }],

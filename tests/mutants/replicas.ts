@@ -15,18 +15,18 @@ export const replicaMutants: readonly Mutant[] = [{
   name: "lanes forward records without a key out of turn",
   job: lanes,
   edits: [{
-    file: `${lanes}.ts`,
-    from: "{ queue, turns: new Turns() }",
-    to: "{ queue }",
+    file: "lib/records/flow/stages/lane.ts",
+    from: "this.working--;",
+    to: "this.working--; run.batch.forwardFinished(this.#forward);",
   }],
 }, {
   name: "a lane forwards a batch that it took ahead before the earlier batches",
   job: lanes,
   filter: "batches in flight give the order",
   edits: [{
-    file: "lib/records/flow/stages/turns.ts",
-    from: "this.#open.push({ lane, end });",
-    to: "this.#open.splice(1, 0, { lane, end });",
+    file: "lib/records/flow/stages/lane.ts",
+    from: "this.#window.push(",
+    to: "this.#window.splice(1, 0, ",
   }],
 }, {
   name:
@@ -51,7 +51,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: lanes,
   edits: [{
     file: "lib/records/flow/stages/next_call.ts",
-    from: "choice = service.choose(wanted, holder);",
+    from: ", only: holder",
     to: "",
   }],
 }, {
@@ -59,7 +59,7 @@ export const replicaMutants: readonly Mutant[] = [{
   job: lanes,
   edits: [{
     file: `${lanes}.ts`,
-    from: "lane.holder || ",
+    from: " && !lane.holder",
     to: "",
   }],
 }, {

@@ -94,6 +94,8 @@ export interface ServiceInstance<Kind extends ServedKind = ServedKind> {
   readonly answersInOrder?: boolean;
   /** Largest number of records in a call, if the service has stated one. */
   readonly recordsMax?: number;
+  /** Records in its first call, if its calls are sized by time. */
+  readonly firstRecords?: number | undefined;
   /** Batches of one lane that it takes at once, in any order. @default 1 */
   readonly batchesMax?: number;
   /** Defined if the service has stated the record types that it accepts. */

@@ -113,7 +113,8 @@ export function queueSettings(
       queueRecords,
     );
   }
-  return { queueRecords, batch };
+  const isGiven = Boolean(policy?.maxRecords) || batch.lingerMs > 0;
+  return { queueRecords, batch: isGiven ? { ...batch, isGiven } : batch };
 }
 
 /** Each batch with a miss waits for the retries, so the size of a batch decides the rate. A service may have its own limit. */

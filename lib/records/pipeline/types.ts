@@ -199,6 +199,8 @@ export interface BatchSettings {
   readonly recordsDue: number;
   readonly bytesMax: number;
   readonly lingerMs: number;
+  /** True if the pipeline names a size or a linger. The scheduler then does not size batches by time. */
+  readonly isGiven?: boolean;
 }
 
 /** The retries of failed records. `backoffMs` in lib/base/retry.ts uses these settings. */

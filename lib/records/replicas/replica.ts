@@ -95,6 +95,11 @@ export class Replica implements ServiceInstance, Instance {
     return lowest(this.#stated.recordsMax, singles || 0);
   }
 
+  /** Single lookups run side by side, so a batch of them takes no longer than one. */
+  get firstRecords(): number {
+    return this.#isSingle ? this.recordsMax : 1;
+  }
+
   /** A service can keep state, so it must allow several. Single lookups overlap already. */
   get batchesMax(): number {
     return this.#stated.anyOrder && !this.#isSingle ? this.#callsMax : 1;

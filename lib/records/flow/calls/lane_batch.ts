@@ -123,6 +123,26 @@ export class LaneBatch {
     }
   }
 
+  /** The last record between these positions that has passed at its first attempt. */
+  lastPassed(
+    from: number,
+    end: number,
+  ): readonly [RecordBuffer, number] | undefined {
+    for (let at = end - 1; at >= from; at--) {
+      if (this.statuses[at] !== RecordStatus.Done || this.failures.has(at)) {
+        continue;
+      }
+      return [this.buffer(at), this.indexes[at]!];
+    }
+  }
+
+  /** The bytes of the outputs that are not forwarded. */
+  get outputBytes(): number {
+    let bytes = 0;
+    for (const buffer of this.#outputs) bytes += buffer?.view.bytes.length ?? 0;
+    return bytes;
+  }
+
   /** The ids of the buffer of a position. The record's id is at `indexes[position]`. */
   idsOf(position: number): RecordIds {
     return this.buffer(position).view.ids;

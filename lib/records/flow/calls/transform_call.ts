@@ -4,7 +4,7 @@
  * the original one and share its ack. They are not decoded. A function answers by position instead.
  */
 import { malformedAnswer, readAnswer } from "../../../data/function_answer.ts";
-import { breakersKeptMax } from "../../limits.ts";
+import { replicasKeptMax } from "../../limits.ts";
 import { callIds, joinTagged, tagOf } from "./equal_ids.ts";
 import type { Failure } from "../failure.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
@@ -139,7 +139,7 @@ export class TransformCall implements StageCall {
     );
     const known = repeatingTags.get(this.#settings) ?? new Set();
     repeatingTags.set(this.#settings, known);
-    if (known.size > breakersKeptMax) known.clear();
+    if (known.size > replicasKeptMax) known.clear();
     if (this.#batch.wasUnclear) known.delete(this.#instanceId);
     else if (isRepeated) known.add(this.#instanceId);
   }

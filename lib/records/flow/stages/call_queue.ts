@@ -157,9 +157,13 @@ export class CallQueue {
     this.put(positions.subarray(0, size), grouped);
   }
 
-  /** Replaces the next call by one call for each group. */
-  group(groups: readonly (readonly number[])[]): void {
+  /** Replaces the next call by one call for each group, and one for the positions that are grouped `later`. */
+  group(
+    groups: readonly (readonly number[])[],
+    later?: readonly number[],
+  ): void {
     this.take();
+    if (later) this.put(Uint32Array.from(later));
     for (let n = groups.length - 1; n >= 0; n--) {
       this.put(Uint32Array.from(groups[n]!), true);
     }

@@ -9,28 +9,34 @@
  * If the other records fail too, the round ends and all records wait. Most rounds test the same first records, so
  * that the order is kept when the service comes back. Every fourth round tests more records, so that a long row of
  * bad records cannot stop a stage.
+ *
+ * If the suspect got "busy", a test can pass only because it took the next token of a quota. So the suspect goes
+ * first in each round, two tests must pass, and after each the suspect has the quota to itself for a while.
  */
 import {
   givenUpInARowMax,
   othersAskedMax,
   othersLookedAtMax,
   proofMs,
+  quotaProofs,
   slowFailureMs,
+  suspectFirstRounds,
 } from "../../limits.ts";
-import { nothingFound } from "../failure.ts";
+import type { Pass } from "../scheduling/replica_model.ts";
+import type { Symptom } from "../scheduling/symptom.ts";
+import type { Held } from "./target_keys.ts";
 import type { CallQueue } from "./call_queue.ts";
 import { type Hint, judge } from "./dead_letter_decision.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 
-/** A call with records that passed. */
-export interface Pass {
-  readonly startMs: number;
-  readonly endMs: number;
-}
-
 /** A call in which all records failed. */
 export interface FailedCall {
   readonly hint: Hint;
+  readonly symptom?: Symptom | undefined;
+  /** True if the service may get the records in any order. Later ones can then have passed already. */
+  readonly isUnordered?: boolean;
+  readonly passedBehind?: (position: number) => Held | undefined;
+  readonly isSink?: boolean;
   /** True if the service answered the call, with a failure for each record. */
   readonly isRefusal: boolean;
   readonly instanceId: string;
@@ -91,6 +97,17 @@ export class Inquiry {
   /** True if the suspect is sent again after its successor has passed. */
   #mayBeLate = false;
   #late: number | undefined;
+  #isUnordered = false;
+  /** Tests that have passed for the suspects. */
+  #proofs = 0;
+  /** Calls that the suspects still get before the next test. */
+  #ownTurns = 0;
+  /** True if the next call has waited for a quota or a rate. A proof may then be older. */
+  wasHeldBack = false;
+  /** True if the latest suspects got "busy". */
+  isOfQuota = false;
+  /** A record that has passed already, and is sent as the last test of a round. */
+  witness: Held | undefined;
 
   /** `takeMore` adds waiting records of the lane to the batch. It returns false if there are none. */
   constructor(batch: LaneBatch, calls: CallQueue, takeMore: () => boolean) {
@@ -109,11 +126,25 @@ export class Inquiry {
     return this.#tested === undefined ? this.#late : undefined;
   }
 
+  /** True if the next call tests the service for suspects that got "busy". */
+  get testsQuota(): boolean {
+    return this.isOfQuota && this.#tested !== undefined;
+  }
+
+  witnessed(hasPassed: boolean): Step {
+    this.witness = undefined;
+    return hasPassed ? this.#proved() : this.#wait();
+  }
+
   /** Ends the inquiry, as there are no suspects or their instance is gone. */
   end(): void {
     if (this.#tested !== undefined) this.#calls.pushBack();
-    this.#tested = this.#late = this.#instanceId = undefined;
-    this.#rounds = 0;
+    this.#tested =
+      this.#late =
+      this.#instanceId =
+      this.witness =
+        undefined;
+    this.#rounds = this.#proofs = this.#ownTurns = 0;
   }
 
   /** Handles a successful call, which was removed from the queue. */
@@ -125,10 +156,10 @@ export class Inquiry {
     const tested = this.#tested;
     this.#tested = undefined;
     const { positions } = this.#calls.next;
-    if (!this.#isOvertakenBy(tested, positions)) return send;
+    if (!this.#isOvertakenBy(tested, positions)) return this.#proved();
     if (this.#mayBeLate) {
       this.#late = positions[0];
-      return send;
+      return this.#proved();
     }
     this.#calls.take();
     this.end();
@@ -144,16 +175,28 @@ export class Inquiry {
   failed(call: FailedCall): Step {
     const { positions } = this.#calls.next;
     if (this.#tested !== undefined) return this.#testFailed(call);
-    const { instanceId, attemptsMax } = call;
-    const attempts = this.#batch.attemptsOf(positions);
-    this.#mayBeLate =
-      (call.isFunction || call.isConnector && !call.overwrites) &&
+    const { instanceId, attemptsMax, symptom } = call;
+    this.isOfQuota = symptom === "busy";
+    this.#isUnordered = call.isUnordered === true;
+    if (this.isOfQuota && this.#ownTurns-- > 0) {
+      return { kind: "pause", attempts: 1 };
+    }
+    // The refusals before an inquiry were attempts enough.
+    const attempts = this.isOfQuota
+      ? attemptsMax
+      : this.#batch.attemptsOf(positions);
+    const isOverloaded = call.isSink
+      ? this.isOfQuota && call.hint === "unable"
+      : symptom !== undefined;
+    this.#mayBeLate = (call.isFunction ||
+      (call.isConnector || isOverloaded) && !call.overwrites) &&
       !this.#hasKey(positions[0]!);
     const others = attempts < attemptsMax - 1
       ? "none"
       : this.#lookForOthers(call);
     const isProven = call.areReplayed || this.#isProven(call) ||
       this.#wasProven(call);
+    this.wasHeldBack = false;
     for (const position of positions) this.#noteFailure(position, call);
     const verdict = judge({ ...call, attempts, isProven, others });
     switch (verdict) {
@@ -161,7 +204,9 @@ export class Inquiry {
         return { kind: "pause", attempts };
       case "test":
         this.#test(instanceId);
-        return attempts < attemptsMax ? { kind: "pause", attempts } : send;
+        return attempts < attemptsMax || this.#yieldsToken(call, positions)
+          ? { kind: "pause", attempts }
+          : send;
       case "wait":
         return this.#endRound(call);
       case "dead letter":
@@ -171,11 +216,29 @@ export class Inquiry {
     }
   }
 
+  /** A bad record can use up each token itself. So after many rounds, a test that does no harm waits for one too. */
+  #yieldsToken({ isSink }: FailedCall, suspects: Uint32Array): boolean {
+    return this.isOfQuota && this.#rounds >= suspectFirstRounds &&
+      (this.#mayBeLate && !isSink ||
+        !this.#isOvertakenBy(this.#tested!, suspects));
+  }
+
+  /** The longer tests have failed, the rarer the tokens of a quota can be. */
+  #proved(): Step {
+    this.#proofs++;
+    if (!this.isOfQuota) return send;
+    this.#ownTurns = 2 * this.#rounds;
+    return { kind: "pause", attempts: 1 };
+  }
+
   /** True if another record was sent after the last failure and passed recently. This proves that the service works. */
   #isProven({ instanceId, startMs, lastPass }: FailedCall): boolean {
-    const last = this.#failures.get(this.#calls.next.positions[0]!);
+    const suspect = this.#calls.next.positions[0]!;
+    if (this.isOfQuota) return this.#proofs >= quotaProofs;
+    const last = this.#failures.get(suspect);
     return last?.instanceId === instanceId && lastPass !== undefined &&
-      lastPass.startMs >= last.ms && lastPass.endMs >= startMs - proofMs;
+      lastPass.startMs >= last.ms &&
+      (this.wasHeldBack || lastPass.endMs >= startMs - proofMs);
   }
 
   /**
@@ -187,7 +250,10 @@ export class Inquiry {
       this.#calls.next.positions.every((at) => this.#batch.overtaken.has(at));
   }
 
-  #noteFailure(position: number, { instanceId, nowMs: ms }: FailedCall): void {
+  #noteFailure(
+    position: number,
+    { instanceId, nowMs: ms }: FailedCall,
+  ): void {
     this.#failures.set(position, { instanceId, ms });
   }
 
@@ -197,7 +263,7 @@ export class Inquiry {
   ): "another key" | "successor" | "none" {
     const suspects = this.#calls.next.positions;
     const keys = new Set(
-      Array.from(suspects, (at) => this.#batch.orderHash(at)),
+      Array.from(suspects, (at) => this.#keyOf(at)),
     );
     const isSlow = nowMs - startMs >= slowFailureMs;
     let { rest } = this.#calls;
@@ -207,7 +273,11 @@ export class Inquiry {
       (isFunction
         ? !this.#mayBeLate
         : isConnector && (isSlow || !this.#mayBeLate));
-    const further = keepsOrder ? 0 : this.#furtherIn(isSlow, firsts.length);
+    const further = keepsOrder
+      ? 0
+      : this.#furtherIn(isSlow || this.isOfQuota, firsts.length);
+    // Unordered batches make their tests side by side.
+    const asked = this.isOfQuota || this.#isUnordered ? 1 : othersAskedMax;
     while (
       (rest.length < further ||
         firsts.length === 0 && rest.length < othersLookedAtMax) &&
@@ -217,17 +287,16 @@ export class Inquiry {
       firsts = this.#firstsOfKeys(keys, rest);
     }
     if (further > 0 && rest.length > 0) {
-      const hasOtherKey = (at: number): boolean =>
-        !keys.has(this.#batch.orderHash(at));
+      const hasOtherKey = (at: number): boolean => !keys.has(this.#keyOf(at));
       const others = rest.filter(hasOtherKey);
       const successors = rest.filter((at) => !hasOtherKey(at));
       this.#others = [...others, ...successors].slice(0, further);
       return "successor";
     }
     if (firsts.length > 0) {
-      const from = this.#rounds * othersAskedMax % firsts.length;
+      const from = this.#rounds * asked % firsts.length;
       this.#others = [...firsts.slice(from), ...firsts.slice(0, from)]
-        .slice(0, othersAskedMax);
+        .slice(0, asked);
       return "another key";
     }
     // Other lanes have records with other keys, whose results will show whether the service works.
@@ -243,11 +312,16 @@ export class Inquiry {
    * are rare, as the service is probably at fault.
    */
   #furtherIn(isSlow: boolean, firsts: number): number {
-    const every = firsts < othersAskedMax ? 4 : 16;
+    const every = firsts < othersAskedMax || this.#isUnordered ? 4 : 16;
     const round = this.#rounds + 1;
     if (round % every !== 0) return 0;
     const number = round / every;
     return (isSlow ? 2 : othersAskedMax) * (number & -number);
+  }
+
+  /** Records with the same number keep their order. */
+  #keyOf(position: number): number {
+    return this.#isUnordered ? position : this.#batch.orderHash(position);
   }
 
   #hasKey(position: number): boolean {
@@ -259,7 +333,7 @@ export class Inquiry {
   #firstsOfKeys(keys: ReadonlySet<number>, rest: readonly number[]): number[] {
     const seen = new Set(keys);
     return rest.filter((position) => {
-      const hash = this.#batch.orderHash(position);
+      const hash = this.#keyOf(position);
       return !seen.has(hash) && seen.add(hash);
     });
   }
@@ -293,6 +367,13 @@ export class Inquiry {
       others: "none",
     });
     if (verdict === "dead letter") return this.#giveUp(call.attemptsMax, false);
+    if (!this.#isUnordered) return this.#wait();
+    this.witness = call.passedBehind?.(this.#calls.next.positions[0]!);
+    this.#instanceId = call.instanceId;
+    return this.witness ? send : this.#wait();
+  }
+
+  #wait(): Step {
     this.#instanceId = undefined;
     return { kind: "wait", rounds: ++this.#rounds };
   }
@@ -301,14 +382,15 @@ export class Inquiry {
   #isOvertakenBy(position: number, suspects: Uint32Array): boolean {
     const [suspect] = suspects;
     return suspects.length === 1 && !this.#batch.overtaken.has(suspect!) &&
-      this.#batch.orderHash(position) === this.#batch.orderHash(suspect!);
+      this.#keyOf(position) === this.#keyOf(suspect!);
   }
 
   /** Makes the suspects without attempts left dead letters. */
   #giveUp(attemptsMax: number, isProven: boolean): Step {
     const { positions } = this.#calls.take();
     const { attempts, statuses } = this.#batch;
-    const isOver = (at: number): boolean => attempts[at]! >= attemptsMax;
+    const isOver = (at: number): boolean =>
+      this.isOfQuota || attempts[at]! >= attemptsMax;
     const left = positions.filter((position) => !isOver(position));
     if (left.length > 0) this.#calls.put(left);
     for (const position of left) statuses[position] = RecordStatus.Open;
@@ -319,49 +401,4 @@ export class Inquiry {
       isProven,
     };
   }
-}
-
-/** The positions of an answered call, by status. */
-export interface SortedAnswer {
-  /** True if the service processed a record. It works then, and the failed records are at fault. */
-  readonly hasPassed: boolean;
-  readonly failedForGood: readonly number[];
-  /** Failed, but another attempt may pass. */
-  readonly failed: readonly number[];
-  /** To be sent again without counting an attempt. */
-  readonly notTried: readonly number[];
-  /** True if some of those were tried, but their results were unclear. */
-  readonly isUnclear: boolean;
-}
-
-/**
- * Sorts the positions of a call by status, and notes which failed records were overtaken. `sent` are the positions
- * that were in the request. Cached answers say nothing about the service.
- */
-export function sortAnswer(
-  batch: LaneBatch,
-  positions: Uint32Array,
-  sent: Uint32Array,
-): SortedAnswer {
-  const { statuses, overtaken } = batch;
-  const at = (status: RecordStatus): number[] =>
-    Array.from(positions).filter((position) => statuses[position] === status);
-  const failed = at(RecordStatus.Failed);
-  const unclear = at(RecordStatus.Unclear);
-  const lastPassed = sent.findLast((position) =>
-    statuses[position] === RecordStatus.Done
-  );
-  for (const position of failed) {
-    if (lastPassed !== undefined && position < lastPassed) {
-      overtaken.add(position);
-    }
-  }
-  return {
-    hasPassed: lastPassed !== undefined ||
-      failed.some((position) => batch.failures.get(position) === nothingFound),
-    failedForGood: at(RecordStatus.FailedForGood),
-    failed,
-    notTried: [...at(RecordStatus.NotTried), ...unclear],
-    isUnclear: unclear.length > 0,
-  };
 }

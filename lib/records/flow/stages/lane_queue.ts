@@ -47,6 +47,12 @@ export class LaneQueue {
     return this.#pieces[this.#first]?.sinceMs ?? Infinity;
   }
 
+  /** The queue must not be empty. */
+  get first(): readonly [RecordBuffer, number] {
+    const { buffer, records, taken } = this.#pieces[this.#first]!;
+    return [buffer, records === "all" ? taken : records[taken]!];
+  }
+
   /** Queues records. Their buffer is kept until all of them are removed. */
   add(buffer: RecordBuffer, records: Records, nowMs: number): void {
     const count = buffer.countOf(records);
@@ -125,13 +131,15 @@ export class LaneQueue {
     }
   }
 
-  /** Finds the records in these slots. */
-  *find(slots: ReadonlySet<number>): Iterable<Sighting> {
+  /** Finds the records in these slots. The first records that were queued get `state`. */
+  *find(
+    slots: ReadonlySet<number>,
+    state = RecordState.Queued,
+  ): Iterable<Sighting> {
     for (const { buffer, records, taken } of this.#pieces.slice(this.#first)) {
       const slot = buffer.slotAmong(slots, records, taken);
-      if (slot) {
-        yield { slot, state: RecordState.Queued, sinceMs: buffer.queuedMs };
-      }
+      if (slot) yield { slot, state, sinceMs: buffer.queuedMs };
+      state = RecordState.Queued;
     }
   }
 

@@ -1,20 +1,18 @@
 /** The parts of a stage that its lanes use. */
-import type { RecordBuffer } from "../record_buffer.ts";
 import type { DeadLetterQueue } from "./dead_letter_queue.ts";
-import type { RetryingStage } from "./lane_retries.ts";
-import type { DealtLane, Supply } from "./lanes.ts";
 import type { SinkFlusher } from "./sink_flusher.ts";
+import type { StageScope } from "./stage_scope.ts";
 
-export interface LaneStage extends RetryingStage {
+export interface LaneStage extends StageScope {
   readonly deadLetters: DeadLetterQueue;
   /** Defined for a sink stage. */
   readonly flusher: SinkFlusher | undefined;
-  /** Where a lane takes its next batch. Undefined if it has nothing to take. */
-  supplyOf(lane: DealtLane): Supply | undefined;
-  /** Another lane of the same queue that may take a batch now. */
-  nextBeside(lane: DealtLane): DealtLane | undefined;
-  /** Queues records before all others. */
-  putBack(buffer: RecordBuffer, indexes: Uint32Array): void;
+  /** Records that no service has processed yet. */
+  readonly unfinished: number;
+  /** Unfinished records that failed while a later record of the same call passed. */
+  readonly overtaken: number;
+  /** Records that fit into the smallest queue of the next stages. */
+  readonly roomBehind: number;
   /** Returns how many of `count` queued records the lane can take now. 0 if it must wait. */
   takeable(count: number): number;
   /**

@@ -1,78 +1,118 @@
-/** Chooses the instance for the next call of a lane, and cuts the call to the records that this instance takes. */
-import type { LaneBatch } from "../calls/lane_batch.ts";
-import type { ServedKind } from "../ports.ts";
+/** Asks the scheduler for the next call of a batch, and cuts the call to the records that its replica takes. */
 import { quote } from "../../../base/errors.ts";
 import { busyPauseMs } from "../../limits.ts";
-import type { StageSettings } from "../../pipeline/types.ts";
-import type { NextStep, RetryingStage } from "./lane_retries.ts";
+import type { LaneBatch } from "../calls/lane_batch.ts";
+import type { RecordBuffer } from "../record_buffer.ts";
+import type { Choice, ChosenCall } from "../scheduling/scheduler.ts";
+import type { NextStep } from "./batch_retries.ts";
 import type { CallQueue } from "./call_queue.ts";
-import type { Choice, StageService, Wanted } from "./stage_service.ts";
-import { withinRate } from "./within_rate.ts";
+import { isByKey } from "./lane_rules.ts";
+import type { LaneStage } from "./lane_stage.ts";
+import type { StageService } from "./stage_service.ts";
 
-export interface CallingLane<Kind extends ServedKind> {
-  readonly stage: RetryingStage;
-  readonly settings: StageSettings;
-  readonly service: StageService<Kind>;
+export interface CallingBatch {
+  readonly stage: LaneStage;
+  readonly service: StageService;
   readonly batch: LaneBatch;
   readonly calls: CallQueue;
-  readonly wake: () => void;
 }
 
-/** With "gone", the required instance takes no calls, so the lane must allow any instance. */
-export type NextCall<Kind extends ServedKind> = Choice<Kind> | {
-  readonly kind: "gone";
-};
+/** With "gone", the required replica takes no calls, so the batch must allow any replica. */
+export type NextCall = Choice | { readonly kind: "gone" };
 
-/**
- * `only` names a required instance. `holder` names the instance with the lane's pending records. Undefined
- * if the calls were grouped, so that the lane must ask again.
- */
-export function nextCall<Kind extends ServedKind>(
-  lane: CallingLane<Kind>,
-  only: string | undefined,
-  holder: string | undefined,
-): NextCall<Kind> | undefined {
-  const { stage, service, batch, calls } = lane;
-  const { positions, grouped } = calls.next;
-  const groups = isByKey(lane.settings) && !grouped &&
-    groupByKey(lane, positions);
-  if (groups) return void calls.group(groups);
-  const wanted = wantedFor(lane, positions[0]!);
-  let choice = service.choose(wanted, only);
+/** What binds a call to a replica. */
+interface Ties {
+  /** The replica that an inquiry tests. */
+  readonly only?: string | undefined;
+  /** The replica with the pending records of the lane. */
+  readonly holder?: string | undefined;
+}
+
+/** A call with so many records, of which this is the first. */
+interface Wish extends Ties {
+  readonly buffer: RecordBuffer;
+  readonly index: number;
+  readonly records: number;
+  readonly share?: number | undefined;
+}
+
+export function chooseFor(
+  { settings }: LaneStage,
+  { scheduler }: StageService,
+  { buffer, index, records, share, only, holder }: Wish,
+  nowMs: number,
+): Choice {
+  const keyHash = isByKey(settings) ? buffer.orderHash(index) : 0;
+  const recordType = buffer.view.recordTypes[index]!;
+  const demand = { records, share, keyHash, recordType, only };
+  const choice = scheduler.choose(demand, nowMs);
+  if (!holder || choice.kind !== "call" || isByKey(settings)) return choice;
+  if (holder === choice.instance.id) return choice;
+  // Another replica could store the newer records of a key first.
+  const held = scheduler.choose({ ...demand, only: holder }, nowMs);
+  return held.kind === "call" ? held : { kind: "busy", ms: busyPauseMs };
+}
+
+/** Undefined if the calls were grouped, so that the batch must ask again. */
+export function nextCall(
+  calling: CallingBatch,
+  { chosen, only, holder }: Ties & { readonly chosen: ChosenCall | undefined },
+  nowMs: number,
+): NextCall | undefined {
+  const { stage, service, batch, calls } = calling;
+  const { positions, grouped } = calls.next, first = positions[0]!;
+  const choose = (at: number, records: number, ties?: Ties): Choice => {
+    const buffer = batch.buffer(at), index = batch.indexes[at]!;
+    return chooseFor(
+      stage,
+      service,
+      { buffer, index, records, ...ties },
+      nowMs,
+    );
+  };
+  const choice = chosen ?? choose(first, positions.length, { only, holder });
   if (choice.kind !== "call") {
     const isGone = only !== undefined && choice.kind !== "busy" &&
-      (choice.kind !== "wait" || service.choose(wanted).kind === "call");
+      (choice.kind !== "wait" || choose(first, 1).kind === "call");
     return isGone ? { kind: "gone" } : choice;
   }
-  // Another instance could store the newer records of a key first.
-  if (holder && holder !== choice.instance.id && !isByKey(lane.settings)) {
-    choice = service.choose(wanted, holder);
-    if (choice.kind !== "call") return { kind: "busy", ms: busyPauseMs };
+  if (isByKey(stage.settings) && !grouped) {
+    return void groupByKey(calls, (at) => choose(at, 1));
   }
-  const { recordsMax = Infinity, accepts } = choice.instance;
-  let count = Math.min(positions.length, recordsMax, service.recordsMax);
-  if (stage.rate) {
-    const nowMs = stage.run.context.ports.clock.monotonicMs();
-    count = withinRate(stage, batch, positions.subarray(0, count), nowMs);
-    if (count === 0) {
-      return { kind: "busy", ms: stage.rate.waitMs(nowMs, stage.unfinished) };
-    }
-  }
-  for (let n = 1; accepts && n < count; n++) {
-    if (!accepts(typeAt(batch, positions[n]!))) count = n;
-  }
-  const { bytesMax } = service;
-  for (let n = 0, bytes = 0; bytesMax < Infinity && n < count; n++) {
-    bytes += batch.bytesAt(positions[n]!);
-    if (bytes > bytesMax) count = n || 1;
+  const count = countFor(calling, choice, nowMs);
+  if (count === 0) {
+    return { kind: "busy", ms: stage.rate!.waitMs(nowMs, stage.unfinished) };
   }
   if (count < positions.length) calls.splitAt(count);
   return choice;
 }
 
+/** How many of the planned records the call gets. 0 if the `rate` of the stage allows none. */
+function countFor(
+  { stage, service: { bytesMax }, batch, calls }: CallingBatch,
+  { instance: { recordsMax = Infinity, accepts }, records }: ChosenCall,
+  nowMs: number,
+): number {
+  const { positions } = calls.next, { rate, isCached } = stage;
+  let count = Math.min(positions.length, recordsMax);
+  const sentMax = Math.min(records, rate?.allowed(nowMs) ?? Infinity);
+  // Records with a cached answer are not sent, so they are free.
+  for (let n = 0, sent = 0; sentMax < count && n < count; n++) {
+    if (!isCached?.(batch, positions[n]!, nowMs) && ++sent > sentMax) count = n;
+  }
+  for (let n = 1; accepts && n < count; n++) {
+    if (!accepts(typeAt(batch, positions[n]!))) count = n;
+  }
+  for (let n = 0, bytes = 0; bytesMax < Infinity && n < count; n++) {
+    bytes += batch.bytesAt(positions[n]!);
+    if (bytes > bytesMax) count = n || 1;
+  }
+  return count;
+}
+
 /** Makes dead letters of the planned records with the type of the next one, which no instance accepts. */
-export function unaccepted<Kind extends ServedKind>(
-  { settings, service, batch, calls }: CallingLane<Kind>,
+export function unaccepted(
+  { stage: { settings }, service, batch, calls }: CallingBatch,
 ): NextStep {
   const type = typeAt(batch, calls.next.positions[0]!);
   const failure = {
@@ -96,33 +136,17 @@ export function unaccepted<Kind extends ServedKind>(
   return { deadLetters, dropped, pause: undefined };
 }
 
-/** Groups the positions by the instance that consistent hashing chooses. Undefined if a record has no instance now. */
-function groupByKey<Kind extends ServedKind>(
-  lane: CallingLane<Kind>,
-  positions: Uint32Array,
-): readonly (readonly number[])[] | undefined {
-  const groups = new Map<string | undefined, number[]>();
-  for (const position of positions) {
-    const choice = lane.service.choose(wantedFor(lane, position));
-    if (choice.kind !== "call" && choice.kind !== "unaccepted") return;
-    const id = choice.kind === "call" ? choice.instance.id : undefined;
-    const group = groups.get(id);
-    if (group) group.push(position);
-    else groups.set(id, [position]);
-  }
-  return [...groups.values()];
-}
-
-function wantedFor<Kind extends ServedKind>(
-  { settings, batch, wake }: CallingLane<Kind>,
-  position: number,
-): Wanted {
-  const keyHash = isByKey(settings) ? batch.orderHash(position) : 0;
-  return { keyHash, recordType: typeAt(batch, position), wake };
-}
-
-function isByKey({ selector }: StageSettings): boolean {
-  return selector.loadBalance === "consistent_hash";
+/** Plans a call for each replica that consistent hashing chooses. Records whose replica takes no call now come last. */
+function groupByKey(calls: CallQueue, choose: (at: number) => Choice): void {
+  const { positions } = calls.next;
+  if (positions.length === 1) return calls.group([[...positions]]);
+  const groups = Map.groupBy(positions, (position) => {
+    const choice = choose(position);
+    return choice.kind === "call" ? choice.instance.id : undefined;
+  });
+  const later = groups.get(undefined);
+  groups.delete(undefined);
+  calls.group([...groups.values()], later);
 }
 
 function typeAt(batch: LaneBatch, position: number): string {

@@ -45,7 +45,7 @@ export interface FlushedStage extends StageScope {
 
 export class SinkFlusher {
   readonly #stage: FlushedStage;
-  readonly #service: StageService<"sink">;
+  readonly #service: StageService;
   /** Pending records by instance and incarnation. */
   #groups: Map<string, Group> = new Map();
   #flushing: readonly Group[] = [];
@@ -57,7 +57,7 @@ export class SinkFlusher {
   #cancelPause: (() => void) | undefined;
   #closed = false;
 
-  constructor(stage: FlushedStage, service: StageService<"sink">) {
+  constructor(stage: FlushedStage, service: StageService) {
     this.#service = service;
     this.#stage = stage;
   }

@@ -1,7 +1,7 @@
 /**
  * Runs one stage of a pipeline, with its lanes, its service and its dead letters. A stage takes records from its
  * queue only if the stages behind it have room. So queues stay within their limits, except for the outputs of split
- * records and the bytes of one answer, and for batches that lanes give back.
+ * records and the bytes of the answers that have waited in a lane.
  */
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
@@ -17,13 +17,14 @@ import { noteMissed } from "./batch_outcomes.ts";
 import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import type { DedupeRun } from "./dedupe_run.ts";
 import { loadOf, type StageFacts } from "../limit/stage_facts.ts";
-import type { LaneQueue } from "./lane_queue.ts";
+import type { BatchRun } from "./batch_run.ts";
+import type { Lane } from "./lane.ts";
 import type { LaneStage } from "./lane_stage.ts";
-import { Lanes, sharesKeyless, type Supply } from "./lanes.ts";
+import { sharesKeyless } from "./lane_rules.ts";
 import { everySlot, oldestMsIn } from "./oldest_record.ts";
 import type { FlushedStage, SinkFlusher } from "./sink_flusher.ts";
 import type { PipelineScope } from "./stage_scope.ts";
-import { type AnyLane, type Workers, workersOf } from "./stage_workers.ts";
+import { type Workers, workersOf } from "./stage_workers.ts";
 import { adoptRate } from "./within_rate.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
@@ -43,11 +44,11 @@ export class StageRun implements LaneStage, FlushedStage {
   conditionFailures = 0;
   /** True while the stage must begin no new batch. Call `wake` after clearing it. */
   isHeld = false;
+  roomBehind = Infinity;
   /** Defined for a dedupe stage, which has no lanes. */
   readonly #dedupe: DedupeRun | undefined;
   readonly #service: Workers["service"];
-  readonly #lanes: Lanes<AnyLane>;
-  #closed = false;
+  readonly #dispatcher: Workers["dispatcher"];
   #targets: readonly StageRun[] = [];
   /** Stages that wait for room here. */
   readonly #blocked: Set<StageRun> = new Set();
@@ -71,18 +72,13 @@ export class StageRun implements LaneStage, FlushedStage {
     this.hasTimeout = settings.kind !== "relay" &&
       !(settings.kind === "sink" && settings.delivery === "pull");
     this.deadLetters = new DeadLetterQueue(this);
-    const { service, flusher, dedupe, makeLane, isCached } = workersOf(this);
+    const { service, flusher, dedupe, dispatcher, isCached } = workersOf(this);
     adoptRate(this);
     this.isCached = isCached;
     this.#dedupe = dedupe;
     this.#service = service;
     this.flusher = flusher;
-    const openLane = (queue?: LaneQueue): AnyLane => {
-      const lane = makeLane!(queue);
-      if (this.#closed) lane.close();
-      return lane;
-    };
-    this.#lanes = new Lanes(this, openLane, service);
+    this.#dispatcher = dispatcher;
   }
 
   /** Finds the next stages with a queue. A dedupe stage has none, so the stages behind it count. */
@@ -95,6 +91,9 @@ export class StageRun implements LaneStage, FlushedStage {
     }
     this.#targets = Array.from(next, (index) => stages[index]!)
       .filter((stage) => stage.#dedupe === undefined);
+    this.roomBehind = Math.min(
+      ...this.#targets.map(({ settings }) => settings.queueRecords),
+    );
   }
 
   get rate(): StageCounters["rate"] {
@@ -108,9 +107,7 @@ export class StageRun implements LaneStage, FlushedStage {
     }
     // Records at another sidecar are counted there, unless the stage has trouble.
     if (this.settings.kind === "relay" && !this.trouble) return this.#waiting;
-    let working = 0;
-    for (const lane of this.#lanes.all) working += lane.working;
-    return this.#waiting + working + this.deadLetters.count +
+    return this.unfinished + this.deadLetters.count +
       (this.flusher?.count ?? this.#dedupe?.count ?? 0);
   }
 
@@ -123,7 +120,7 @@ export class StageRun implements LaneStage, FlushedStage {
   /** True while a call is in flight or about to start. */
   get busy(): boolean {
     return this.deadLetters.busy || this.flusher?.busy === true ||
-      this.#lanes.all.some((lane) => lane.busy);
+      this.#working.some((run) => run.busy);
   }
 
   /** Why the stage waits. Undefined if it does not wait. */
@@ -134,11 +131,12 @@ export class StageRun implements LaneStage, FlushedStage {
 
   /** What shows whether the stage limits its pipeline, and why. */
   get facts(): StageFacts {
-    const { settings, counters } = this, { all, queues } = this.#lanes;
+    const { settings, counters } = this;
+    const queues = this.#lanes.map(({ queue }) => queue);
     const nowMs = this.run.context.ports.clock.monotonicMs();
     const hasWork = this.unfinished > 0;
     return {
-      ...loadOf(all, queues, sharesKeyless(settings), nowMs),
+      ...loadOf(this.#working, queues, sharesKeyless(settings), nowMs),
       settings,
       next: this.#targets.map((target) => target.settings.index),
       callMs: counters.recentCallMs,
@@ -157,38 +155,29 @@ export class StageRun implements LaneStage, FlushedStage {
   add(buffer: RecordBuffer, records: Records): void {
     if (this.#dedupe) return this.#dedupe.add(buffer, records);
     this.#waiting += buffer.countOf(records);
-    this.#lanes.add(
-      buffer,
-      records,
-      this.run.context.ports.clock.monotonicMs(),
-    );
+    const { hold, ports } = this.run.context, dispatcher = this.#dispatcher!;
+    dispatcher.lanes.add(buffer, records, ports.clock.monotonicMs());
+    hold.pump(dispatcher);
   }
 
   putBack(buffer: RecordBuffer, indexes: Uint32Array): void {
     this.#waiting += indexes.length;
-    this.#lanes.putBack(
+    this.#dispatcher!.lanes.putBack(
       buffer,
       indexes,
       this.run.context.ports.clock.monotonicMs(),
     );
   }
 
-  supplyOf(lane: AnyLane): Supply | undefined {
-    return this.#lanes.supplyOf(lane);
-  }
-
-  nextBeside(lane: AnyLane): AnyLane | undefined {
-    return this.#lanes.nextBeside(lane);
-  }
-
   takeable(count: number): number {
     if (this.isHeld) return 0;
     if (this.deadLetters.blocks || this.flusher?.blocks) return 0;
-    let takeable = Math.min(count, this.settings.batch.recordsMax);
-    for (const target of this.#targets) {
-      // The stage waits for room for a full batch, as small batches cost more calls.
-      takeable = Math.min(takeable, target.settings.queueRecords);
-    }
+    // The stage waits for room for a full batch, as small batches cost more calls.
+    const takeable = Math.min(
+      count,
+      this.settings.batch.recordsMax,
+      this.roomBehind,
+    );
     for (const target of this.#targets) {
       if (target.#hasRoom(takeable)) continue;
       target.#blocked.add(this);
@@ -245,18 +234,19 @@ export class StageRun implements LaneStage, FlushedStage {
   }
 
   get unfinished(): number {
-    return this.#lanes.all.reduce(
-      (sum, lane) => sum + lane.unfinished,
+    return this.#working.reduce(
+      (sum, run) => sum + run.unfinished,
       this.#waiting,
     );
   }
 
   get overtaken(): number {
-    return this.#lanes.all.reduce((sum, lane) => sum + lane.overtaken, 0);
+    return this.#working.reduce((sum, run) => sum + run.overtaken, 0);
   }
 
   wake(isServiceBack = false): void {
-    for (const lane of this.#lanes.all) lane.wake(isServiceBack);
+    if (isServiceBack) { for (const run of this.#working) run.serviceIsBack(); }
+    this.#dispatcher?.pump();
   }
 
   /** Looks for services again after a change. */
@@ -287,28 +277,32 @@ export class StageRun implements LaneStage, FlushedStage {
   /** A search for each queue and batch. */
   *#searches(slots: ReadonlySet<number>): Iterable<Iterable<Sighting>> {
     const { kind, index } = this.settings;
-    const { Processing, Relayed, Waiting } = RecordState;
+    const { Processing, Queued, Relayed, Waiting } = RecordState;
     const inCall = kind === "relay" ? Relayed : Processing;
     if (kind === "source") yield this.run.findHeld(index, slots);
-    for (const { batch, busy } of this.#lanes.all) {
+    for (const { batch, busy } of this.#runs) {
       yield batch.find(slots, busy ? inCall : Waiting);
     }
-    for (const queue of this.#lanes.queues) yield queue.find(slots);
+    for (const { queue, open } of this.#lanes) {
+      yield queue.find(
+        slots,
+        open === 0 && this.#service?.trouble ? Waiting : Queued,
+      );
+    }
     yield this.deadLetters.find(slots);
     yield (this.flusher ?? this.#dedupe)?.find(slots) ?? [];
   }
 
   /** Removes all records for good. Calls `each` with the slot of each branch. */
   takeUnfinished(each: (slot: number) => void): void {
-    this.#closed = true;
     this.#dedupe?.takeUnfinished(each);
-    for (const lane of this.#lanes.all) lane.close();
-    for (const queue of this.#lanes.queues) {
+    this.#dispatcher?.close();
+    for (const { queue } of this.#lanes) {
       queue.clear(({ slots }, indexes) =>
         indexes.forEach((at) => each(slots[at]!))
       );
     }
-    for (const { batch } of this.#lanes.all) batch.takeUnfinished(each);
+    for (const { batch } of this.#runs) batch.takeUnfinished(each);
     this.deadLetters.takeUnfinished(each);
     this.flusher?.takeUnfinished(each);
     this.#waiting = 0;
@@ -316,22 +310,35 @@ export class StageRun implements LaneStage, FlushedStage {
 
   /** Stops at once. The records get no outcome. */
   close(): void {
-    this.#closed = true;
-    for (const lane of this.#lanes.all) lane.close();
+    this.#dispatcher?.close();
     this.deadLetters.close();
     this.flusher?.close();
     this.#dedupe?.close();
   }
 
+  get #lanes(): readonly Lane[] {
+    return this.#dispatcher?.lanes.all ?? [];
+  }
+
+  get #working(): readonly BatchRun[] {
+    return this.#dispatcher?.working ?? [];
+  }
+
+  /** Also the finished batches that wait for earlier ones. */
+  get #runs(): readonly BatchRun[] {
+    return this.#lanes.flatMap(({ runs }) => runs);
+  }
+
   #skip(slots: ReadonlySet<number>): void {
     const queued = Uint32Array.from(
-      this.#lanes.queues.flatMap((queue) => queue.takeOut(slots)),
+      this.#lanes.flatMap(({ queue }) => queue.takeOut(slots)),
     );
     noteMissed(this, queued);
     this.#waiting -= queued.length;
     this.run.settle(queued);
     this.#unblock();
-    for (const lane of this.#lanes.all) lane.skip(slots);
+    for (const run of [...this.#working]) run.skip(slots);
+    this.wake();
   }
 
   #hasRoom(records: number): boolean {
@@ -347,7 +354,7 @@ export class StageRun implements LaneStage, FlushedStage {
 
   get #hasByteRoom(): boolean {
     let bytes = 0;
-    for (const queue of this.#lanes.queues) bytes += queue.bytes;
+    for (const { queue } of this.#lanes) bytes += queue.bytes;
     return bytes < stageQueueBytesMax;
   }
 
@@ -355,8 +362,6 @@ export class StageRun implements LaneStage, FlushedStage {
     if (this.#blocked.size === 0) return;
     const blocked = [...this.#blocked];
     this.#blocked.clear();
-    for (const stage of blocked) {
-      for (const lane of stage.#lanes.all) lane.pump();
-    }
+    for (const stage of blocked) stage.wake();
   }
 }

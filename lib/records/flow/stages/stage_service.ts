@@ -1,199 +1,151 @@
-/**
- * Chooses a service instance for each call of a stage. If an instance is unavailable, one call at a time tests it
- * after a pause. An instance whose calls fail gets no calls while another one is available. The size of the calls
- * adapts to what the service can process in time.
- */
-import { Breaker } from "./breaker.ts";
-import type { Failure } from "../failure.ts";
-import { type CallRecords, fencedCall } from "./fenced_call.ts";
-import type { Pass } from "./inquiry.ts";
-import type {
-  InstanceRequest,
-  Replicas,
-  ServedKind,
-  ServedStage,
-  ServiceInstance,
-} from "../ports.ts";
-import { backoffMs } from "../../../base/retry.ts";
+/** Sends the calls of a stage, tells the scheduler how they have ended, and knows why the stage waits for its service. */
 import {
   asConveyorError,
   type ConveyorError,
   isTooLargeForProxy,
   UnansweredError,
 } from "../../../base/errors.ts";
+import { backoffMs } from "../../../base/retry.ts";
 import {
-  breakersKeptMax,
-  busyPauseMs,
   overlapBatchesMax,
   overlapPauseMs,
   unavailableAfterFailures,
 } from "../../limits.ts";
+import type { Failure } from "../failure.ts";
+import type {
+  Replicas,
+  ServedKind,
+  ServedStage,
+  ServiceInstance,
+} from "../ports.ts";
+import { callGoalMs, overdueLookMs } from "../scheduling/limits.ts";
+import { Refusals } from "../scheduling/refusals.ts";
+import type { Call, ReplicaModel } from "../scheduling/replica_model.ts";
+import { type NoCall, StageScheduler } from "../scheduling/scheduler.ts";
+import { type CallRecords, fencedCall } from "./fenced_call.ts";
+import { allowsOverlap } from "./lane_rules.ts";
 import type { StageScope } from "./stage_scope.ts";
 
-/** The instance to call, or why there is none. With "wait", the instances that could take the call have failed. */
-export type Choice<Kind extends ServedKind> =
-  | { readonly kind: "call"; readonly instance: ServiceInstance<Kind> }
-  | { readonly kind: "wait" | "busy"; readonly ms: number }
-  | { readonly kind: "none" | "unaccepted" };
-
-/** What the choice of an instance depends on. */
-export type Wanted = Pick<InstanceRequest, "keyHash" | "recordType" | "wake">;
-
-export interface EndedCall<Kind extends ServedKind> {
-  readonly instance: ServiceInstance<Kind>;
-  readonly startMs: number;
-  /** The latest call in which records passed at the instance, at the start of this call. */
-  readonly lastPass: Pass | undefined;
+export interface ServiceCall {
+  readonly instance: ServiceInstance;
+  readonly model: ReplicaModel;
+  readonly timed: Call;
   /** True if the target can have records of the call without having said so. */
   isUnanswered?: boolean;
-  /** When its answer came. A lane can read it later. */
-  endMs?: number;
+  /** True if the connection was lost, and another call on it can be the cause. */
+  mayBeOthers?: boolean;
+  /** True if the stage has cancelled it, as its replica seemed to hang. */
+  isLeft?: boolean;
 }
 
-/** How many batches of one queue the service takes at once, and how many records in each. */
+export interface Sending extends CallRecords {
+  readonly records: number;
+  /** True if another replica may get the records while this one can still work on them. */
+  readonly mayLeave: boolean;
+  readonly answered: (answer: Uint8Array, call: ServiceCall) => void;
+  readonly failed: (error: ConveyorError, call: ServiceCall) => void;
+}
+
+/** How many batches of one lane the service takes at once, and how many records make a full one. */
 export interface Overlap {
   readonly batches: number;
   readonly records: number;
 }
 
-export class StageService<Kind extends ServedKind> {
+export class StageService {
+  readonly scheduler: StageScheduler;
+  readonly refusals: Refusals = new Refusals();
+  /** Why the stage waits for its service. Undefined if calls succeed. */
+  trouble: Failure | undefined;
+  /** Bytes of records in one call that a proxy before the service lets pass. */
+  bytesMax = Infinity;
+  /** Dead letters without proof since the last success. */
+  unproven = 0;
   readonly #stage: StageScope;
-  readonly #served: ServedStage<Kind>;
+  readonly #served: ServedStage;
   #requests = 0;
-  /** Breakers of unavailable instances. */
-  readonly #breakers: Map<string, Breaker> = new Map();
-  /** Breakers of instances that answer but whose calls fail. */
-  readonly #failing: Map<string, Breaker> = new Map();
-  /** For each instance, the latest call in which records passed. */
-  readonly #passes: Map<string, Pass> = new Map();
   /** How often in a row there was no instance, and when to look again. */
   #outages = 0;
   #outageUntilMs = 0;
   /** Failures since the last success of any instance. */
   #failures = 0;
-  #trouble: Failure | undefined;
-  #recordsMax = Infinity;
-  #bytesMax = Infinity;
-  /** The limit before calls failed. It is restored if a record was the cause and not the size. */
-  #recordsMaxBefore: number | undefined;
   /** As the latest answer has shown it, and the time before which no batch is taken ahead. */
   #overlap: Overlap | undefined;
   #overlapFromMs = -Infinity;
-  /** Dead letters without proof since the last success. */
-  unproven = 0;
 
-  constructor(stage: StageScope, kind: Kind) {
+  constructor(stage: StageScope, kind: ServedKind) {
     this.#stage = stage;
-    const { run: { pipeline }, settings } = stage;
-    this.#served = {
+    const { run: { pipeline, context }, settings } = stage;
+    const served = this.#served = {
       kind,
       pipelineId: pipeline.id,
       stageId: settings.id,
       selector: settings.selector,
       pulled: settings.kind === "sink" && settings.delivery === "pull",
     };
+    const wake = (): void => {
+      stage.wake();
+      context.flushAcks();
+    };
+    const { pipelineId, stageId, selector, pulled } = served;
+    this.scheduler = new StageScheduler(
+      settings,
+      ({ keyHash, recordType }, leaveOut) =>
+        context.ports.services.pick({
+          kind,
+          pipelineId,
+          stageId,
+          selector,
+          pulled,
+          keyHash,
+          recordType,
+          leaveOut,
+          wake,
+        }),
+      context.ports.random,
+    );
   }
 
   get replicas(): Replicas | undefined {
     return this.#stage.run.context.ports.services.replicas?.(this.#served);
   }
 
-  /** Why the stage waits for its service. Undefined if calls succeed. */
-  get trouble(): Failure | undefined {
-    return this.#trouble;
-  }
-
   /** True while the stage keeps to the quota of a service that answers "busy". */
   get isPaced(): boolean {
-    return this.#trouble?.code === "RESOURCE_EXHAUSTED";
+    return this.refusals.isPaced(this.#nowMs);
   }
 
-  get unavailable(): boolean {
-    return this.#outages >= unavailableAfterFailures ||
-      this.#failures >= unavailableAfterFailures;
+  /** True if the service is unavailable, and the stage continues without it. */
+  get isGivenUp(): boolean {
+    return this.#stage.settings.onUnavailable !== "block" &&
+      Math.max(this.#outages, this.#failures) >= unavailableAfterFailures;
   }
 
-  /** Largest number of records that an instance can process in time. */
-  get recordsMax(): number {
-    return this.#recordsMax;
-  }
-
-  /** Bytes of records in one call that a proxy before the service lets pass. */
-  get bytesMax(): number {
-    return this.#bytesMax;
-  }
-
-  /** Undefined if each batch must wait for the one before it. */
+  /** Undefined if each batch must wait for the one before it. After a failure, calls ahead would often be in vain. */
   get overlap(): Overlap | undefined {
-    const { clock } = this.#stage.run.context.ports;
-    const isWell = this.#overlap && !this.#trouble &&
-      clock.monotonicMs() >= this.#overlapFromMs;
+    const isWell = this.#overlap && !this.trouble &&
+      this.#nowMs >= this.#overlapFromMs;
     return isWell ? this.#overlap : undefined;
   }
 
-  /** After a failure, calls ahead would often be in vain. They can even be its cause. */
-  pauseOverlap(): void {
-    const { clock } = this.#stage.run.context.ports;
-    this.#overlapFromMs = clock.monotonicMs() + overlapPauseMs;
+  /** Allows so many calls at a time. Round robin alone would let them gather at the slowest replica. */
+  spread(calls: number): void {
+    const { scheduler } = this, healthy = this.replicas?.healthy ?? 1;
+    const { loadBalance } = this.#served.selector;
+    scheduler.isPaced = this.isPaced;
+    const takesTurns = loadBalance === "round_robin" ||
+      loadBalance === "least_connections" && scheduler.isPaced;
+    scheduler.callsMax = calls * (this.overlap?.batches ?? 1);
+    scheduler.evenCalls = takesTurns && healthy > 1
+      ? Math.ceil(scheduler.callsMax / healthy)
+      : Infinity;
   }
 
-  /** True if a batch need not wait for its turn. A call that tests an instance must, as its result counts at once. */
-  allowsAhead(choice: Choice<Kind> | { readonly kind: "gone" }): boolean {
-    if (choice.kind !== "call") return choice.kind === "busy";
-    const { id, batchesMax = 1 } = choice.instance;
-    return batchesMax > 1 && !this.#breakers.has(id) && !this.#failing.has(id);
-  }
-
-  /** Chooses an instance. `only` names the one instance that is allowed. */
-  choose(wanted: Wanted, only?: string): Choice<Kind> {
-    if (only === undefined && this.#failing.size > 0) {
-      const trusted = this.#pick(
-        wanted,
-        (id, nowMs) => this.#failing.get(id)?.allows(nowMs) === false,
-      );
-      if (trusted.kind === "call") return trusted;
-    }
-    return this.#pick(wanted, (id) => only !== undefined && id !== only);
-  }
-
-  #pick(
-    wanted: Wanted,
-    isExcluded: (id: string, nowMs: number) => boolean,
-  ): Choice<Kind> {
-    const { services, clock } = this.#stage.run.context.ports;
-    const nowMs = clock.monotonicMs();
-    let waitMs = Infinity;
-    let leftOut = false;
-    const instance = services.pick({
-      ...this.#served,
-      ...wanted,
-      leaveOut: (id) => {
-        if (isExcluded(id, nowMs)) return true;
-        const breaker = this.#breakers.get(id);
-        if (breaker === undefined || breaker.allows(nowMs)) return false;
-        leftOut = true;
-        waitMs = Math.min(waitMs, breaker.waitMs(nowMs));
-        return true;
-      },
-    });
-    if (instance === "busy") {
-      return { kind: "busy", ms: Math.min(waitMs, busyPauseMs) };
-    }
-    if (instance === "unaccepted") return { kind: instance };
-    if (instance !== undefined) return { kind: "call", instance };
-    return leftOut ? { kind: "wait", ms: waitMs } : { kind: "none" };
-  }
-
-  /** Notes that there is no instance. Returns the time to wait before looking again. */
-  waitForInstance(): number {
-    const ms = this.#countOutage();
-    const { serviceName } = this.#stage.settings.selector;
-    this.#trouble = this.replicas?.absence ?? {
-      code: "UNAVAILABLE",
-      message:
-        `no healthy instance of service "${serviceName}" is registered for the stage`,
-    };
-    return ms;
+  /** The time to wait for a replica. Undefined if the stage continues without its service. */
+  waitMsAfter(choice: NoCall): number | undefined {
+    if (choice.kind === "busy") return choice.ms;
+    const ms = choice.kind === "wait" ? choice.ms : this.#missInstance();
+    return this.isGivenUp ? undefined : ms;
   }
 
   /** Looks for instances at once, as services have changed. */
@@ -203,10 +155,9 @@ export class StageService<Kind extends ServedKind> {
 
   /** Starts again without failures, as the records that had them are withdrawn. */
   forgetFailures(): void {
-    this.#breakers.clear();
-    this.#failing.clear();
+    for (const model of this.scheduler.models) model.recover();
     this.#outages = this.#failures = 0;
-    this.#trouble = undefined;
+    this.trouble = undefined;
     this.#stage.wake(true);
   }
 
@@ -216,149 +167,143 @@ export class StageService<Kind extends ServedKind> {
     return `${run.pipeline.id}/${settings.id}/${++this.#requests}`;
   }
 
-  /**
-   * Sends a request with this number of records. `failed` gets `mayBeOthers` as true if another call of the instance
-   * can be the cause.
-   */
-  call(
-    instance: ServiceInstance<Kind>,
-    request: Uint8Array,
-    records: number,
-    sent: CallRecords,
-    answered: (answer: Uint8Array, call: EndedCall<Kind>) => void,
-    failed: (
-      error: ConveyorError,
-      call: EndedCall<Kind>,
-      mayBeOthers: boolean,
-    ) => void,
-  ): void {
-    const { id } = instance;
-    const { run, settings, hasTimeout } = this.#stage;
-    const { ports: { clock }, calls } = run.context;
-    this.#breakers.get(id)?.called();
-    this.#failing.get(id)?.called();
-    const lastPass = this.#passes.get(id);
-    const startMs = clock.monotonicMs();
-    const call: EndedCall<Kind> = { instance, startMs, lastPass };
-    const number = calls.begin(id), bytes = request.length;
+  call(instance: ServiceInstance, request: Uint8Array, sent: Sending): void {
+    const { run, settings, hasTimeout, rate } = this.#stage;
+    const { calls } = run.context, { scheduler } = this;
+    const { id } = instance, { records } = sent, bytes = request.length;
+    const model = scheduler.modelOf(instance);
+    const timed = scheduler.begin(model, records, this.#nowMs);
+    const call: ServiceCall = { instance, model, timed };
+    const number = calls.begin(id);
+    const watch = sent.mayLeave ? this.#watch(call) : undefined;
+    const end = (): void => {
+      watch?.end();
+      calls.end(id);
+      scheduler.end(model, timed, this.#nowMs);
+    };
+    rate?.spend(records, timed.startMs);
     fencedCall(this.#stage, instance, request, {
       records,
       timeoutMs: hasTimeout ? settings.retry.attemptTimeoutMs : undefined,
-      signal: run.signalFor(hasTimeout),
+      signal: watch?.signal ?? run.signalFor(hasTimeout),
       lostAnswer: () => call.isUnanswered = true,
-      progressed: () => this.#noteProgress(call),
+      progressed: () => this.#noteProgress(timed),
     }, sent).then((answer) => {
-      calls.end(id);
-      call.endMs = clock.monotonicMs();
-      answered(answer, call);
+      end();
+      sent.answered(answer, call);
     }, (thrown) => {
       const error = asConveyorError(thrown);
-      const mayBeOthers = error instanceof UnansweredError &&
+      call.mayBeOthers = error instanceof UnansweredError &&
         error.reason === "lost" && !calls.lostAlone(id, number);
-      calls.end(id);
-      this.pauseOverlap();
+      end();
+      this.#overlapFromMs = timed.endMs + overlapPauseMs;
       if (records > 1 && isTooLargeForProxy(error.cause)) this.#shrink(bytes);
-      failed(error, call, mayBeOthers);
+      sent.failed(error, call);
     });
   }
 
-  /** A retry that hangs has progress too, as it logs in. So an earlier failure is past only once a call outlives its timeout. */
-  #noteProgress(call: EndedCall<Kind>): void {
-    const { run, settings: { retry, onUnavailable } } = this.#stage;
-    const ms = run.context.ports.clock.monotonicMs() - call.startMs;
-    if (ms > retry.attemptTimeoutMs && onUnavailable === "block") {
-      this.#trouble = undefined;
-    }
+  /** Stands for a call that a cache has answered. It has no records, and proves nothing. */
+  cachedCall(instance: ServiceInstance, nowMs: number): ServiceCall {
+    const counts = { records: 0, calls: 0, load: 0, passes: 0 };
+    const timed = {
+      ...counts,
+      startMs: nowMs,
+      endMs: nowMs,
+      lastPass: undefined,
+    };
+    return { instance, model: this.scheduler.modelOf(instance), timed };
   }
 
-  /** Notes an answered call with this number of records. */
-  succeeded(
-    { instance, startMs, endMs = startMs }: EndedCall<Kind>,
-    records: number,
-  ): void {
-    const { counters } = this.#stage, { id } = instance;
-    const isBack = this.#outages > 0;
+  /** Notes an answered call for this number of records. */
+  succeeded(call: ServiceCall, records: number): void {
+    const { counters } = this.#stage, { model, timed } = call;
+    const isBack = this.#outages > 0, ms = timed.endMs - timed.startMs;
     this.#outages = this.#failures = this.unproven = 0;
-    this.#trouble = undefined;
-    const ms = endMs - startMs;
-    counters.countCall(ms, records, endMs);
+    this.trouble = undefined;
+    counters.countCall(ms, records, timed.endMs);
     // Records at another sidecar are measured there.
     if (this.#served.kind !== "relay") counters.latency.observe(ms, records);
-    if (startMs >= (this.#passes.get(id)?.startMs ?? -Infinity)) {
-      remember(this.#passes, id, { startMs, endMs });
-    }
-    if (this.#recordsMax < Infinity) this.#growAfter(records, ms);
-    this.#overlap = this.#overlapAfter(instance, ms);
-    this.#failing.delete(id);
-    if (this.#breakers.delete(id) || isBack) this.#stage.wake(isBack);
+    model.passed(timed);
+    this.#overlap = this.#overlapAfter(call, ms);
+    if (isBack) this.#stage.wake(true);
   }
 
-  /**
-   * Notes that the instance is unavailable. It gets no calls for a while, and none before `leastMs` if it asked for
-   * that.
-   */
+  /** Notes that the instance is unavailable. It gets no calls for a while, and none before `leastMs`. */
   markUnavailable(
-    { id }: ServiceInstance<Kind>,
+    instance: ServiceInstance,
     failure: Failure,
     leastMs?: number,
   ): void {
-    const { clock, random } = this.#stage.run.context.ports;
-    let breaker = this.#breakers.get(id);
-    if (breaker === undefined) {
-      breaker = new Breaker(this.#stage.settings.retry);
-      remember(this.#breakers, id, breaker);
-    }
-    const { failures } = breaker;
-    breaker.failed(clock.monotonicMs(), random, leastMs);
-    // Calls that fail together count as one failure.
-    if (breaker.failures > failures) this.#failures++;
-    this.#trouble = failure;
-    this.#stage.wake(false);
-  }
-
-  /** Notes a failed call without a known cause. Other instances are preferred, and calls get smaller. */
-  markFailing(
-    { id }: ServiceInstance<Kind>,
-    failure: Failure,
-    records: number,
-  ): void {
-    const { clock, random } = this.#stage.run.context.ports;
-    this.#trouble = failure;
-    if (records > 1) {
-      this.#recordsMaxBefore ??= this.#recordsMax;
-      this.#recordsMax = Math.min(this.#recordsMax, Math.ceil(records / 2));
-    }
-    let breaker = this.#failing.get(id);
-    if (breaker === undefined) {
-      breaker = new Breaker(this.#stage.settings.retry);
-      remember(this.#failing, id, breaker);
-    }
-    breaker.failed(clock.monotonicMs(), random);
-    if (this.#breakers.delete(id)) this.#stage.wake(false);
+    const model = this.scheduler.modelOf(instance);
+    if (model.away(this.#nowMs, leastMs)) this.#failures++;
+    this.trouble = failure;
   }
 
   /** Notes that many records failed in a row and none passed, so the service is at fault. */
   markAtFault(failure: Failure): void {
     this.#countOutage();
-    this.#trouble = failure;
+    this.trouble = failure;
   }
 
   /** Notes that records were at fault and not the service. `unproven` is the number of records without proof. */
-  recordsAtFault(unproven: number): void {
+  recordsAtFault(unproven: number, wereRefused: boolean): void {
+    const hasNoQuota = wereRefused && this.refusals.convicted(this.#nowMs);
+    for (const model of this.scheduler.models) model.acquit(hasNoQuota);
     this.unproven += unproven;
-    this.#recordsMax = this.#recordsMaxBefore ?? this.#recordsMax;
-    this.#recordsMaxBefore = undefined;
-    this.#trouble = undefined;
+    this.trouble = undefined;
   }
 
-  /** Lanes that fail at the same time count as one outage. */
+  get #nowMs(): number {
+    return this.#stage.run.context.ports.clock.monotonicMs();
+  }
+
+  /** Cancels the call once it is overdue and holds up the other replicas. Undefined if there are none. */
+  #watch(call: ServiceCall): { signal: AbortSignal; end(): void } | undefined {
+    if ((this.replicas?.healthy ?? 1) < 2) return undefined;
+    const { run } = this.#stage, { scheduler: timers } = run.context.ports;
+    const leaving = new AbortController(), outer = run.signalFor(true);
+    const leave = (): void => leaving.abort();
+    const look = (): void => {
+      call.isLeft = this.scheduler.isOverdue(
+        call.model,
+        call.timed,
+        this.#nowMs,
+      );
+      if (call.isLeft) leave();
+      else cancel = timers.after(overdueLookMs, look);
+    };
+    let cancel = timers.after(overdueLookMs, look);
+    outer.addEventListener("abort", leave);
+    const end = (): void => {
+      cancel();
+      outer.removeEventListener("abort", leave);
+    };
+    return { signal: leaving.signal, end };
+  }
+
+  /** A retry that hangs has progress too, as it logs in. So an earlier failure is past only once a call outlives its timeout. */
+  #noteProgress({ startMs }: Call): void {
+    const { retry, onUnavailable } = this.#stage.settings;
+    const isLong = this.#nowMs - startMs > retry.attemptTimeoutMs;
+    if (isLong && onUnavailable === "block") this.trouble = undefined;
+  }
+
+  #missInstance(): number {
+    const { serviceName } = this.#served.selector;
+    this.trouble = this.replicas?.absence ?? {
+      code: "UNAVAILABLE",
+      message:
+        `no healthy instance of service "${serviceName}" is registered for the stage`,
+    };
+    return this.#countOutage();
+  }
+
+  /** Lanes that fail at the same time count as one outage. Returns the time until the next one can count. */
   #countOutage(): number {
-    const { clock, random } = this.#stage.run.context.ports;
-    const nowMs = clock.monotonicMs();
+    const { run, settings } = this.#stage, nowMs = this.#nowMs;
     if (nowMs >= this.#outageUntilMs) {
-      this.#outages++;
       this.#outageUntilMs = nowMs +
-        backoffMs(this.#stage.settings.retry, this.#outages, random);
+        backoffMs(settings.retry, ++this.#outages, run.context.ports.random);
     }
     return this.#outageUntilMs - nowMs;
   }
@@ -369,38 +314,23 @@ export class StageService<Kind extends ServedKind> {
    */
   #shrink(refused: number): void {
     const least = this.#stage.settings.batch.bytesMax / 64;
-    this.#bytesMax = Math.max(least, Math.min(this.#bytesMax, refused * 2 / 3));
+    this.bytesMax = Math.max(least, Math.min(this.bytesMax, refused * 2 / 3));
   }
 
   /** A service may work on one call at a time. Even then, all of them should end in half of the timeout. */
   #overlapAfter(
-    { batchesMax = 1, recordsMax = Infinity }: ServiceInstance<Kind>,
+    { instance, timed }: ServiceCall,
     ms: number,
   ): Overlap | undefined {
-    const { retry, batch } = this.#stage.settings;
+    const { settings } = this.#stage, { retry, batch } = settings;
+    if (!allowsOverlap(settings)) return undefined;
+    const { batchesMax = 1, recordsMax = Infinity } = instance;
     const inTime = Math.floor(retry.attemptTimeoutMs / 2 / ms);
     const batches = Math.min(batchesMax, overlapBatchesMax, inTime);
-    const records = Math.min(recordsMax, batch.recordsMax);
-    return batches > 1 ? { batches, records } : undefined;
+    const isLong = !batch.isGiven && ms >= callGoalMs / 2;
+    const full = isLong ? timed.records : batch.recordsMax;
+    return batches > 1
+      ? { batches, records: Math.min(recordsMax, full) }
+      : undefined;
   }
-
-  /** Allows larger calls if twice as many records would take at most half of the timeout. */
-  #growAfter(records: number, ms: number): void {
-    const { retry: { attemptTimeoutMs }, batch } = this.#stage.settings;
-    if (ms * 4 > attemptTimeoutMs) {
-      this.#recordsMaxBefore = undefined;
-      return;
-    }
-    if (records < this.#recordsMax) return;
-    this.#recordsMax *= 2;
-    if (this.#recordsMax >= batch.recordsMax) this.#recordsMax = Infinity;
-  }
-}
-
-/** Sets a value and removes the oldest one if there are too many. */
-function remember<T>(map: Map<string, T>, id: string, value: T): void {
-  map.set(id, value);
-  if (map.size <= breakersKeptMax) return;
-  const [oldest] = map.keys();
-  map.delete(oldest!);
 }

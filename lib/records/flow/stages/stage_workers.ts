@@ -8,34 +8,19 @@ import { TransformCall } from "../calls/transform_call.ts";
 import { hashOfNames } from "../lineage.ts";
 import type { ServedKind } from "../ports.ts";
 import { DedupeRun } from "./dedupe_run.ts";
-import { Lane } from "./lane.ts";
-import type { LaneQueue } from "./lane_queue.ts";
+import type { Callee } from "./batch_run.ts";
+import { Dispatcher } from "./dispatcher.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { type FlushedStage, SinkFlusher } from "./sink_flusher.ts";
 import { StageService } from "./stage_service.ts";
 import { withSpans } from "./traced_call.ts";
 
-/** A lane for any kind of service. */
-export type AnyLane =
-  | Lane<"transform">
-  | Lane<"lookup">
-  | Lane<"sink">
-  | Lane<"relay">;
-
 export interface Workers {
-  readonly service?: Pick<
-    StageService<ServedKind>,
-    | "trouble"
-    | "isPaced"
-    | "replicas"
-    | "overlap"
-    | "lookAgain"
-    | "forgetFailures"
-  >;
+  readonly service?: StageService;
+  readonly dispatcher?: Dispatcher;
   readonly flusher?: SinkFlusher;
   readonly dedupe?: DedupeRun;
   readonly isCached?: IsCached | undefined;
-  readonly makeLane?: (queue?: LaneQueue) => AnyLane;
 }
 
 type Stage = LaneStage & FlushedStage;
@@ -69,6 +54,8 @@ export function workersOf(stage: Stage): Workers {
         "lookup",
         (batch, positions) =>
           new LookupCall(settings, hash, views, cache, batch, positions),
+        (batch, positions) =>
+          new LookupCall(settings, hash, views, undefined, batch, positions),
       );
       return { ...workers, isCached: cache && cachedIn(cache, keyFields) };
     }
@@ -98,9 +85,14 @@ function serve<Kind extends ServedKind>(
   stage: Stage,
   kind: Kind,
   planCall: PlanCall<Kind>,
-) {
+  planTest: PlanCall<Kind> = planCall,
+): Required<Pick<Workers, "service" | "dispatcher">> {
   const service = new StageService(stage, kind);
-  const plan = withSpans(stage, planCall);
-  const makeLane = (queue?: LaneQueue) => new Lane(stage, service, plan, queue);
-  return { service, makeLane };
+  // The service chooses only instances of its kind.
+  const callee = {
+    service,
+    planCall: withSpans(stage, planCall),
+    planTest,
+  } as Callee;
+  return { service, dispatcher: new Dispatcher(stage, callee) };
 }

@@ -3,24 +3,7 @@ import { cachedRecordsIn } from "../../../../proto/lookup_result_view.ts";
 import { log } from "../../../base/log.ts";
 import { RateShare } from "../../rate/rate_share.ts";
 import { StageRate } from "../../rate/stage_rate.ts";
-import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { StageScope } from "./stage_scope.ts";
-
-/** How many of the first positions a call can have now. Records with a cached answer are free. */
-export function withinRate(
-  { rate, isCached }: Pick<StageScope, "rate" | "isCached">,
-  batch: LaneBatch,
-  positions: Uint32Array,
-  nowMs: number,
-): number {
-  let left = rate?.allowed(nowMs) ?? Infinity;
-  if (left >= positions.length) return positions.length;
-  if (!isCached) return left;
-  const over = positions.findIndex((position) =>
-    !isCached(batch, position, nowMs) && --left < 0
-  );
-  return over < 0 ? positions.length : over;
-}
 
 /** Returns the function that tells the stage's rate how a call has ended. Undefined without a rate. */
 export function beginRated(

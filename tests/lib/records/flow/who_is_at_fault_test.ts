@@ -63,7 +63,7 @@ for (const kind of ["sink", "transform", "lookup"] as const) {
     const service =
       { sink: writesAll, transform: passesOn, lookup: finds }[kind];
     const name = kind === "sink" ? "archive" : "enrich";
-    world.serve(name, slow(service, 20, 30_000));
+    world.serve(name, slow(service, 20, 30_000), { firstRecords: 1 });
     if (kind !== "sink") world.serve("archive", writesAll);
     world.flow.setPipeline(kind === "sink" ? straight() : through(kind));
     const source = world.source();
@@ -71,7 +71,7 @@ for (const kind of ["sink", "transform", "lookup"] as const) {
     assert(world.time.runUntil(() => source.acks.length === 4_000, 150_000));
     assertEquals(world.letters, []);
     const sizes = world.callsOf(name).map(({ records }) => records.length);
-    assertEquals(sizes, [2_000, 1_000, 1_000, 1_000, 1_000]);
+    assertEquals([sizes[0], Math.max(...sizes)], [1, 50]);
     world.flow.close();
   });
 }

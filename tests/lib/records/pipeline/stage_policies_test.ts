@@ -64,6 +64,7 @@ Deno.test("queueSettings() returns the batch limits, and a queue that can hold a
       recordsMax: 50_000,
       bytesMax: 2_000,
       lingerMs: 1_000,
+      isGiven: true,
     },
   }]);
   assertEquals((of(499, 0) as unknown[]).slice(1), [

@@ -95,7 +95,7 @@ Deno.test("a pipeline that keeps up has no limit, however long its calls take", 
 });
 
 Deno.test("a higher parallelism helps a stage whose calls are all open", () => {
-  assertHelps("enrich calls", { enrich: model(), keys: 200 }, {
+  assertHelps("enrich calls", { enrich: model() }, {
     enrich: model({ parallelism: 4 }),
   });
 });

@@ -8,8 +8,8 @@ import { CallQueue } from "../../../../../lib/records/flow/stages/call_queue.ts"
 import {
   type FailedCall,
   Inquiry,
-  sortAnswer,
 } from "../../../../../lib/records/flow/stages/inquiry.ts";
+import { sortAnswer } from "../../../../../lib/records/flow/stages/sorted_answer.ts";
 import {
   bufferOf,
   recordsOf,

@@ -1,6 +1,6 @@
 /**
  * Decides what happens after a failed call or refused records. Records are sent again, wait for the service, or
- * become dead letters. `Inquiry` finds out who is at fault. A batch has no LaneRetries until a call fails.
+ * become dead letters. `Inquiry` finds out who is at fault. A batch has no BatchRetries until a call fails.
  */
 import type { CallQueue } from "./call_queue.ts";
 import {
@@ -10,51 +10,44 @@ import {
   unreadableAnswer,
 } from "../failure.ts";
 import { type Hint, hintOf } from "./dead_letter_decision.ts";
-import {
-  type FailedCall,
-  Inquiry,
-  sortAnswer,
-  type SortedAnswer,
-  type Step,
-} from "./inquiry.ts";
+import { type FailedCall, Inquiry, type Step } from "./inquiry.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
-import type { ServedKind } from "../ports.ts";
+import { type Symptom, symptomOf } from "../scheduling/symptom.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import type { ConveyorError } from "../../../base/errors.ts";
-import {
-  slowFailureMs,
-  slowFailureWeight,
-  turnedAwayMax,
-} from "../../limits.ts";
 import {
   noteOvertaken,
   stoppedAt,
   waitingAt,
   warnOfLate,
 } from "./record_reports.ts";
-import type { StageScope } from "./stage_scope.ts";
-import type { EndedCall, StageService } from "./stage_service.ts";
-
-/** The data of a stage that these decisions need. */
-export interface RetryingStage extends StageScope {
-  /** Records that no service has processed yet. */
-  readonly unfinished: number;
-  /** Unfinished records that failed while a later record of the same call passed. */
-  readonly overtaken: number;
-}
+import type { LaneStage } from "./lane_stage.ts";
+import type { CallingBatch } from "./next_call.ts";
+import { sortAnswer, type SortedAnswer } from "./sorted_answer.ts";
+import type { Held } from "./target_keys.ts";
+import { TurnedAway } from "./turned_away.ts";
+import type { ServiceCall, StageService } from "./stage_service.ts";
 
 /** The wait before the next call, and what can end it earlier. */
 export interface Pause {
   readonly ms: number;
-  readonly until: "time" | "instance is back" | "service is back";
+  readonly until: "time" | "service is back";
 }
 
-/** What the lane does before its next call. Records are given by position. */
+/** What a batch does before its next call. Records are given by position. */
 export interface NextStep {
   readonly deadLetters: Iterable<number>;
   /** Records that end here, as the stage continues without its service. */
   readonly dropped: Uint32Array;
   readonly pause: Pause | undefined;
+}
+
+/** The other records of the lane. */
+export interface Neighbours {
+  /** Adds waiting records to the batch. Returns false if there are none. */
+  takeMore(): boolean;
+  isUnordered(): boolean;
+  passedBehind(position: number): Held | undefined;
 }
 
 const none = new Uint32Array(0);
@@ -63,36 +56,36 @@ const nextCall: NextStep = {
   dropped: none,
   pause: undefined,
 };
-const noPause: Pause = { ms: 0, until: "time" };
 const nothingTried: Failure = {
   code: "UNAVAILABLE",
   message: "the service tried none of the records",
 };
 
-export class LaneRetries<Kind extends ServedKind> {
-  readonly #stage: RetryingStage;
-  readonly #service: StageService<Kind>;
+export class BatchRetries {
+  readonly #stage: LaneStage;
+  readonly #service: StageService;
   readonly #batch: LaneBatch;
   readonly #calls: CallQueue;
   readonly #inquiry: Inquiry;
-  /** Calls that failed as if the service was unavailable. */
-  #turnedAway = 0;
-  /** At a connector or the server of a function, only the calls in a row that begin with this position are counted. */
-  #firstPosition: number | undefined;
+  readonly #neighbours: Neighbours;
+  readonly #turnedAway: TurnedAway;
+  /** The replicas at which a call of the batch has timed out. */
+  readonly #hung: Set<ServiceCall["model"]> = new Set();
 
-  /** `takeMore` adds waiting records of the lane to the batch. It returns false if there are none. */
-  constructor(
-    stage: RetryingStage,
-    service: StageService<Kind>,
-    batch: LaneBatch,
-    calls: CallQueue,
-    takeMore: () => boolean,
-  ) {
+  constructor(calling: CallingBatch, neighbours: Neighbours) {
+    const { stage, service, batch, calls } = calling;
     this.#stage = stage;
     this.#service = service;
     this.#batch = batch;
     this.#calls = calls;
-    this.#inquiry = new Inquiry(batch, calls, takeMore);
+    this.#neighbours = neighbours;
+    this.#inquiry = new Inquiry(batch, calls, neighbours.takeMore);
+    this.#turnedAway = new TurnedAway(calling);
+  }
+
+  /** The record that the next call must have, if it is one that has passed already. */
+  get witness(): Held | undefined {
+    return this.#inquiry.witness;
   }
 
   /** The instance that must get the next call. Undefined if any instance can. */
@@ -106,7 +99,8 @@ export class LaneRetries<Kind extends ServedKind> {
   }
 
   /** Handles a successful call, which was removed from the queue. */
-  passed(): NextStep {
+  passed(positions: Uint32Array): NextStep {
+    this.#turnedAway.passed(positions);
     const { late } = this.#inquiry;
     if (late !== undefined && this.#isConnector) {
       warnOfLate(this.#stage, this.#batch, late);
@@ -114,53 +108,51 @@ export class LaneRetries<Kind extends ServedKind> {
     return this.#follow(this.#inquiry.passed());
   }
 
-  /** Handles a failed call. If `mayBeOthers` is true, another call can be the cause. */
-  failed(
-    error: ConveyorError,
-    call: EndedCall<Kind>,
-    mayBeOthers: boolean,
-  ): NextStep {
-    const { positions } = this.#calls.next;
-    const hint = hintOf(error);
+  heldBack(): void {
+    this.#inquiry.wasHeldBack = true;
+  }
+
+  witnessed(hasPassed: boolean): NextStep {
+    return this.#follow(this.#inquiry.witnessed(hasPassed));
+  }
+
+  failed(error: ConveyorError, call: ServiceCall): NextStep {
+    const { positions } = this.#calls.next, { model, timed } = call;
+    const hint = hintOf(error), symptom = this.#symptomOf(error, call);
     const isOfServer = error instanceof ServerFailure;
-    if (this.#isConnector || isOfServer) this.#countFrom(positions[0]!);
+    if ((this.#isConnector || isOfServer) && !this.instanceId) {
+      this.#turnedAway.countFrom(positions[0]!);
+    }
     const failure = this.#isConnector
       ? this.#connectorFailure(error, hint)
       : failureOf(error);
-    const { retryDelayMs } = error;
-    const { clock } = this.#stage.run.context.ports;
-    const isSlow = clock.monotonicMs() - call.startMs >= slowFailureMs;
-    const weight = isOfServer && isSlow ? slowFailureWeight : 1;
-    const isAway = hint === "service" ||
-      !this.#stage.hasTimeout && hint !== "record" ||
-      (hint === "unavailable" || mayBeOthers || retryDelayMs !== undefined) &&
-        (this.#turnedAway += weight) <= turnedAwayMax;
     this.#stage.counters.errors++;
-    if (isAway) {
-      this.#service.markUnavailable(call.instance, failure, retryDelayMs);
-      return nextCall;
-    }
-    if (positions.length > 1) return this.#halve(failure, call, isOfServer);
-    this.#batch.failures.set(positions[0]!, failureOf(error));
-    if (this.#stage.settings.stopsAtFailure) {
+    if (this.#isTurnedAway(symptom, error, failure, call)) return nextCall;
+    if (this.#stage.settings.stopsAtFailure && positions.length === 1) {
+      this.#batch.failures.set(positions[0]!, failureOf(error));
       return this.#stopAt(positions[0]!, call);
     }
+    if (symptom === "timeout") {
+      model.timedOut(timed);
+      this.#hung.add(model);
+    } else if (symptom === "cut") model.cut(timed);
+    else model.failed(timed, isOfServer ? 1 : timed.records);
+    if (call.isLeft) return nextCall;
+    if (positions.length > 1) return this.#halve(failure, isOfServer);
+    this.#batch.failures.set(positions[0]!, failureOf(error));
     const hasNoProof = isOfServer && !error.servesOthers;
-    const lastPass = hasNoProof ? undefined : call.lastPass;
-    return this.#failedAlone(
-      { hint, isRefusal: false },
-      { ...call, lastPass },
-      failure,
-    );
+    const lastPass = hasNoProof ? undefined : timed.lastPass;
+    const how = { hint, symptom, lastPass, isRefusal: false };
+    return this.#failedAlone(how, call, failure);
   }
 
   /** Handles an answer that cannot be read, or that reports a failure of the whole call. */
-  unreadable(error: unknown, call: EndedCall<Kind>): NextStep {
-    return this.failed(unreadableAnswer(error), call, false);
+  unreadable(error: unknown, call: ServiceCall): NextStep {
+    return this.failed(unreadableAnswer(error), call);
   }
 
   /** Handles an answer for some of the records. The others are sent again, which does not count as an attempt. */
-  notAllTaken(left: Failure, { instance }: EndedCall<Kind>): NextStep {
+  notAllTaken(left: Failure, { instance }: ServiceCall): NextStep {
     const { positions } = this.#calls.take();
     const refused = this.#batch.positionsWith(
       positions,
@@ -176,7 +168,7 @@ export class LaneRetries<Kind extends ServedKind> {
   /**
    * Handles an answer in which records failed or were not tried. `sent` are the positions that were in the request.
    */
-  refused(sent: Uint32Array, call: EndedCall<Kind>): NextStep {
+  refused(sent: Uint32Array, call: ServiceCall): NextStep {
     const batch = this.#batch;
     const { positions } = this.#calls.next;
     const sorted = sortAnswer(batch, positions, sent);
@@ -186,7 +178,7 @@ export class LaneRetries<Kind extends ServedKind> {
       return this.#nonePassed(sorted, call);
     }
     this.#service.succeeded(call, positions.length);
-    this.#calls.take();
+    this.#turnedAway.passed(this.#calls.take().positions);
     const step = this.#inquiry.passed();
     const { maxAttempts } = this.#stage.settings.retry;
     const isOver = (position: number): boolean =>
@@ -208,11 +200,8 @@ export class LaneRetries<Kind extends ServedKind> {
     };
   }
 
-  /**
-   * Handles a call without a service. The lane waits, or the stage continues without the service if it is set up so.
-   */
-  withoutService(pause: Pause): NextStep {
-    if (!this.#continuesWithout) return { ...nextCall, pause };
+  /** Ends the records of the next call, as the stage continues without its service. */
+  withoutService(): NextStep {
     this.#inquiry.end();
     const { positions } = this.#calls.take();
     if (this.#stage.settings.onUnavailable !== "dead_letter") {
@@ -231,7 +220,7 @@ export class LaneRetries<Kind extends ServedKind> {
    */
   #nonePassed(
     { failed, notTried }: SortedAnswer,
-    call: EndedCall<Kind>,
+    call: ServiceCall,
   ): NextStep {
     const batch = this.#batch;
     const calls = this.#calls;
@@ -244,12 +233,13 @@ export class LaneRetries<Kind extends ServedKind> {
     }
     const areKnown = failed.length === 1 ||
       failed.every((position) => batch.overtaken.has(position));
-    if (!areKnown) return this.#halve(batch.failures.get(failed[0]!)!, call);
+    call.model.failed(call.timed, areKnown ? 1 : call.timed.records);
+    if (!areKnown) return this.#halve(batch.failures.get(failed[0]!)!);
     calls.take();
     if (notTried.length > 0) calls.put(Uint32Array.from(notTried));
     calls.put(Uint32Array.from(failed));
     return this.#failedAlone(
-      { hint: "either", isRefusal: true },
+      { hint: "either", isRefusal: true, lastPass: call.timed.lastPass },
       call,
       batch.failures.get(failed[0]!)!,
     );
@@ -258,7 +248,7 @@ export class LaneRetries<Kind extends ServedKind> {
   /** Sends all records again that have not passed, in their order. */
   #keepAll(
     { hasPassed, failedForGood, failed, notTried }: SortedAnswer,
-    call: EndedCall<Kind>,
+    call: ServiceCall,
   ): NextStep {
     const { positions } = this.#calls.take();
     const left = Uint32Array.from([...failedForGood, ...failed, ...notTried])
@@ -273,7 +263,7 @@ export class LaneRetries<Kind extends ServedKind> {
   }
 
   /** Shows the failed record in the status. The next call comes after a pause, as in an outage. */
-  #stopAt(position: number, { instance }: EndedCall<Kind>): NextStep {
+  #stopAt(position: number, { instance }: ServiceCall): NextStep {
     this.#countFailures([position]);
     this.#service.markUnavailable(instance, stoppedAt(this.#batch, position));
     this.#stage.run.callFailed();
@@ -281,11 +271,10 @@ export class LaneRetries<Kind extends ServedKind> {
   }
 
   /** Splits a failed call, as it is unknown which record failed or whether the service did. With `isFirst`, the first failed. */
-  #halve(failure: Failure, call: EndedCall<Kind>, isFirst = false): NextStep {
+  #halve(failure: Failure, isFirst = false): NextStep {
     this.#inquiry.end();
-    const records = isFirst ? 1 : this.#calls.next.positions.length;
-    this.#service.markFailing(call.instance, failure, records);
-    if (this.#continuesWithout) return this.withoutService(noPause);
+    this.#service.trouble = failure;
+    if (this.#service.isGivenUp) return this.withoutService();
     if (isFirst) this.#calls.splitAt(1);
     else this.#calls.halve();
     this.#stage.run.callFailed();
@@ -294,22 +283,23 @@ export class LaneRetries<Kind extends ServedKind> {
 
   /** Handles records that certainly failed. */
   #failedAlone(
-    how: Pick<FailedCall, "hint" | "isRefusal">,
-    { instance, startMs, lastPass }: EndedCall<Kind>,
+    how: Pick<FailedCall, "hint" | "isRefusal" | "symptom" | "lastPass">,
+    { instance, timed: { startMs } }: ServiceCall,
     failure: Failure,
   ): NextStep {
     const { run, settings, unfinished, overtaken } = this.#stage;
     const { positions } = this.#calls.next;
-    // An instance that was tested must get its result in any case, or it is never called again.
-    this.#service.markFailing(instance, failure, 1);
-    if (this.#continuesWithout) return this.withoutService(noPause);
+    this.#service.trouble = failure;
+    if (this.#service.isGivenUp) return this.withoutService();
     this.#countFailures(positions);
     const step = this.#inquiry.failed({
       ...how,
       instanceId: instance.id,
       startMs,
       nowMs: run.context.ports.clock.monotonicMs(),
-      lastPass,
+      isUnordered: this.#neighbours.isUnordered(),
+      passedBehind: this.#neighbours.passedBehind,
+      isSink: settings.kind === "sink",
       attemptsMax: settings.retry.maxAttempts,
       waiting: unfinished,
       overtaken,
@@ -322,36 +312,48 @@ export class LaneRetries<Kind extends ServedKind> {
       overwrites: settings.overwrites === true,
       unproven: this.#service.unproven,
     });
-    if (step.kind === "wait") this.#service.markAtFault(failure);
     const next = this.#follow(step);
     run.callFailed();
     return next;
   }
 
-  #countFrom(position: number): void {
-    if (this.#inquiry.instanceId !== undefined) return;
-    if (position !== this.#firstPosition) this.#turnedAway = 0;
-    this.#firstPosition = position;
+  /** Connectors and functions know more than a status says, and size their own requests. */
+  #symptomOf(error: ConveyorError, call: ServiceCall): Symptom | undefined {
+    const { settings: { selector, retry }, hasTimeout } = this.#stage;
+    if (selector.hosted || !hasTimeout) return undefined;
+    if (call.isLeft) return "timeout";
+    // If records are turned away late twice, a limit can be new.
+    const longestMs = this.#turnedAway.count === 1
+      ? 0
+      : call.model.size.longestMs;
+    return symptomOf(error, call.timed, retry.attemptTimeoutMs, longestMs);
+  }
+
+  #isTurnedAway(
+    symptom: Symptom | undefined,
+    ...failed: [ConveyorError, Failure, ServiceCall]
+  ): boolean {
+    if (symptom === "busy") {
+      this.#inquiry.wasHeldBack = hintOf(failed[0]) === "unable";
+      return this.#turnedAway.busy(...failed, this.#inquiry.testsQuota);
+    }
+    const isAway = !symptom && this.#turnedAway.outage(...failed);
+    if (isAway) this.#inquiry.wasHeldBack = false;
+    return isAway;
   }
 
   /** If one record gets no answer again and again, the status names it. */
   #connectorFailure(error: ConveyorError, hint: Hint): Failure {
     const { positions } = this.#calls.next;
     const isNamed = hint === "unavailable" && positions.length === 1 &&
-      this.#turnedAway > 0;
+      this.#turnedAway.count > 0;
     return isNamed
-      ? waitingAt(this.#batch, this.#firstPosition!, failureOf(error))
+      ? waitingAt(this.#batch, positions[0]!, failureOf(error))
       : failureOf(error);
   }
 
   get #isConnector(): boolean {
     return this.#stage.settings.selector.hosted?.kind === "connector";
-  }
-
-  /** True if the service is unavailable and the stage continues without it. */
-  get #continuesWithout(): boolean {
-    return this.#service.unavailable &&
-      this.#stage.settings.onUnavailable !== "block";
   }
 
   #countFailures(positions: Iterable<number>): void {
@@ -373,11 +375,21 @@ export class LaneRetries<Kind extends ServedKind> {
       case "pause":
         return { ...nextCall, pause: this.#pauseAfter(step.attempts) };
       case "wait": {
+        const [first] = this.#calls.next.positions;
+        const { trouble = this.#batch.failures.get(first!)! } = this.#service;
+        this.#service.markAtFault(trouble);
+        if (this.#service.isGivenUp) return this.withoutService();
         const { ms } = this.#pauseAfter(step.rounds);
-        return this.withoutService({ ms, until: "service is back" });
+        return { ...nextCall, pause: { ms, until: "service is back" } };
       }
       case "dead letters":
-        this.#service.recordsAtFault(step.isProven ? 0 : step.positions.length);
+        this.#service.recordsAtFault(
+          step.isProven ? 0 : step.positions.length,
+          this.#inquiry.isOfQuota,
+        );
+        if (this.#inquiry.isOfQuota) this.#turnedAway.reset();
+        for (const model of this.#hung) model.recover();
+        this.#hung.clear();
         if (step.isOvertaken && this.#isConnector) {
           noteOvertaken(this.#batch, step.positions[0]!);
         }
@@ -391,7 +403,9 @@ export class LaneRetries<Kind extends ServedKind> {
 
   #pauseAfter(attempts: number): Pause {
     const { settings: { retry }, run } = this.#stage;
-    const ms = backoffMs(retry, attempts, run.context.ports.random);
+    // A quota that has refused for long needs long pauses.
+    const refusals = this.#inquiry.isOfQuota ? this.#turnedAway.count : 0;
+    const ms = backoffMs(retry, attempts + refusals, run.context.ports.random);
     return { ms, until: "time" };
   }
 }

@@ -1,0 +1,86 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * Finds the time between two calls that a quota allows. At each refusal the quota is used up, so the calls that pass
+ * between two refusals show its rate. The stage keeps that rate, and then gets faster until the next refusal.
+ */
+import { paceDoublingCalls, paceMsMax } from "./limits.ts";
+
+export interface CountedCall {
+  readonly records: number;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+export class Pace {
+  /** True if the quota is known to count records. A larger call is then followed by a longer gap. */
+  countsRecords = false;
+  /** The measured time for a call, or 0 if calls have no pace, and the records of such a call. */
+  #gapMs = 0;
+  #size = 1;
+  /** A longer gap is not believed. It comes from an outage, a lack of records, or refusals that no pace can avoid. */
+  #gapMsMax = 0;
+  /** The first and the last of the refusals since a call has passed. */
+  #refusals: { readonly firstMs: number; readonly lastMs: number } | undefined;
+  /** When a call passed after the refusals before those, and what has passed since. */
+  #resumedMs: number | undefined;
+  #passes = 0;
+  #records = 0;
+  #latest: CountedCall | undefined;
+
+  /** Time until the next call is due. */
+  waitMs(nowMs: number): number {
+    if (this.#gapMs === 0 || !this.#latest) return 0;
+    const { startMs, records } = this.#latest;
+    // A refusal costs less for each record if calls are large, so these get faster sooner.
+    const progress = this.#passes * Math.min(Math.sqrt(records), 3);
+    const speed = 1 + (progress / paceDoublingCalls) ** 3;
+    const gapMs = Math.min(this.#gapMs * this.#costOf(records), paceMsMax) /
+      speed;
+    return Math.max(0, Math.floor(startMs + gapMs - nowMs));
+  }
+
+  /** The pause after this many refusals in a row. Undefined if calls have no pace. */
+  pauseMs(refusals: number): number | undefined {
+    if (this.#gapMs === 0) return undefined;
+    return this.#gapMs / 4 * 2 ** Math.max(0, refusals - 2);
+  }
+
+  /** Counts the next gap from this call. Without one, the next call is due at once. */
+  countFrom(call: CountedCall | undefined): void {
+    this.#latest = call;
+  }
+
+  passed({ records, startMs }: CountedCall): void {
+    if (this.#refusals) {
+      const { firstMs, lastMs } = this.#refusals;
+      // The quota had room again at some time within the last pause.
+      this.#measure((lastMs + startMs) / 2, startMs - firstMs);
+      this.#refusals = undefined;
+      this.#resumedMs = startMs;
+      this.#passes = this.#records = 0;
+    }
+    this.#passes++;
+    this.#records += records;
+  }
+
+  refused({ startMs }: CountedCall): void {
+    this.#refusals = { firstMs: startMs, ...this.#refusals, lastMs: startMs };
+  }
+
+  #costOf(records: number): number {
+    return this.countsRecords ? records / this.#size : 1;
+  }
+
+  #measure(untilMs: number, waitedMs: number): void {
+    if (this.#resumedMs === undefined) return;
+    const gapMs = (untilMs - this.#resumedMs) / this.#passes;
+    const size = this.#records / this.#passes, cost = this.#costOf(size);
+    this.#gapMsMax = this.#gapMs > 0
+      ? this.#gapMsMax * cost
+      : 3 * Math.min(gapMs, waitedMs);
+    // Pauses for other reasons are in the time too, so a gap grows in steps.
+    const stepMs = 1.3 * this.#gapMs * cost || Infinity;
+    this.#gapMs = gapMs <= this.#gapMsMax ? Math.min(gapMs, stepMs) : 0;
+    this.#size = size;
+  }
+}

@@ -1,0 +1,148 @@
+// Pure: no I/O, no clock, no randomness.
+/** Chooses the next call of a stage: its replica, its size, or how long to wait. It has one model of each replica. */
+import type { Random } from "../../../base/random.ts";
+import { busyPauseMs, replicasKeptMax } from "../../limits.ts";
+import type { StageSettings } from "../../pipeline/types.ts";
+import type { Picked, ServedKind, ServiceInstance } from "../ports.ts";
+import { callGoalMs, overdueFactor, overdueMsMin } from "./limits.ts";
+import { type Call, ReplicaModel } from "./replica_model.ts";
+
+/** With "unaccepted", no replica accepts the type of the record. */
+export type Choice = ChosenCall | NoCall | { readonly kind: "unaccepted" };
+
+/** "busy": a replica works, but takes no call now. "wait": the replicas that could take the call are away. */
+export type NoCall =
+  | { readonly kind: "wait" | "busy"; readonly ms: number }
+  | { readonly kind: "none" };
+
+export interface ChosenCall {
+  readonly kind: "call";
+  readonly instance: ServiceInstance;
+  readonly records: number;
+}
+
+/** The records that need a call. */
+export interface Demand {
+  readonly records: number;
+  /** The hash of the first record's key, and its type. */
+  readonly keyHash: number;
+  readonly recordType: string;
+  /** The one replica that is allowed. */
+  readonly only?: string | undefined;
+  /** Set if several calls share the records: a smaller size, so that the last calls end together. */
+  readonly share?: number | undefined;
+}
+
+/** The stage's `load_balance`, over the healthy replicas. */
+export type Balance = (
+  demand: Demand,
+  leaveOut: (id: string) => boolean,
+) => Picked<ServedKind>;
+
+type Exclusion = (id: string, model: ReplicaModel | undefined) => boolean;
+
+export class StageScheduler {
+  callsMax = Infinity;
+  /** A replica with this many calls gets more only if no other one can take them. */
+  evenCalls = Infinity;
+  /** If true, a call waits a moment for the quota of a replica. At another one, it would wait behind longer calls. */
+  isPaced = false;
+  readonly #settings: Pick<StageSettings, "batch" | "retry">;
+  readonly #balance: Balance;
+  readonly #random: Random;
+  readonly #models: Map<string, ReplicaModel> = new Map();
+  #calls = 0;
+
+  constructor(
+    settings: Pick<StageSettings, "batch" | "retry">,
+    balance: Balance,
+    random: Random,
+  ) {
+    this.#settings = settings;
+    this.#balance = balance;
+    this.#random = random;
+  }
+
+  get models(): Iterable<ReplicaModel> {
+    return this.#models.values();
+  }
+
+  choose(demand: Demand, nowMs: number): Choice {
+    if (this.#calls >= this.callsMax) return { kind: "busy", ms: Infinity };
+    const among = (isOut: Exclusion) => this.#among(demand, nowMs, isOut);
+    if (demand.only !== undefined) return among((id) => id !== demand.only);
+    const isAvoided: Exclusion = (_, model) => model?.isAvoided(nowMs) === true;
+    if (this.evenCalls < Infinity) {
+      const even = among((id, model) =>
+        isAvoided(id, model) || (model?.calls ?? 0) >= this.evenCalls
+      );
+      if (even.kind === "call") return even;
+      if (this.isPaced && "ms" in even && even.ms < callGoalMs) {
+        return { kind: "busy", ms: even.ms };
+      }
+    }
+    const trusted = among(isAvoided);
+    const isServed = trusted.kind === "call" || trusted.kind === "busy";
+    return isServed ? trusted : among(() => false);
+  }
+
+  begin(model: ReplicaModel, records: number, nowMs: number): Call {
+    this.#calls++;
+    return model.begin(records, nowMs);
+  }
+
+  end(model: ReplicaModel, call: Call, nowMs: number): void {
+    this.#calls--;
+    model.end(call, nowMs);
+  }
+
+  /** True if a replica has been silent for far longer than calls take, while another one has answered and is idle. */
+  isOverdue(model: ReplicaModel, call: Call, nowMs: number): boolean {
+    const ms = nowMs - call.startMs, all = [...this.models];
+    return ms >= overdueMsMin && model.isSilentSince(call) &&
+      all.every(({ size }) => ms >= overdueFactor * size.longestMs) &&
+      all.some(({ state, calls, lastPass }) =>
+        state === "well" && calls === 0 && lastPass &&
+        lastPass.endMs > call.startMs
+      );
+  }
+
+  modelOf({ id, firstRecords }: ServiceInstance): ReplicaModel {
+    let model = this.#models.get(id);
+    if (model) return model;
+    const { batch: { isGiven = false }, retry } = this.#settings;
+    const size = { firstRecords, isGiven, timeoutMs: retry.attemptTimeoutMs };
+    this.#models.set(id, model = new ReplicaModel(size, retry, this.#random));
+    const [oldest] = this.#models.keys();
+    if (this.#models.size > replicasKeptMax) this.#models.delete(oldest!);
+    return model;
+  }
+
+  #among(demand: Demand, nowMs: number, isOut: Exclusion): Choice {
+    let kind = "none" as "none" | "wait" | "busy", ms = Infinity;
+    const picked = this.#balance(demand, (id) => {
+      const model = this.#models.get(id);
+      if (isOut(id, model)) return true;
+      const waitMs = model?.waitMs(nowMs) ?? 0;
+      if (waitMs === 0) return false;
+      if (kind !== "busy") kind = model!.state === "away" ? "wait" : "busy";
+      ms = Math.min(ms, waitMs);
+      return true;
+    });
+    if (picked === undefined) return kind === "none" ? { kind } : { kind, ms };
+    if (picked === "unaccepted") return { kind: picked };
+    if (picked === "busy") {
+      return { kind: picked, ms: Math.min(ms, busyPauseMs) };
+    }
+    const records = this.#recordsFor(picked, demand);
+    return { kind: "call", instance: picked, records };
+  }
+
+  #recordsFor(instance: ServiceInstance, { records, share }: Demand): number {
+    if (records === 1) return 1;
+    const model = this.modelOf(instance), { recordsMax = Infinity } = instance;
+    const size = model.recordsOf(Math.min(records, recordsMax));
+    if (share === undefined || size <= share) return size;
+    return Math.min(size, Math.max(share, model.size.worthwhile));
+  }
+}

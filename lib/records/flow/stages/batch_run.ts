@@ -1,0 +1,306 @@
+/**
+ * Takes one batch through its service, until each record has passed or is a dead letter. It has one call at a time.
+ * Retries go first, so that the records reach the service in their order.
+ */
+import type { Fence } from "../acks/fence.ts";
+import {
+  firstPositions,
+  LaneBatch,
+  RecordStatus,
+} from "../calls/lane_batch.ts";
+import type { CallResult, PlanCall, StageCall } from "../calls/stage_call.ts";
+import type { ServedKind, ServiceInstance } from "../ports.ts";
+import type { ChosenCall } from "../scheduling/scheduler.ts";
+import { BatchOutcomes } from "./batch_outcomes.ts";
+import { BatchRetries, type NextStep, type Pause } from "./batch_retries.ts";
+import { CallQueue } from "./call_queue.ts";
+import type { LaneStage } from "./lane_stage.ts";
+import {
+  type CallingBatch,
+  type NextCall,
+  nextCall,
+  unaccepted,
+} from "./next_call.ts";
+import type { ServiceCall, StageService } from "./stage_service.ts";
+import type { Held } from "./target_keys.ts";
+import { callWitness } from "./witness.ts";
+
+/** The service of a stage, and the form of its calls. */
+export interface Callee {
+  readonly service: StageService;
+  readonly planCall: PlanCall<ServedKind>;
+  /** Plans a call that no cache answers and no trace shows. */
+  readonly planTest: PlanCall<ServedKind>;
+}
+
+/** A lane, as its batches see it. */
+export interface BatchLane {
+  /** The instance at which the lane has records that are not flushed yet. */
+  readonly holder: string | undefined;
+  readonly isShared: boolean;
+  /** True if the service may get its records in any order. */
+  readonly isUnordered: boolean;
+  /** True if an earlier batch can have records with the same keys. */
+  isAhead(run: BatchRun): boolean;
+  /** Adds queued records to a batch that has `rest` records behind its failed ones. Returns false if there are none. */
+  takeMore(run: BatchRun, rest: number): boolean;
+  /** A later record than this one that has passed. */
+  passedBehind(run: BatchRun, position: number): Held | undefined;
+  finished(run: BatchRun): void;
+  /** Forwards all results that no earlier record holds back. */
+  forward(): void;
+}
+
+const isClosed = ({ isClosed }: Fence): boolean => isClosed;
+
+export class BatchRun {
+  readonly batch: LaneBatch = new LaneBatch();
+  /** The bytes of its results that had to wait when it finished. */
+  resultBytes = 0;
+  readonly #stage: LaneStage;
+  readonly #callee: Callee;
+  readonly #lane: BatchLane;
+  readonly #calls: CallQueue = new CallQueue();
+  readonly #calling: CallingBatch;
+  readonly #outcomes: BatchOutcomes;
+  /** Defined once a call has failed. */
+  #retries: BatchRetries | undefined;
+  #done = 0;
+  #state: "ready" | "calling" | "finished" | "closed" = "finished";
+  #pause: (Pause & { readonly endMs: number }) | undefined;
+
+  constructor(stage: LaneStage, callee: Callee, lane: BatchLane) {
+    const { batch } = this, { service } = callee;
+    this.#stage = stage;
+    this.#callee = callee;
+    this.#lane = lane;
+    this.#outcomes = new BatchOutcomes(stage, batch);
+    this.#calling = { stage, service, batch, calls: this.#calls };
+  }
+
+  /** Number of records that no service has processed yet. */
+  get unfinished(): number {
+    return this.#calls.count;
+  }
+
+  /** Number of unfinished records that failed while a later record of the same call passed. */
+  get overtaken(): number {
+    return this.#calls.countIn(this.batch.overtaken);
+  }
+
+  get busy(): boolean {
+    return this.#state === "calling";
+  }
+
+  get isFinished(): boolean {
+    return this.#state === "finished";
+  }
+
+  isFinishedBefore(end: number): boolean {
+    return end < this.batch.count
+      ? !this.#calls.some((position) => position < end)
+      : this.isFinished;
+  }
+
+  /** Plans a call for the records from this position on, which the batch has just got. */
+  plan(from: number): void {
+    const positions = firstPositions(this.batch.count);
+    if (from > 0) return this.#calls.append(positions.subarray(from));
+    this.#calls.begin(positions);
+    this.#state = "ready";
+  }
+
+  /**
+   * Makes the next call if it can, to `chosen` if the scheduler was asked already. Returns the time until it wants
+   * to try again. That is Infinity if it waits for an event.
+   */
+  send(nowMs: number, chosen?: ChosenCall): number {
+    for (; this.#state === "ready"; chosen = undefined) {
+      const { endMs = nowMs } = this.#pause ?? {};
+      if (endMs > nowMs) return endMs - nowMs;
+      this.#pause = undefined;
+      if (this.#stage.run.isPaused || !this.#stage.mayContinue()) break;
+      const waitMs = this.#step(nowMs, chosen);
+      if (waitMs !== undefined) return waitMs;
+    }
+    return Infinity;
+  }
+
+  serviceIsBack(): void {
+    if (this.#pause?.until === "service is back") this.#pause = undefined;
+  }
+
+  /** Settles its records that are in these slots, unless a call is running. */
+  skip(slots: ReadonlySet<number>): void {
+    const isSkipped = (at: number) => slots.has(this.batch.slots[at]!);
+    if (this.#state !== "ready" || !this.#calls.some(isSkipped)) return;
+    this.#retries?.endInquiry();
+    const skipped = Uint32Array.from(this.#calls.takeOut(isSkipped));
+    this.#state = "calling";
+    this.#outcomes.skip(skipped);
+    this.#advance(skipped.length);
+  }
+
+  clear(): void {
+    this.batch.clear();
+    this.#done = 0;
+    this.#retries = this.#pause = undefined;
+  }
+
+  /** Stops at once. Later answers are ignored. */
+  close(): void {
+    this.#state = "closed";
+  }
+
+  /** Makes a call, or changes the plan. Returns the time to wait if it can do neither. */
+  #step(nowMs: number, chosen: ChosenCall | undefined): number | undefined {
+    const { tracker } = this.#stage.run.context, lane = this.#lane;
+    const { positions: planned } = this.#calls.next;
+    const fences = tracker.fencesOf(this.batch.slots, planned);
+    if (fences.some(isClosed)) return void this.#stage.withdraw();
+    const only = this.#retries?.instanceId, { holder } = lane;
+    const choice = nextCall(this.#calling, { chosen, only, holder }, nowMs);
+    if (choice?.kind !== "call") return choice && this.#withoutCall(choice);
+    const { instance } = choice, { positions } = this.#calls.next;
+    if ((instance.batchesMax ?? 1) === 1 && lane.isAhead(this)) return Infinity;
+    const witness = this.#retries?.witness;
+    if (witness) return void this.#callWitness(instance, witness);
+    const call = this.#callee.planCall(this.batch, positions, instance);
+    const { length } = call.positions;
+    if (length < positions.length) return void this.#calls.splitAt(length);
+    this.#call(
+      instance,
+      call,
+      positions === planned
+        ? fences
+        : tracker.fencesOf(this.batch.slots, positions),
+      nowMs,
+    );
+  }
+
+  #withoutCall(choice: Exclude<NextCall, ChosenCall>): number | undefined {
+    if (choice.kind === "gone") return void this.#failures.endInquiry();
+    if (choice.kind === "unaccepted") {
+      return void this.#follow(unaccepted(this.#calling));
+    }
+    if (choice.kind === "busy") this.#retries?.heldBack();
+    return this.#callee.service.waitMsAfter(choice) ??
+      void this.#follow(this.#failures.withoutService());
+  }
+
+  #call(
+    instance: ServiceInstance,
+    call: StageCall,
+    fences: readonly Fence[],
+    nowMs: number,
+  ): void {
+    const { service } = this.#callee;
+    const request = call.encode(service.nextBatchId(), nowMs);
+    this.#state = "calling";
+    if (request === undefined) {
+      const cached = service.cachedCall(instance, nowMs);
+      return this.#follow(this.#read(undefined, call, cached));
+    }
+    service.call(instance, request, {
+      records: call.sent.length,
+      fences,
+      held: () => this.batch.unfinished(),
+      mayLeave: this.#lane.isShared && !this.#retries,
+      answered: (answer, ended) => {
+        if (this.busy) this.#ended(this.#read(answer, call, ended));
+      },
+      failed: (error, ended) => {
+        call.failed?.(error);
+        if (!this.busy) return;
+        if (fences.some(isClosed)) {
+          // The fence may be the cause, so the failure says nothing about the service or a record.
+          service.forgetFailures();
+          return this.#ended(undefined);
+        }
+        const { length } = call.positions;
+        if (ended.isUnanswered) this.#stage.counters.repeated += length;
+        this.#ended(this.#failures.failed(error, ended));
+      },
+    });
+  }
+
+  #callWitness(instance: ServiceInstance, witness: Held): void {
+    this.#state = "calling";
+    callWitness(this.#stage, this.#callee, instance, witness, (hasPassed) => {
+      if (this.busy) this.#ended(this.#failures.witnessed(hasPassed));
+    });
+  }
+
+  /** Handles an answer. It is undefined if all results were cached. */
+  #read(
+    answer: Uint8Array | undefined,
+    call: StageCall,
+    ended: ServiceCall,
+  ): NextStep | undefined {
+    const { batch } = this;
+    const { run: { context: { ports } }, counters } = this.#stage;
+    batch.refused = 0;
+    let result: CallResult;
+    try {
+      result = call.decode(answer, ended.timed.endMs);
+    } catch (error) {
+      return this.#failures.unreadable(error, ended);
+    }
+    if (ended.isUnanswered) {
+      counters.repeated +=
+        batch.positionsWith(call.positions, RecordStatus.Failed).length;
+    }
+    if (result.spent) ports.release(result.spent);
+    if (result.kind === "made") this.#outcomes.keep(result);
+    else {
+      this.#outcomes.settleWritten(result, call.positions);
+      if (result.left) return this.#failures.notAllTaken(result.left, ended);
+    }
+    if (batch.refused > 0) return this.#failures.refused(call.sent, ended);
+    if (answer) this.#callee.service.succeeded(ended, call.positions.length);
+    const { positions } = this.#calls.take();
+    return this.#retries?.passed(positions);
+  }
+
+  /** Created when the first call fails. */
+  get #failures(): BatchRetries {
+    const lane = this.#lane;
+    return this.#retries ??= new BatchRetries(this.#calling, {
+      takeMore: () => lane.takeMore(this, this.#calls.rest.length),
+      isUnordered: () => lane.isUnordered,
+      passedBehind: (position) => lane.passedBehind(this, position),
+    });
+  }
+
+  #ended(step: NextStep | undefined): void {
+    this.#follow(step);
+    this.#stage.wake();
+    this.#stage.run.callEnded();
+  }
+
+  /** Makes dead letters, drops records, and begins the pause that a failure asks for. */
+  #follow(step: NextStep | undefined): void {
+    if (step === undefined) return this.#advance(0);
+    const { pause } = step, { clock } = this.#stage.run.context.ports;
+    this.#pause = pause && { ...pause, endMs: clock.monotonicMs() + pause.ms };
+    this.#advance(this.#outcomes.giveUp(step));
+  }
+
+  /** Counts and forwards finished records. `uncounted` of them were skipped, or are dead letters that are not stored yet. */
+  #advance(uncounted: number): void {
+    const { counters, settings } = this.#stage;
+    const done = this.batch.count - this.#calls.count;
+    // Records at another sidecar are counted there.
+    if (settings.kind !== "relay") {
+      counters.processed += done - this.#done - uncounted;
+    }
+    this.#done = done;
+    if (this.#state === "closed") return;
+    this.#state = this.#calls.isEmpty ? "finished" : "ready";
+    if (this.isFinished) {
+      this.resultBytes = this.batch.outputBytes;
+      this.#lane.finished(this);
+    }
+    this.#lane.forward();
+  }
+}

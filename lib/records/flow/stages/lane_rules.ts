@@ -1,0 +1,29 @@
+// Pure: no I/O, no clock, no randomness.
+/** What the order of a stage allows. */
+import type { CompiledStage } from "../../pipeline/types.ts";
+
+/** True if each healthy replica gets a lane. A mirror needs all its changes in order. */
+export function isAutomatic(
+  { followsReplicas, stopsAtFailure }: CompiledStage,
+): boolean {
+  return followsReplicas === true && !stopsAtFailure;
+}
+
+/**
+ * True if records without a key can be in several calls at once. A target must get the records of a partition in
+ * order, and so must a function, which can keep state, and the replica that a hash chooses.
+ */
+export function sharesKeyless(stage: CompiledStage): boolean {
+  const { kind, selector, targetKey, stopsAtFailure } = stage;
+  return (kind === "lookup" || kind === "transform" && !selector.hosted) &&
+    !targetKey && !stopsAtFailure && !isByKey(stage);
+}
+
+/** True if a service with `any_order` may get several batches of a lane. A number in `parallelism` is the number of calls. */
+export function allowsOverlap(stage: CompiledStage): boolean {
+  return sharesKeyless(stage) && !stage.hasFixedLanes;
+}
+
+export function isByKey({ selector }: CompiledStage): boolean {
+  return selector.loadBalance === "consistent_hash";
+}

@@ -1,0 +1,262 @@
+import { assert, assertEquals } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
+import { batches } from "../../../fixtures/flow/flow_pipelines.ts";
+import {
+  type Job,
+  type Model,
+  type Quota,
+  SlowRun,
+} from "../../../fixtures/flow/slow_services.ts";
+import { seededRandom } from "../../../fixtures/seeded_random.ts";
+import { testSeed } from "../../../fixtures/test_seed.ts";
+
+const rowsTo = (count: number) =>
+  Array.from({ length: count }, (_, at) => at + 1);
+const sorted = (rows: readonly number[]) => rows.toSorted((a, b) => a - b);
+const one = (rows: number, model: Model, more?: Partial<Job>): Job => ({
+  rows,
+  models: [model],
+  ...more,
+});
+const beside = (rows: number, third: Model, more?: Partial<Job>): Job => ({
+  rows,
+  models: [{ recordMs: 100 }, { recordMs: 100 }, third],
+  ...more,
+});
+const limited = (size: number, more?: Partial<Quota>): Model => ({
+  recordMs: 1,
+  quota: { counts: "records", size, ...more },
+});
+const hung: Model = { recordMs: 1, fault: "hangs" };
+const keyed = { keyOf: (row: number) => row };
+
+/** Each good row has arrived once, in the order of its key, and each bad one is a dead letter. */
+function checkRows(
+  { rows, keyOf, faultOf }: Job,
+  run: SlowRun,
+  about = "",
+): void {
+  const { good = [], bad = [] } = Object.groupBy(
+    rowsTo(rows),
+    (row) => faultOf?.(row) ? "bad" : "good",
+  );
+  assertEquals(sorted(run.world.deadSequences), bad, about);
+  assertEquals(sorted(run.arrived), good, about);
+  for (const same of Map.groupBy(run.arrived, (row) => keyOf?.(row)).values()) {
+    assertEquals(same, sorted(same), about);
+  }
+}
+
+const bars: Record<string, readonly [bar: number, job: Job]> = {
+  "a slow model": [1.02, one(200, { recordMs: 200 })],
+  "a slow sink": [1.02, one(200, { recordMs: 200 }, { kind: "sink" })],
+  "a fixed time for each call": [
+    1.1,
+    one(3_000, { recordMs: 10, callMs: 200 }),
+  ],
+  "many workers": [1.02, one(1_200, { recordMs: 200, workers: 16 })],
+  "records that take most of the timeout": [
+    1.1,
+    one(300, { recordMs: 20_000, workers: 16 }),
+  ],
+  "uneven times": [
+    1.25,
+    one(1_500, { recordMs: 200, workers: 16 }, { spread: 1 }),
+  ],
+  "more calls than workers": [
+    1.02,
+    one(600, { recordMs: 200 }, { stage: { parallelism: 16 } }),
+  ],
+  "a slow replica": [1.05, beside(660, { recordMs: 500 })],
+  "a slow replica and keys": [1.1, beside(1_320, { recordMs: 500 }, keyed)],
+  "a hung replica, before its timeout": [1.15, beside(200, hung)],
+  "a hung replica and keys": [1.1, beside(1_500, hung, keyed)],
+  "a quota of records": [1.05, one(155, limited(5))],
+  "a quota that fills each minute": [
+    1.05,
+    one(3_000, limited(600, { ms: 60_000, isWindow: true })),
+  ],
+  "a quota that says UNAVAILABLE": [
+    1.15,
+    one(600, limited(5, { code: Code.Unavailable })),
+  ],
+  "a quota and many workers": [
+    1.05,
+    one(620, { ...limited(20), recordMs: 200, workers: 16 }),
+  ],
+  "a limit of open calls": [
+    1.05,
+    one(600, {
+      ...limited(4, { counts: "open calls" }),
+      recordMs: 200,
+      workers: 16,
+    }),
+  ],
+  "a proxy that cuts calls": [1.1, one(600, { recordMs: 50, proxyMs: 900 })],
+};
+
+for (const [name, [bar, job]] of Object.entries(bars)) {
+  Deno.test(`A stage runs at the limit of a service with ${name}`, () => {
+    const run = new SlowRun(job).finish(),
+      { ms, leastMs, work, refusals } = run;
+    checkRows(job, run);
+    assert(ms <= bar * leastMs, `time ${ms / leastMs}`);
+    assert(work <= 1.05 * job.rows, `work ${work}`);
+    assert(refusals <= 0.3 * job.rows, `${refusals} refusals`);
+  });
+}
+
+const sizesOf = (job: Job) =>
+  new SlowRun(job).finish().world.sequencesOf("enrich").map(({ length }) =>
+    length
+  );
+
+Deno.test("A fast service soon has full batches, and a size that the user has set counts at once", () => {
+  assertEquals(sizesOf(one(2_585, { recordMs: 0.001 })), [
+    1,
+    8,
+    64,
+    512,
+    2_000,
+  ]);
+  assertEquals(
+    sizesOf(one(100, { recordMs: 200 }, { stage: batches(50, 0) })),
+    [50, 50],
+  );
+});
+
+Deno.test("Calls grow if each of them is slow, or if a quota counts calls", () => {
+  for (
+    const model of [
+      { recordMs: 1, callMs: 12_000 },
+      limited(3, { counts: "calls", ms: 9_000 }),
+    ]
+  ) {
+    assert(Math.max(...sizesOf(one(3_000, model))) > 500);
+  }
+});
+
+Deno.test("Results wait for a hung call in a bounded window", () => {
+  const faultOf = (row: number) =>
+    row === 1 ? Code.DeadlineExceeded : undefined;
+  const job = one(14_000, { recordMs: 1, workers: 4 }, { faultOf });
+  const run = new SlowRun(job).finish();
+  checkRows(job, run);
+  // The queue of the sink, and the batch that it has just taken.
+  assert(
+    run.heldMax > 7_000 && run.heldMax <= 10_000 + 2_000,
+    `${run.heldMax}`,
+  );
+});
+
+Deno.test("Bad records become dead letters although all good ones have passed them", () => {
+  const faultOf = (row: number) => row < 16 ? Code.Internal : undefined;
+  for (const kind of ["transform", "lookup"] as const) {
+    const job = one(16, { recordMs: 10, workers: 16 }, { kind, faultOf });
+    checkRows(job, new SlowRun(job).finish());
+  }
+});
+
+Deno.test("A rare token convicts no record, and a record that is always refused does not block", () => {
+  const faultOf = (row: number) =>
+    row === 5 ? Code.ResourceExhausted : undefined;
+  const rare = { ...limited(1, { ms: 40_000 }), callMs: 100 };
+  for (
+    const job of [
+      one(60, rare),
+      one(20, rare, { faultOf }),
+      one(20, { recordMs: 1 }, { faultOf }),
+    ]
+  ) {
+    checkRows(job, new SlowRun(job).finish());
+  }
+});
+
+for (const fault of ["down", "hangs"] as const) {
+  Deno.test(`A replica gets its share again after it has failed and was ${fault === "down" ? fault : "hung"}`, () => {
+    const third: Model = { recordMs: 100 };
+    const run = new SlowRun(beside(4_500, third, {
+      changes: [[2_000, () => third.fault = fault], [
+        9_000,
+        () => third.fault = undefined,
+      ]],
+    })).finish();
+    const last = run.world.callsOf("enrich").slice(-30);
+    assert(last.filter(({ instance }) => instance === "enrich-3").length >= 7);
+  });
+}
+
+/** A job, the time that its troubles may cost, and the records that they may repeat. */
+function drawJob(seed: number): { job: Job; lostMs: number; repeats: number } {
+  const random = seededRandom(seed);
+  const pick = <T>(...all: T[]): T => all[Math.floor(random() * all.length)]!;
+  const kind = pick("transform", "transform", "lookup", "sink" as const) as
+    & Job["kind"]
+    & string;
+  const rows = 400, workers = pick(1, 1, 4), recordMs = pick(20, 200, 1_000);
+  const quota = (): Quota => ({
+    counts: "records",
+    size: pick(3, 10),
+    ms: pick(1_000, 5_000),
+  });
+  const models = Array.from({ length: pick(1, 2, 3) }, (): Model => ({
+    workers,
+    recordMs: recordMs * pick(1, 1, 4),
+    callMs: pick(0, 50),
+    quota: pick(undefined, undefined, quota()),
+  }));
+  const keyedShare = kind === "sink" ? 2 : pick(0, 1, 2);
+  const code = pick(
+    Code.Internal,
+    Code.InvalidArgument,
+    Code.ResourceExhausted,
+  );
+  const bad = Array.from(
+    { length: pick(0, 0, 3) },
+    () => Math.ceil(random() * rows / 2),
+  );
+  let lostMs = bad.length * (code === Code.ResourceExhausted ? 60_000 : 15_000);
+  const changes = Array.from({ length: pick(0, 1, 2) }, (_, n) => {
+    const model = pick(...models),
+      before = { fault: undefined, proxyMs: undefined, ...model };
+    const trouble = pick<Partial<Model>>(
+      { fault: "down" },
+      { fault: "hangs" },
+      { quota: quota() },
+      { recordMs: 3 * model.recordMs },
+      { proxyMs: 700 + model.recordMs },
+    );
+    const fromMs = 15_000 * n + 5_000 * random();
+    lostMs += trouble.fault === "hangs" ? 150_000 : 30_000;
+    return [
+      [fromMs, () => void Object.assign(model, trouble)],
+      [fromMs + 10_000 * random(), () => void Object.assign(model, before)],
+    ] as const;
+  }).flat();
+  const job: Job = {
+    ...{ rows, kind, models, changes, spread: pick(0, 0.3) },
+    keyOf: (row) => row % 2 < keyedShare ? row % 200 : undefined,
+    faultOf: (row) => bad.includes(row) ? code : undefined,
+  };
+  return {
+    job,
+    lostMs,
+    repeats: changes.length * workers * (1 + 4_000 / recordMs),
+  };
+}
+
+Deno.test("Drawn replicas, speeds, quotas, keys, bad records and failures keep order, bounds, work and time", () => {
+  const seeds = Number(Deno.env.get("SEEDS") ?? 30);
+  for (let seed = testSeed; seed < testSeed + seeds; seed++) {
+    const { job, lostMs, repeats } = drawJob(seed), about = `SEED=${seed}`;
+    const run = new SlowRun(job, seed), { leastMs } = run;
+    const { ms, work, callsMax } = run.finish();
+    checkRows(job, run, about);
+    assert(callsMax <= job.models.length * job.models[0]!.workers!, about);
+    assert(work <= 1.05 * job.rows + repeats, `${about}: work ${work}`);
+    assert(
+      ms <= 1.4 * leastMs + lostMs + 5_000,
+      `${about}: ${ms} ms for ${leastMs}`,
+    );
+  }
+});

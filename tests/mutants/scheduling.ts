@@ -1,0 +1,57 @@
+/** Bugs in the scheduling of a stage's calls. */
+import type { Mutant } from "./mutant.ts";
+
+type Bug = [
+  name: string,
+  filter: string,
+  file: string,
+  from: string,
+  to: string,
+];
+
+const bugs: readonly Bug[] = [
+  [
+    "blames a record for a quota",
+    "A rare token",
+    "scheduling/symptom",
+    'isBusy ? "busy" : undefined',
+    "undefined",
+  ],
+  [
+    "keeps the test of a replica open for ever",
+    "gets its share again",
+    "scheduling/replica_model",
+    "if (this.#test === call) this.#test = undefined;",
+    "",
+  ],
+  [
+    "waits for good records that have all passed",
+    "have passed them",
+    "stages/inquiry",
+    "if (!this.#isUnordered) return this.#wait();",
+    "return this.#wait();",
+  ],
+  [
+    "opens a call for each of its lanes",
+    "Drawn replicas",
+    "stages/dispatcher",
+    "if (lanes.compete) this.#service.spread(lanes.calls);",
+    "",
+  ],
+  [
+    "hands over the keys of an open batch",
+    "a slow replica and keys",
+    "stages/lanes",
+    " && lane.open === 0",
+    "",
+  ],
+];
+
+export const schedulingMutants: readonly Mutant[] = bugs.map((
+  [name, filter, file, from, to],
+) => ({
+  name: `scheduling ${name}`,
+  job: "lib/records/flow/slow_services",
+  filter,
+  edits: [{ file: `lib/records/flow/${file}.ts`, from, to }],
+}));
