@@ -1,0 +1,21 @@
+import { assertEquals } from "@std/assert";
+import { symptomOf } from "../../../../../lib/records/flow/scheduling/symptom.ts";
+import { Code, ConveyorError } from "../../../../../lib/base/errors.ts";
+
+function after(endMs: number, code: Code, message = "no"): string | undefined {
+  const counts = { records: 8, calls: 1, load: 8, passes: 0 };
+  const call = { ...counts, startMs: 0, endMs, lastPass: undefined };
+  return symptomOf(new ConveyorError(code, message), call, 30_000, 1_000);
+}
+
+Deno.test("The code and the time of a failure tell a timeout, a cut and a quota apart", () => {
+  assertEquals(after(30_000, Code.DeadlineExceeded), "timeout");
+  assertEquals(after(5_000, Code.Unavailable), "cut");
+  assertEquals(after(900, Code.Unavailable), "busy");
+  assertEquals(after(5_000, Code.ResourceExhausted), "busy");
+  assertEquals(
+    after(1, Code.ResourceExhausted, "message larger than max"),
+    undefined,
+  );
+  assertEquals(after(5_000, Code.Internal), undefined);
+});
