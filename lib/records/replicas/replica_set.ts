@@ -37,8 +37,9 @@ export class ReplicaSet {
 
   /** A replica is often gone just when its write has got no answer, so the last word counts until another speaks. */
   get dropsRepeats(): boolean {
-    const said = this.#all.flatMap(({ exactlyOnce }) => exactlyOnce ?? []);
-    return said.length > 0 ? said.every(Boolean) : this.#droppedRepeats;
+    const all = this.#all;
+    return !all.some(({ exactlyOnce }) => exactlyOnce === false) &&
+      (this.#droppedRepeats || all.some(({ exactlyOnce }) => exactlyOnce));
   }
 
   /** `all` has the unhealthy replicas too. A record waits for such a replica if no other one accepts its type. */

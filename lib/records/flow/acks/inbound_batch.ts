@@ -65,6 +65,8 @@ export interface FreshRanges {
   readonly refused: Rejection | undefined;
 }
 
+const noReasons = new Uint8Array(64);
+
 /** Its public fields are changed only by AckTracker, except for `arrival`. */
 export class InboundBatch {
   readonly sender: BatchSender;
@@ -74,7 +76,8 @@ export class InboundBatch {
   readonly count: number;
   /** The outcome of each record. */
   readonly outcomes: Uint8Array;
-  readonly reasons: Uint8Array;
+  /** Batches share one array of zeros, until a record has a reason. */
+  reasons: Uint8Array;
   /** Places of the records with a new outcome, up to `freshCount`. */
   readonly fresh: Uint32Array;
   freshCount = 0;
@@ -110,7 +113,9 @@ export class InboundBatch {
     this.ids = view.ids;
     this.count = this.open = view.count;
     this.outcomes = new Uint8Array(this.count);
-    this.reasons = new Uint8Array(this.count);
+    this.reasons = this.count <= noReasons.length
+      ? noReasons
+      : new Uint8Array(this.count);
     this.fresh = new Uint32Array(this.count);
     this.#memory = memory;
     this.#lineage = lineage;
@@ -119,7 +124,10 @@ export class InboundBatch {
   /** Sets the outcome of a record. */
   answer(place: number, outcome: Outcome, reason: Rejection): void {
     this.outcomes[place] = outcome;
-    if (reason !== Rejection.None) this.reasons[place] = reason;
+    if (reason !== Rejection.None) {
+      if (this.reasons === noReasons) this.reasons = new Uint8Array(this.count);
+      this.reasons[place] = reason;
+    }
     this.fresh[this.freshCount++] = place;
     this.open--;
   }

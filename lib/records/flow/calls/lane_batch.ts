@@ -325,15 +325,15 @@ export class LaneBatch {
 
   /** Removes all records and releases their buffers. */
   clear(): void {
-    for (const buffer of this.buffers) buffer.release();
-    this.buffers.length = 0;
+    // An array that is cut to no length loses its memory, and `clear` gives a map a new one.
+    while (this.buffers.length > 0) this.buffers.pop()!.release();
     if (this.#outputs.length > 0) this.#clearOutputs();
     this.#next = this.count = 0;
-    this.failures.clear();
-    this.overtaken.clear();
+    if (this.failures.size > 0) this.failures.clear();
+    if (this.overtaken.size > 0) this.overtaken.clear();
     this.refused = 0;
     this.wasUnclear = false;
-    this.firstFailureMs.clear();
+    if (this.firstFailureMs.size > 0) this.firstFailureMs.clear();
     if (this.slots.length <= laneRecordsKept) return;
     this.bufferOf = this.indexes = this.slots = none;
     this.#outputsOf = this.#starts = this.#ends = none;

@@ -60,7 +60,8 @@ export function fencedCall(
   // All open fences of a router have the same lease.
   const lease = fences[0]?.lease;
   const answer = instance.port.call(request, {
-    ...limits,
+    records: limits.records,
+    timeoutMs: limits.timeoutMs,
     signal: untimed?.signal ?? signal,
     hasReplacesBy: stage.settings.targetKey?.from === "stage",
     lostAnswer: () => isLost = true,
