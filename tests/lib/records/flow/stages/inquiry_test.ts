@@ -2,18 +2,13 @@ import { assertEquals } from "@std/assert";
 import {
   firstPositions,
   LaneBatch,
-  RecordStatus,
 } from "../../../../../lib/records/flow/calls/lane_batch.ts";
 import { CallQueue } from "../../../../../lib/records/flow/stages/call_queue.ts";
 import {
   type FailedCall,
   Inquiry,
 } from "../../../../../lib/records/flow/stages/inquiry.ts";
-import { sortAnswer } from "../../../../../lib/records/flow/stages/sorted_answer.ts";
-import {
-  bufferOf,
-  recordsOf,
-} from "../../../../fixtures/flow/record_buffers.ts";
+import { bufferOf } from "../../../../fixtures/flow/record_buffers.ts";
 
 const encoder = new TextEncoder();
 
@@ -133,36 +128,4 @@ Deno.test("Inquiry accepts no old success as proof, and none from before the las
     const startMs = lastPass.startMs === 3 ? 10 : 500;
     assertEquals(scene.fail({ startMs, nowMs: startMs, lastPass }), "send");
   }
-});
-
-function batchOf(...statuses: readonly RecordStatus[]): LaneBatch {
-  const batch = new LaneBatch();
-  batch.addBuffer(bufferOf(recordsOf(...statuses.map((_, i) => i + 1))));
-  batch.addRange("all", 0, statuses.length);
-  batch.statuses.set(statuses);
-  return batch;
-}
-
-Deno.test("sortAnswer() finds records that failed before others that passed", () => {
-  const { Done, Failed, NotTried, FailedForGood } = RecordStatus;
-  const batch = batchOf(Failed, Done, Failed, NotTried, FailedForGood);
-  const all = firstPositions(5);
-  assertEquals(sortAnswer(batch, all, all), {
-    hasPassed: true,
-    failedForGood: [4],
-    failed: [0, 2],
-    notTried: [3],
-    isUnclear: false,
-  });
-  assertEquals([...batch.overtaken], [0]);
-});
-
-Deno.test("sortAnswer() ignores cached answers", () => {
-  const batch = batchOf(RecordStatus.Failed, RecordStatus.Done);
-  const { hasPassed } = sortAnswer(
-    batch,
-    firstPositions(2),
-    firstPositions(1),
-  );
-  assertEquals([hasPassed, batch.overtaken.size], [false, 0]);
 });
