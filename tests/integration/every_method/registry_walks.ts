@@ -112,6 +112,8 @@ export const registryWalks: readonly Walk[] = [
       const heart = there.talk(registry.heartbeat);
       const beat = { serviceId: one, registrationId };
       const { generation } = alone;
+      // A heartbeat has only the commands that its router has applied. This read waits for the join.
+      await there.answers(getGroupOffsets, { groupId: name });
       assertObjectMatch(await heart.say(beat), {
         commands: [{ assign: { groupId: name, generation } }],
       });
