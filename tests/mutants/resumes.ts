@@ -25,4 +25,12 @@ export const resumeMutants: readonly Mutant[] = [{
     from: ": latest === undefined",
     to: ": true",
   }],
+}, {
+  name: "stopped once has let a lane fall far behind",
+  job: "lib/records/flow/stages/lane_turns",
+  edits: [{
+    file: "lib/records/flow/stages/dispatcher.ts",
+    from: "all.length > 1 && this.#areCallsScarce(nowMs)",
+    to: "false",
+  }],
 }];

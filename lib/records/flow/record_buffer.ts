@@ -15,6 +15,9 @@ export interface BufferOwner {
 export type Records = "all" | Uint32Array;
 
 export class RecordBuffer {
+  static #made = 0;
+  /** A later buffer has a higher number. */
+  readonly serial: number = RecordBuffer.#made++;
   readonly view: RecordView;
   /** For each record, the slot of the source record that it is or was made of. */
   readonly slots: Uint32Array;

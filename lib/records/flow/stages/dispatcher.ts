@@ -86,6 +86,27 @@ export class Dispatcher {
     if (healthy === undefined) return;
     lanes.adjust(healthy);
     if (lanes.compete) this.#service.spread(lanes.calls);
+    if (all.length > 1 && this.#areCallsScarce(nowMs)) this.#beginOldest(nowMs);
+    else this.#beginInTurn(nowMs);
+  }
+
+  #areCallsScarce(nowMs: number): boolean {
+    return this.lanes.isDivided || this.#stage.rate !== undefined ||
+      this.#service.refusals.isPaced(nowMs);
+  }
+
+  /** With equal turns, a lane with more keys falls behind. A stop would repeat all work that has overtaken it. */
+  #beginOldest(nowMs: number): void {
+    const { healthy = 1 } = this.#service.replicas ?? {};
+    for (const lane of this.lanes.oldestFirst(healthy)) {
+      while (this.#mayCall && this.#isReady(lane, nowMs)) {
+        if (!this.#begin(lane, nowMs)) break;
+      }
+    }
+  }
+
+  #beginInTurn(nowMs: number): void {
+    const { all } = this.lanes;
     for (let idle = 0; idle < all.length && this.#mayCall; idle++) {
       const lane = all[this.#turn++ % all.length]!;
       this.#turn %= all.length;
@@ -122,6 +143,10 @@ export class Dispatcher {
     if (stage.takeable(Math.min(records, this.#lacking || 1)) === 0) {
       return false;
     }
+    const allowed = this.#allowedByRate(nowMs);
+    if (allowed === 0) {
+      return this.#keep(lane, stage.rate!.waitMs(nowMs, stage.unfinished));
+    }
     const [buffer, index] = queue.first;
     const wish = { buffer, index, records, share, holder };
     const choice = chooseFor(stage, this.#service, wish, nowMs);
@@ -131,7 +156,7 @@ export class Dispatcher {
       if (waitMs !== undefined) return this.#keep(lane, waitMs);
     }
     const size = chosen ? this.#sizeFor(chosen.records, share) : records;
-    const count = stage.takeable(Math.min(size, records));
+    const count = stage.takeable(Math.min(size, records, allowed));
     this.#lacking = count === 0 ? size : 0;
     if (count === 0) return false;
     if (chosen && this.#isFarBehind(lane, chosen)) this.lanes.divide();
@@ -139,6 +164,13 @@ export class Dispatcher {
     if (!this.working.includes(run)) this.working.push(run);
     this.#wait(run.send(nowMs, chosen));
     return true;
+  }
+
+  /** Records wait for a rate in their queue, where a stop can leave them. Those that may need no call do not. */
+  #allowedByRate(nowMs: number): number {
+    const { rate, isCached } = this.#stage;
+    if (!rate || isCached || this.#service.isGivenUp) return Infinity;
+    return rate.allowed(nowMs);
   }
 
   /** True if a slow service has several calls, and a part of this lane would still fill them. */
@@ -170,9 +202,6 @@ export class Dispatcher {
   /** A batch is larger than its first call if a cache answers a part, or if its keys belong to several replicas. */
   #sizeFor(records: number, share = Infinity): number {
     if (this.#stage.isCached) return Math.max(records, share);
-    // Records should wait for a rate in the queue, where a stop can leave them.
-    const { rate } = this.#stage;
-    if (rate) return Math.min(records, Math.ceil(rate.perSecond));
     if (!isByKey(this.#stage.settings)) return records;
     return records * (this.#service.replicas?.healthy || 1);
   }

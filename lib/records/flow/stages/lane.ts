@@ -26,6 +26,8 @@ export class Lane implements BatchLane {
   readonly isShared: boolean;
   /** The number of batches with unfinished records. */
   working = 0;
+  /** True from the end of a batch until the lanes are next put in order. */
+  hasJustFinished = false;
   readonly #stage: LaneStage;
   readonly #callee: Callee;
   readonly #forward: (buffer: RecordBuffer, records: Records) => void;
@@ -105,6 +107,7 @@ export class Lane implements BatchLane {
 
   finished(run: BatchRun): void {
     this.working--;
+    this.hasJustFinished = true;
     this.#heldBytes += run.resultBytes;
   }
 

@@ -7,7 +7,7 @@
  * only between two of its batches, together with their queued records.
  *
  * With one lane for each call, a lane always gets the replica that it has just left, however slow that is. So a slow
- * stage with a backlog divides its keys among more lanes, which then take turns.
+ * stage with a backlog divides its keys among more lanes, of which the oldest goes next.
  */
 import { autoLanesMax, laneBuckets, lanesForCall } from "../../limits.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
@@ -42,6 +42,29 @@ export class Lanes {
   /** True if the lanes could have more calls open than the stage allows. */
   get compete(): boolean {
     return this.#shared !== undefined || this.#isDivided;
+  }
+
+  get isDivided(): boolean {
+    return this.#isDivided;
+  }
+
+  /**
+   * The lanes with queued records, by the age of their first one. Among several replicas, a lane that has just
+   * finished goes last. It would otherwise stay at a slow replica, and so remain the oldest.
+   */
+  oldestFirst(replicas: number): readonly Lane[] {
+    const waiting = this.all.filter(({ queue }) => queue.count > 0);
+    const ranks = waiting.map((lane) => {
+      const [{ serial }, index] = lane.queue.first;
+      const round = lane.hasJustFinished && replicas > 1 ? 1 : 0;
+      lane.hasJustFinished = false;
+      return { lane, round, serial, index };
+    });
+    return ranks
+      .sort((a, b) =>
+        a.round - b.round || a.serial - b.serial || a.index - b.index
+      )
+      .map(({ lane }) => lane);
   }
 
   add(buffer: RecordBuffer, records: Records, sinceMs: number): void {
