@@ -47,6 +47,15 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "a lane fills the queue that another stage needs too",
+  job: lanes,
+  filter: "leave room",
+  edits: [{
+    file: "lib/records/flow/stages/stage_run.ts",
+    from: "this.#roomBehind / 2",
+    to: "this.#roomBehind",
+  }],
+}, {
   name: "a lane leaves the replica that has its pending records",
   job: lanes,
   edits: [{

@@ -192,7 +192,9 @@ export class Dispatcher {
     const records = Math.min(count, recordsMax);
     if (!lane.isShared || lingerMs > 0) return { records };
     const even = count / (calls - lane.working);
-    const fitting = isGiven ? Infinity : this.#stage.roomBehind / (calls + 1);
+    const fitting = isGiven
+      ? Infinity
+      : this.#stage.windowRecords / (calls + 1);
     return {
       records: Math.ceil(Math.min(records, even, fitting)),
       share: Math.ceil(count / (2 * calls)),

@@ -33,6 +33,8 @@ export class Lane implements BatchLane {
   readonly #forward: (buffer: RecordBuffer, records: Records) => void;
   /** In the order of the queue. */
   readonly #window: Part[] = [];
+  /** The number of records in the window. */
+  #records = 0;
   /** The bytes of the results of finished batches. */
   #heldBytes = 0;
   /** A batch without records, whose arrays are used again. So a sink's lane always has the same one. */
@@ -57,9 +59,12 @@ export class Lane implements BatchLane {
     return this.#window.length;
   }
 
-  /** The number of records in the window is bounded too, by the room in the next stages. */
+  /** False if no batch may begin until the finished ones have gone on. */
   get hasRoom(): boolean {
-    return this.open < windowBatchesMax && this.#heldBytes < stageQueueBytesMax;
+    if (this.open === this.working) return true;
+    return this.open < windowBatchesMax &&
+      this.#heldBytes < stageQueueBytesMax &&
+      this.#records < this.#stage.windowRecords;
   }
 
   get holder(): string | undefined {
@@ -122,6 +127,7 @@ export class Lane implements BatchLane {
       this.#window.shift();
       if (end < count) continue;
       this.#heldBytes -= run.resultBytes;
+      this.#records -= count;
       run.clear();
       this.#spare = run;
       this.#stage.finished(count);
@@ -133,6 +139,7 @@ export class Lane implements BatchLane {
     const { batch } = run, from = batch.count;
     this.queue.take(batch, records);
     this.#window.push({ run, end: batch.count });
+    this.#records += batch.count - from;
     run.plan(from);
     this.#stage.taken(batch.count - from);
     watchTaken(this.#stage, batch, from);

@@ -11,8 +11,8 @@ export interface LaneStage extends StageScope {
   readonly unfinished: number;
   /** Unfinished records that failed while a later record of the same call passed. */
   readonly overtaken: number;
-  /** Records that fit into the smallest queue of the next stages. */
-  readonly roomBehind: number;
+  /** Records that the open batches of a shared lane may have together. */
+  readonly windowRecords: number;
   /** Returns how many of `count` queued records the lane can take now. 0 if it must wait. */
   takeable(count: number): number;
   /**

@@ -44,12 +44,15 @@ export class StageRun implements LaneStage, FlushedStage {
   conditionFailures = 0;
   /** True while the stage must begin no new batch. Call `wake` after clearing it. */
   isHeld = false;
-  roomBehind = Infinity;
   /** Defined for a dedupe stage, which has no lanes. */
   readonly #dedupe: DedupeRun | undefined;
   readonly #service: Workers["service"];
   readonly #dispatcher: Workers["dispatcher"];
   #targets: readonly StageRun[] = [];
+  /** Records that fit into the smallest queue of the targets. */
+  #roomBehind = Infinity;
+  /** The number of stages that reserve room here. */
+  #feeders = 0;
   /** Stages that wait for room here. */
   readonly #blocked: Set<StageRun> = new Set();
   #waiting = 0;
@@ -91,9 +94,17 @@ export class StageRun implements LaneStage, FlushedStage {
     }
     this.#targets = Array.from(next, (index) => stages[index]!)
       .filter((stage) => stage.#dedupe === undefined);
-    this.roomBehind = Math.min(
+    this.#roomBehind = Math.min(
       ...this.#targets.map(({ settings }) => settings.queueRecords),
     );
+    if (!this.#dispatcher) return;
+    for (const target of this.#targets) target.#feeders++;
+  }
+
+  /** A window stays full during an outage, so it leaves half of a queue to the other stages that feed it. */
+  get windowRecords(): number {
+    const isAlone = this.#targets.every((target) => target.#feeders === 1);
+    return isAlone ? this.#roomBehind : this.#roomBehind / 2;
   }
 
   get rate(): StageCounters["rate"] {
@@ -176,7 +187,7 @@ export class StageRun implements LaneStage, FlushedStage {
     const takeable = Math.min(
       count,
       this.settings.batch.recordsMax,
-      this.roomBehind,
+      this.#roomBehind,
     );
     for (const target of this.#targets) {
       if (target.#hasRoom(takeable)) continue;

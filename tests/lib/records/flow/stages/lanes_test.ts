@@ -10,6 +10,11 @@ import {
 } from "../../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
 import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../../fixtures/flow/pipelines.ts";
+import {
   passesOn,
   type SeenRecord,
   writesAll,
@@ -85,8 +90,8 @@ Deno.test("parallelism auto keeps the order of each key, and of records without 
     world.serve("archive", writesAll);
     world.flow.setPipeline(
       through("transform", {
-        ...auto,
-        ...batches(1 + below(20), below(2)),
+        autoParallelism: true,
+        ...seed % 4 > 0 && batches(1 + below(20), below(2)),
         ...retries(3, 10),
       }),
     );
@@ -95,7 +100,7 @@ Deno.test("parallelism auto keeps the order of each key, and of records without 
     for (let step = 0; step < 20; step++) {
       world.stop("enrich");
       for (let n = below(5) + Number(step === 19); n > 0; n--) {
-        world.serve("enrich", enrich);
+        world.serve("enrich", enrich, { firstRecords: 1 });
       }
       world.flow.servicesChanged();
       source.push(
@@ -265,4 +270,34 @@ Deno.test("batches in flight give the order and the dead letters of single batch
     assertEquals(world.flow.inFlight.bytes, 0, `SEED=${seed}`);
   }
   assert(overlaps > 100);
+});
+
+Deno.test("results that wait in one stage leave room for another stage before the same sink", () => {
+  const world = new FlowWorld();
+  world.serve("archive", writesAll);
+  world.serve("clean", passesOn);
+  world.serve(
+    "enrich",
+    (all) => numberOf(all[0]!) === 1 ? { silent: true } : passesOn(all),
+  );
+  world.flow.setPipeline(validPipeline({
+    stages: [
+      stage("orders", "source"),
+      stage("enrich", "transform", { ...batches(10, 0), parallelism: 2 }),
+      stage("clean", "transform", batches(10, 0)),
+      stage("archive", "sink", { ...batches(10, 0), queueRecords: 100 }),
+    ],
+    edges: [
+      edge("orders", "enrich", { recordType: "a" }),
+      edge("orders", "clean", { recordType: "b" }),
+      edge("enrich", "archive"),
+      edge("clean", "archive"),
+    ],
+  }));
+  const source = world.source();
+  for (const [from, recordType] of [[1, "a"], [201, "b"]] as const) {
+    source.push(orders(from, from + 199).map((it) => ({ ...it, recordType })));
+    world.time.pass(1_000);
+  }
+  assertEquals(world.sequencesOf("archive").flat().length, 200);
 });
