@@ -118,6 +118,15 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "flow takes a cached answer as proof that a lookup works",
+  job: "lib/records/flow/lookups",
+  filter: "as proof",
+  edits: [{
+    file: "lib/records/flow/calls/lookup_call.ts",
+    from: " && !this.#batch.isTest",
+    to: "",
+  }],
+}, {
   name: "flow reopens a cached record when the rest of its lookup fails",
   job: "lib/records/flow/lookups",
   filter: "from the cache once",

@@ -50,6 +50,8 @@ export class LaneBatch {
   refused = 0;
   /** True once a record was unclear. Records with equal ids then go in separate calls. */
   wasUnclear = false;
+  /** True if its next call must show whether the service works, so that no cache may answer. */
+  isTest = false;
   /** Positions that failed while a later record of the same call passed. */
   readonly overtaken: Set<number> = new Set();
   /** Time of each record's first failure, by position, in ms since the epoch. */

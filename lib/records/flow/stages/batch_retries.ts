@@ -62,11 +62,11 @@ const nothingTried: Failure = {
 };
 
 export class BatchRetries {
+  readonly inquiry: Inquiry;
   readonly #stage: LaneStage;
   readonly #service: StageService;
   readonly #batch: LaneBatch;
   readonly #calls: CallQueue;
-  readonly #inquiry: Inquiry;
   readonly #neighbours: Neighbours;
   readonly #turnedAway: TurnedAway;
   /** The replicas at which a call of the batch has timed out. */
@@ -79,48 +79,29 @@ export class BatchRetries {
     this.#batch = batch;
     this.#calls = calls;
     this.#neighbours = neighbours;
-    this.#inquiry = new Inquiry(batch, calls, neighbours.takeMore);
+    this.inquiry = new Inquiry(batch, calls, neighbours.takeMore);
     this.#turnedAway = new TurnedAway(calling);
-  }
-
-  /** The record that the next call must have, if it is one that has passed already. */
-  get witness(): Held | undefined {
-    return this.#inquiry.witness;
-  }
-
-  /** The instance that must get the next call. Undefined if any instance can. */
-  get instanceId(): string | undefined {
-    return this.#inquiry.instanceId;
-  }
-
-  /** Allows any instance for the next call, as the tested instance or the suspects are gone. */
-  endInquiry(): void {
-    this.#inquiry.end();
   }
 
   /** Handles a successful call, which was removed from the queue. */
   passed(positions: Uint32Array): NextStep {
     this.#turnedAway.passed(positions);
-    const { late } = this.#inquiry;
+    const { late } = this.inquiry;
     if (late !== undefined && this.#isConnector) {
       warnOfLate(this.#stage, this.#batch, late);
     }
-    return this.#follow(this.#inquiry.passed());
-  }
-
-  heldBack(): void {
-    this.#inquiry.wasHeldBack = true;
+    return this.#follow(this.inquiry.passed());
   }
 
   witnessed(hasPassed: boolean): NextStep {
-    return this.#follow(this.#inquiry.witnessed(hasPassed));
+    return this.#follow(this.inquiry.witnessed(hasPassed));
   }
 
   failed(error: ConveyorError, call: ServiceCall): NextStep {
     const { positions } = this.#calls.next, { model, timed } = call;
     const hint = hintOf(error), symptom = this.#symptomOf(error, call);
     const isOfServer = error instanceof ServerFailure;
-    if ((this.#isConnector || isOfServer) && !this.instanceId) {
+    if ((this.#isConnector || isOfServer) && !this.inquiry.instanceId) {
       this.#turnedAway.countFrom(positions[0]!);
     }
     const failure = this.#isConnector
@@ -179,7 +160,7 @@ export class BatchRetries {
     }
     this.#service.succeeded(call, positions.length);
     this.#turnedAway.passed(this.#calls.take().positions);
-    const step = this.#inquiry.passed();
+    const step = this.inquiry.passed();
     const { maxAttempts } = this.#stage.settings.retry;
     const isOver = (position: number): boolean =>
       hasPassed && batch.attempts[position]! >= maxAttempts;
@@ -202,7 +183,7 @@ export class BatchRetries {
 
   /** Ends the records of the next call, as the stage continues without its service. */
   withoutService(): NextStep {
-    this.#inquiry.end();
+    this.inquiry.end();
     const { positions } = this.#calls.take();
     if (this.#stage.settings.onUnavailable !== "dead_letter") {
       return { ...nextCall, dropped: positions };
@@ -272,7 +253,7 @@ export class BatchRetries {
 
   /** Splits a failed call, as it is unknown which record failed or whether the service did. With `isFirst`, the first failed. */
   #halve(failure: Failure, isFirst = false): NextStep {
-    this.#inquiry.end();
+    this.inquiry.end();
     this.#service.trouble = failure;
     if (this.#service.isGivenUp) return this.withoutService();
     if (isFirst) this.#calls.splitAt(1);
@@ -292,7 +273,7 @@ export class BatchRetries {
     this.#service.trouble = failure;
     if (this.#service.isGivenUp) return this.withoutService();
     this.#countFailures(positions);
-    const step = this.#inquiry.failed({
+    const step = this.inquiry.failed({
       ...how,
       instanceId: instance.id,
       startMs,
@@ -334,11 +315,11 @@ export class BatchRetries {
     ...failed: [ConveyorError, Failure, ServiceCall]
   ): boolean {
     if (symptom === "busy") {
-      this.#inquiry.wasHeldBack = hintOf(failed[0]) === "unable";
-      return this.#turnedAway.busy(...failed, this.#inquiry.testsQuota);
+      this.inquiry.wasHeldBack = hintOf(failed[0]) === "unable";
+      return this.#turnedAway.busy(...failed, this.inquiry.testsQuota);
     }
     const isAway = !symptom && this.#turnedAway.outage(...failed);
-    if (isAway) this.#inquiry.wasHeldBack = false;
+    if (isAway) this.inquiry.wasHeldBack = false;
     return isAway;
   }
 
@@ -385,9 +366,9 @@ export class BatchRetries {
       case "dead letters":
         this.#service.recordsAtFault(
           step.isProven ? 0 : step.positions.length,
-          this.#inquiry.isOfQuota,
+          this.inquiry.isOfQuota,
         );
-        if (this.#inquiry.isOfQuota) this.#turnedAway.reset();
+        if (this.inquiry.isOfQuota) this.#turnedAway.reset();
         for (const model of this.#hung) model.recover();
         this.#hung.clear();
         if (step.isOvertaken && this.#isConnector) {
@@ -404,7 +385,7 @@ export class BatchRetries {
   #pauseAfter(attempts: number): Pause {
     const { settings: { retry }, run } = this.#stage;
     // A quota that has refused for long needs long pauses.
-    const refusals = this.#inquiry.isOfQuota ? this.#turnedAway.count : 0;
+    const refusals = this.inquiry.isOfQuota ? this.#turnedAway.count : 0;
     const ms = backoffMs(retry, attempts + refusals, run.context.ports.random);
     return { ms, until: "time" };
   }

@@ -29,7 +29,7 @@ import { callWitness } from "./witness.ts";
 export interface Callee {
   readonly service: StageService;
   readonly planCall: PlanCall<ServedKind>;
-  /** Plans a call that no cache answers and no trace shows. */
+  /** Plans a call that no trace shows. */
   readonly planTest: PlanCall<ServedKind>;
 }
 
@@ -134,7 +134,7 @@ export class BatchRun {
   skip(slots: ReadonlySet<number>): void {
     const isSkipped = (at: number) => slots.has(this.batch.slots[at]!);
     if (this.#state !== "ready" || !this.#calls.some(isSkipped)) return;
-    this.#retries?.endInquiry();
+    this.#retries?.inquiry.end();
     const skipped = Uint32Array.from(this.#calls.takeOut(isSkipped));
     this.#state = "calling";
     this.#outcomes.skip(skipped);
@@ -158,12 +158,14 @@ export class BatchRun {
     const { positions: planned } = this.#calls.next;
     const fences = tracker.fencesOf(this.batch.slots, planned);
     if (fences.some(isClosed)) return void this.#stage.withdraw();
-    const only = this.#retries?.instanceId, { holder } = lane;
+    const inquiry = this.#retries?.inquiry;
+    const only = inquiry?.instanceId, { holder } = lane;
+    this.batch.isTest = inquiry?.isTesting === true;
     const choice = nextCall(this.#calling, { chosen, only, holder }, nowMs);
     if (choice?.kind !== "call") return choice && this.#withoutCall(choice);
     const { instance } = choice, { positions } = this.#calls.next;
     if ((instance.batchesMax ?? 1) === 1 && lane.isAhead(this)) return Infinity;
-    const witness = this.#retries?.witness;
+    const witness = inquiry?.witness;
     if (witness) return void this.#callWitness(instance, witness);
     const call = this.#callee.planCall(this.batch, positions, instance);
     const { length } = call.positions;
@@ -179,11 +181,12 @@ export class BatchRun {
   }
 
   #withoutCall(choice: Exclude<NextCall, ChosenCall>): number | undefined {
-    if (choice.kind === "gone") return void this.#failures.endInquiry();
+    if (choice.kind === "gone") return void this.#failures.inquiry.end();
     if (choice.kind === "unaccepted") {
       return void this.#follow(unaccepted(this.#calling));
     }
-    if (choice.kind === "busy") this.#retries?.heldBack();
+    const inquiry = this.#retries?.inquiry;
+    if (inquiry && choice.kind === "busy") inquiry.wasHeldBack = true;
     return this.#callee.service.waitMsAfter(choice) ??
       void this.#follow(this.#failures.withoutService());
   }

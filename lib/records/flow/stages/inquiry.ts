@@ -126,6 +126,11 @@ export class Inquiry {
     return this.#tested === undefined ? this.#late : undefined;
   }
 
+  /** True if the next call tests the service with another record than the suspects. */
+  get isTesting(): boolean {
+    return this.#tested !== undefined || this.witness !== undefined;
+  }
+
   /** True if the next call tests the service for suspects that got "busy". */
   get testsQuota(): boolean {
     return this.isOfQuota && this.#tested !== undefined;

@@ -93,7 +93,8 @@ function countFor(
   { instance: { recordsMax = Infinity, accepts }, records }: ChosenCall,
   nowMs: number,
 ): number {
-  const { positions } = calls.next, { rate, isCached } = stage;
+  const { positions } = calls.next, { rate } = stage;
+  const isCached = batch.isTest ? undefined : stage.isCached;
   let count = Math.min(positions.length, recordsMax);
   const sentMax = Math.min(records, rate?.allowed(nowMs) ?? Infinity);
   // Records with a cached answer are not sent, so they are free.

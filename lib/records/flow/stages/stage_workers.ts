@@ -54,8 +54,6 @@ export function workersOf(stage: Stage): Workers {
         "lookup",
         (batch, positions) =>
           new LookupCall(settings, hash, views, cache, batch, positions),
-        (batch, positions) =>
-          new LookupCall(settings, hash, views, undefined, batch, positions),
       );
       return { ...workers, isCached: cache && cachedIn(cache, keyFields) };
     }
@@ -85,14 +83,13 @@ function serve<Kind extends ServedKind>(
   stage: Stage,
   kind: Kind,
   planCall: PlanCall<Kind>,
-  planTest: PlanCall<Kind> = planCall,
 ): Required<Pick<Workers, "service" | "dispatcher">> {
   const service = new StageService(stage, kind);
   // The service chooses only instances of its kind.
   const callee = {
     service,
     planCall: withSpans(stage, planCall),
-    planTest,
+    planTest: planCall,
   } as Callee;
   return { service, dispatcher: new Dispatcher(stage, callee) };
 }

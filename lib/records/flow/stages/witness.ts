@@ -22,6 +22,7 @@ export function callWitness(
   ended: (hasPassed: boolean) => void,
 ): void {
   const batch = new LaneBatch(), nowMs = context.ports.clock.monotonicMs();
+  batch.isTest = true;
   batch.addBuffer(buffer);
   batch.addRange("all", index, index + 1);
   const call = planTest(batch, firstPositions(1), instance);

@@ -326,3 +326,27 @@ Deno.test("Flow finishes a record from the cache once if all other records of it
     }
   }
 });
+
+Deno.test("Flow takes no cached answer as proof that a lookup works", () => {
+  for (const error of [Code.Internal, Code.ResourceExhausted]) {
+    for (const parallelism of [1, 4]) {
+      const world = new FlowWorld();
+      let isDown = false;
+      world.serve("archive", writesAll);
+      world.serve("enrich", (all) => isDown ? { error } : cities(all));
+      const cached = lookup(LookupMissPolicy.PassThrough, 3_600_000);
+      world.flow.setPipeline(through("lookup", { ...cached, parallelism }));
+      const source = world.source();
+      source.push([visit(1, "bern")]);
+      world.time.pass(100);
+      isDown = true;
+      for (let n = 2; n <= 40; n++) {
+        source.push([visit(n, n % 4 === 2 ? `city-${n}` : "bern")]);
+      }
+      world.time.pass(300_000);
+      isDown = false;
+      assert(world.time.runUntil(() => source.acks.length === 40, 600_000));
+      assertEquals(world.deadSequences, [], `${Code[error]}, ${parallelism}`);
+    }
+  }
+});

@@ -32,7 +32,7 @@ Deno.test("Flow makes dead letters only of bad records, and never stops, while a
     assertEquals(days.stuck, [], about);
     // If all records have the same key, the last record that failed in an outage cannot be tried again without
     // breaking the order.
-    const recoveries = days.keys === 1 ? days.recoveries : 0;
+    const recoveries = days.keys <= 1 ? days.recoveries : 0;
     const innocentMax = recoveries + (days.wereFew ? 3 : 0);
     assert(days.innocent.length <= innocentMax, `${days.innocent}, ${about}`);
     assertEquals(days.late, [], about);
