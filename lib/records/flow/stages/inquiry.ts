@@ -6,17 +6,13 @@
  * suspect is not sent again. An outage may just have ended, so a connector or a function gets it once more if it has no
  * key and cannot overwrite the other.
  *
- * If the other records fail too, the round ends and all records wait. Most rounds test the same first records, so
- * that the order is kept when the service comes back. Every fourth round tests more records, so that a long row of
- * bad records cannot stop a stage.
+ * If the other records fail too, the round ends and all records wait.
  *
  * If the suspect got "busy", a test can pass only because it took the next token of a quota. So the suspect goes
  * first in each round, two tests must pass, and after each the suspect has the quota to itself for a while.
  */
 import {
   givenUpInARowMax,
-  othersAskedMax,
-  othersLookedAtMax,
   proofMs,
   quotaProofs,
   slowFailureMs,
@@ -25,6 +21,7 @@ import {
 import type { Pass } from "../scheduling/replica_model.ts";
 import type { Symptom } from "../scheduling/symptom.ts";
 import type { Held } from "./target_keys.ts";
+import { type TestRecords, testRecords } from "./test_records.ts";
 import type { CallQueue } from "./call_queue.ts";
 import { type Hint, judge } from "./dead_letter_decision.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
@@ -58,7 +55,7 @@ export interface FailedCall {
   readonly unproven: number;
 }
 
-/** What the lane does next. */
+/** What the batch does next. */
 export type Step =
   | { readonly kind: "send" }
   /** Sends after a pause, whose length depends on the failed attempts. */
@@ -144,11 +141,8 @@ export class Inquiry {
   /** Ends the inquiry, as there are no suspects or their instance is gone. */
   end(): void {
     if (this.#tested !== undefined) this.#calls.pushBack();
-    this.#tested =
-      this.#late =
-      this.#instanceId =
-      this.witness =
-        undefined;
+    this.#tested = this.#late = undefined;
+    this.#instanceId = this.witness = undefined;
     this.#rounds = this.#proofs = this.#ownTurns = 0;
   }
 
@@ -190,12 +184,7 @@ export class Inquiry {
     const attempts = this.isOfQuota
       ? attemptsMax
       : this.#batch.attemptsOf(positions);
-    const isOverloaded = call.isSink
-      ? this.isOfQuota && call.hint === "unable"
-      : symptom !== undefined;
-    this.#mayBeLate = (call.isFunction ||
-      (call.isConnector || isOverloaded) && !call.overwrites) &&
-      !this.#hasKey(positions[0]!);
+    this.#mayBeLate = allowsLate(call) && !this.#hasKey(positions[0]!);
     const others = attempts < attemptsMax - 1
       ? "none"
       : this.#lookForOthers(call);
@@ -265,63 +254,25 @@ export class Inquiry {
   /** Chooses the records to test in this round. */
   #lookForOthers(
     { waiting, startMs, nowMs, hint, isConnector, isFunction }: FailedCall,
-  ): "another key" | "successor" | "none" {
-    const suspects = this.#calls.next.positions;
-    const keys = new Set(
-      Array.from(suspects, (at) => this.#keyOf(at)),
-    );
+  ): TestRecords["kind"] {
     const isSlow = nowMs - startMs >= slowFailureMs;
-    let { rest } = this.#calls;
-    let firsts = this.#firstsOfKeys(keys, rest);
     // An outage often ends during a slow call. A successor would then overtake a good record.
     const keepsOrder = hint === "unavailable" &&
       (isFunction
         ? !this.#mayBeLate
         : isConnector && (isSlow || !this.#mayBeLate));
-    const further = keepsOrder
-      ? 0
-      : this.#furtherIn(isSlow || this.isOfQuota, firsts.length);
-    // Unordered batches make their tests side by side.
-    const asked = this.isOfQuota || this.#isUnordered ? 1 : othersAskedMax;
-    while (
-      (rest.length < further ||
-        firsts.length === 0 && rest.length < othersLookedAtMax) &&
-      this.#takeMore()
-    ) {
-      rest = this.#calls.rest;
-      firsts = this.#firstsOfKeys(keys, rest);
-    }
-    if (further > 0 && rest.length > 0) {
-      const hasOtherKey = (at: number): boolean => !keys.has(this.#keyOf(at));
-      const others = rest.filter(hasOtherKey);
-      const successors = rest.filter((at) => !hasOtherKey(at));
-      this.#others = [...others, ...successors].slice(0, further);
-      return "successor";
-    }
-    if (firsts.length > 0) {
-      const from = this.#rounds * asked % firsts.length;
-      this.#others = [...firsts.slice(from), ...firsts.slice(0, from)]
-        .slice(0, asked);
-      return "another key";
-    }
-    // Other lanes have records with other keys, whose results will show whether the service works.
-    if (keepsOrder || waiting > suspects.length + rest.length) return "none";
-    this.#others = rest.slice(0, 1);
-    return rest.length > 0 ? "successor" : "none";
-  }
-
-  /**
-   * Number of records to test in a longer round, whatever their keys. 0 if this is a normal round. Every second
-   * longer round tests twice as many records, every fourth one four times as many, and so on. Most rounds stay short,
-   * so that the service is less likely to come back during one. If the first records of many keys fail, longer rounds
-   * are rare, as the service is probably at fault.
-   */
-  #furtherIn(isSlow: boolean, firsts: number): number {
-    const every = firsts < othersAskedMax || this.#isUnordered ? 4 : 16;
-    const round = this.#rounds + 1;
-    if (round % every !== 0) return 0;
-    const number = round / every;
-    return (isSlow ? 2 : othersAskedMax) * (number & -number);
+    const { kind, positions } = testRecords(this.#calls, {
+      number: this.#rounds,
+      keyOf: (position) => this.#keyOf(position),
+      takeMore: this.#takeMore,
+      waiting,
+      keepsOrder,
+      isSlow,
+      isOfQuota: this.isOfQuota,
+      isUnordered: this.#isUnordered,
+    });
+    this.#others = [...positions];
+    return kind;
   }
 
   /** Records with the same number keep their order. */
@@ -332,15 +283,6 @@ export class Inquiry {
   #hasKey(position: number): boolean {
     const { view } = this.#batch.buffer(position);
     return view.key(this.#batch.indexes[position]!).length > 0;
-  }
-
-  /** The first record of each key that is not in `keys`. */
-  #firstsOfKeys(keys: ReadonlySet<number>, rest: readonly number[]): number[] {
-    const seen = new Set(keys);
-    return rest.filter((position) => {
-      const hash = this.#keyOf(position);
-      return !seen.has(hash) && seen.add(hash);
-    });
   }
 
   #test(instanceId: string): void {
@@ -406,4 +348,14 @@ export class Inquiry {
       isProven,
     };
   }
+}
+
+/** True if a suspect without a key is sent again after its successor has passed. */
+function allowsLate(call: FailedCall): boolean {
+  if (call.isFunction) return true;
+  if (call.overwrites) return false;
+  if (call.isConnector) return true;
+  return call.isSink
+    ? call.symptom === "busy" && call.hint === "unable"
+    : call.symptom !== undefined;
 }

@@ -18,12 +18,13 @@ import type {
   ServedStage,
   ServiceInstance,
 } from "../ports.ts";
-import { callGoalMs, overdueLookMs } from "../scheduling/limits.ts";
+import { callGoalMs } from "../scheduling/limits.ts";
 import { Refusals } from "../scheduling/refusals.ts";
 import type { Call, ReplicaModel } from "../scheduling/replica_model.ts";
 import { type NoCall, StageScheduler } from "../scheduling/scheduler.ts";
 import { type CallRecords, fencedCall } from "./fenced_call.ts";
 import { allowsOverlap } from "./lane_rules.ts";
+import { type OverdueWatch, watchOverdue } from "./overdue_call.ts";
 import type { StageScope } from "./stage_scope.ts";
 
 export interface ServiceCall {
@@ -257,28 +258,14 @@ export class StageService {
     return this.#stage.run.context.ports.clock.monotonicMs();
   }
 
-  /** Cancels the call once it is overdue and holds up the other replicas. Undefined if there are none. */
-  #watch(call: ServiceCall): { signal: AbortSignal; end(): void } | undefined {
+  /** Undefined if no other replica could take the call. */
+  #watch(call: ServiceCall): OverdueWatch | undefined {
     if ((this.replicas?.healthy ?? 1) < 2) return undefined;
-    const { run } = this.#stage, { scheduler: timers } = run.context.ports;
-    const leaving = new AbortController(), outer = run.signalFor(true);
-    const leave = (): void => leaving.abort();
-    const look = (): void => {
-      call.isLeft = this.scheduler.isOverdue(
-        call.model,
-        call.timed,
-        this.#nowMs,
-      );
-      if (call.isLeft) leave();
-      else cancel = timers.after(overdueLookMs, look);
-    };
-    let cancel = timers.after(overdueLookMs, look);
-    outer.addEventListener("abort", leave);
-    const end = (): void => {
-      cancel();
-      outer.removeEventListener("abort", leave);
-    };
-    return { signal: leaving.signal, end };
+    const { model, timed } = call;
+    return watchOverdue(this.#stage.run, () => {
+      call.isLeft = this.scheduler.isOverdue(model, timed, this.#nowMs);
+      return call.isLeft;
+    });
   }
 
   /** A retry that hangs has progress too, as it logs in. So an earlier failure is past only once a call outlives its timeout. */

@@ -1,0 +1,88 @@
+// Pure: no I/O, no clock, no randomness.
+/**
+ * Chooses the records that test a service in one round of an inquiry. The first record of another key is best, as it
+ * cannot disturb the order. Otherwise it is the record behind the suspect.
+ *
+ * Most rounds test the same few records, so that the order is kept when the service comes back. Every fourth round
+ * tests more, so that a long row of bad records cannot stop a stage.
+ */
+import { othersAskedMax, othersLookedAtMax } from "../../limits.ts";
+import type { CallQueue } from "./call_queue.ts";
+import type { Evidence } from "./dead_letter_decision.ts";
+
+export interface Round {
+  /** The number of rounds that have failed before it. */
+  readonly number: number;
+  /** Records with the same result keep their order. */
+  readonly keyOf: (position: number) => number;
+  /** Adds waiting records of the lane to the calls. Returns false if there are none. */
+  readonly takeMore: () => boolean;
+  /** Records that wait in all lanes of the stage. */
+  readonly waiting: number;
+  /** True if no record may overtake one with its key. */
+  readonly keepsOrder: boolean;
+  readonly isSlow: boolean;
+  readonly isOfQuota: boolean;
+  readonly isUnordered: boolean;
+}
+
+export interface TestRecords {
+  readonly kind: Evidence["others"];
+  readonly positions: readonly number[];
+}
+
+const none: TestRecords = { kind: "none", positions: [] };
+
+/** The suspects are the records of the next call. */
+export function testRecords(calls: CallQueue, round: Round): TestRecords {
+  const { keyOf, keepsOrder } = round;
+  let firsts = firstsOfOtherKeys(calls, keyOf);
+  const further = keepsOrder ? 0 : furtherIn(round, firsts.length);
+  const wanted = (): number =>
+    Math.max(further, firsts.length === 0 ? othersLookedAtMax : 0);
+  while (calls.rest.length < wanted() && round.takeMore()) {
+    firsts = firstsOfOtherKeys(calls, keyOf);
+  }
+  const { rest } = calls;
+  if (rest.length === 0) return none;
+  if (further > 0) {
+    const keys = new Set(Array.from(calls.next.positions, keyOf));
+    const others = rest.filter((at) => !keys.has(keyOf(at)));
+    const successors = rest.filter((at) => keys.has(keyOf(at)));
+    const positions = [...others, ...successors].slice(0, further);
+    return { kind: "successor", positions };
+  }
+  if (firsts.length > 0) {
+    // Unordered batches make their tests side by side.
+    const asked = round.isOfQuota || round.isUnordered ? 1 : othersAskedMax;
+    const from = round.number * asked % firsts.length;
+    const turned = [...firsts.slice(from), ...firsts.slice(0, from)];
+    return { kind: "another key", positions: turned.slice(0, asked) };
+  }
+  // Other lanes have records with other keys, whose results will show whether the service works.
+  if (keepsOrder || round.waiting > calls.count) return none;
+  return { kind: "successor", positions: rest.slice(0, 1) };
+}
+
+/**
+ * Number of records to test in a longer round, whatever their keys. 0 if this is a normal round. Every second
+ * longer round tests twice as many records, every fourth one four times as many, and so on. Most rounds stay short,
+ * so that the service is less likely to come back during one. If the first records of many keys fail, longer rounds
+ * are rare, as the service is probably at fault.
+ */
+function furtherIn(round: Round, firsts: number): number {
+  const every = firsts < othersAskedMax || round.isUnordered ? 4 : 16;
+  const longer = (round.number + 1) / every;
+  if (!Number.isInteger(longer)) return 0;
+  const least = round.isSlow || round.isOfQuota ? 2 : othersAskedMax;
+  return least * (longer & -longer);
+}
+
+/** The first record of each key that no suspect has. */
+function firstsOfOtherKeys(calls: CallQueue, keyOf: Round["keyOf"]): number[] {
+  const seen = new Set(Array.from(calls.next.positions, keyOf));
+  return calls.rest.filter((position) => {
+    const key = keyOf(position);
+    return !seen.has(key) && seen.add(key);
+  });
+}

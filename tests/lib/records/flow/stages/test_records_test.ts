@@ -1,0 +1,47 @@
+import { assertEquals } from "@std/assert";
+import { firstPositions } from "../../../../../lib/records/flow/calls/lane_batch.ts";
+import { CallQueue } from "../../../../../lib/records/flow/stages/call_queue.ts";
+import {
+  type Round,
+  testRecords,
+} from "../../../../../lib/records/flow/stages/test_records.ts";
+
+/** Each letter is the key of a record. The first is the suspect, and the others wait in its lane. */
+function tested(keys: string, more: Partial<Round> = {}): readonly number[] {
+  const calls = new CallQueue();
+  calls.begin(firstPositions(1));
+  const takeMore = (): boolean => {
+    if (calls.count === keys.length) return false;
+    calls.append(firstPositions(keys.length).subarray(1));
+    return true;
+  };
+  return testRecords(calls, {
+    number: 0,
+    keyOf: (position) => keys.charCodeAt(position),
+    takeMore,
+    waiting: keys.length,
+    keepsOrder: false,
+    isSlow: false,
+    isOfQuota: false,
+    isUnordered: false,
+    ...more,
+  }).positions;
+}
+
+Deno.test("testRecords() prefers the first record of each other key", () => {
+  assertEquals(tested("aabbc"), [2, 4]);
+  assertEquals(tested("aabbc", { isOfQuota: true }), [2]);
+  assertEquals(tested("aabbc", { isOfQuota: true, number: 1 }), [4]);
+});
+
+Deno.test("testRecords() takes the successor only if nothing else can show that the service works", () => {
+  assertEquals(tested("aaa"), [1]);
+  assertEquals(tested("aaa", { waiting: 4 }), []);
+  assertEquals(tested("aaa", { keepsOrder: true, number: 3 }), []);
+  assertEquals(tested("a"), []);
+});
+
+Deno.test("testRecords() takes records of all keys in every fourth round", () => {
+  assertEquals(tested("aabbc", { number: 3 }), [2, 3, 4, 1]);
+  assertEquals(tested("aabbc", { number: 3, isSlow: true }), [2, 3]);
+});
