@@ -18,6 +18,13 @@ const bugs: readonly Bug[] = [
     "undefined",
   ],
   [
+    "tests a costly record before its quota has filled",
+    "no costly record",
+    "stages/turned_away",
+    " && !mayFill",
+    "",
+  ],
+  [
     "keeps the test of a replica open for ever",
     "gets its share again",
     "scheduling/replica_model",

@@ -11,7 +11,12 @@ import {
   growingCalls,
   growthMax,
   passesAfterCut,
+  quickShare,
+  roundsBetweenTrials,
+  shareFixedFactor,
   shareMsMin,
+  slowCallMs,
+  smallestCallFactor,
 } from "./limits.ts";
 
 export interface SizeSettings {
@@ -35,6 +40,10 @@ export class CallSize {
   readonly #ceiling = new Ceiling();
   /** The ceiling before calls failed. It is restored if a record was the cause. */
   #ceilingBefore: number | undefined;
+  /** True if a given size was cut that had passed well in time. That is more likely an outage, so it gets another try. */
+  #mayBeOutage = false;
+  /** True if the replica can still work on a call that was cut. The time of the next call then says nothing. */
+  #isBehind = false;
 
   constructor(settings: SizeSettings) {
     this.#settings = settings;
@@ -49,7 +58,7 @@ export class CallSize {
   /** True if calls have stopped growing, and take a noticeable time. */
   get isSlow(): boolean {
     const { count, ms } = this.#times;
-    return count >= growingCalls && ms >= callGoalMs / 10;
+    return count >= growingCalls && ms >= slowCallMs;
   }
 
   /** The number of records whose work is worth a call of its own. */
@@ -57,7 +66,9 @@ export class CallSize {
     if (!this.#isTimed || this.#times.count === 0) return Infinity;
     const { records, ms, fixed: { sureMs: fixedMs } } = this.#times;
     const workMs = Math.max(0, ms - fixedMs);
-    return Math.ceil(records * Math.max(4 * fixedMs, shareMsMin) / workMs);
+    return Math.ceil(
+      records * Math.max(shareFixedFactor * fixedMs, shareMsMin) / workMs,
+    );
   }
 
   /** How many of `wanted` records the next call gets. With it, the replica has this many open `calls`. */
@@ -74,18 +85,20 @@ export class CallSize {
   }
 
   began(records: number, calls: number): void {
-    if (records > this.#first) this.#callsToTrial = 3 * calls;
+    if (records > this.#first) this.#callsToTrial = roundsBetweenTrials * calls;
     else if (this.#callsToTrial > 0) this.#callsToTrial--;
   }
 
   passed(records: number, load: number, ms: number): void {
-    this.#times.add(records, load, ms);
+    if (this.#mayBeOutage) this.#forgetCut();
+    if (!this.#isBehind) this.#times.add(records, load, ms);
+    this.#isBehind = false;
     this.#largest = Math.max(this.#largest, records);
     if (records <= this.#first) this.#smallestMs = ms;
     if (ms > this.#cutMs || this.#times.count === passesAfterCut) {
       this.#cutMs = this.#settings.timeoutMs;
     }
-    const isQuick = 4 * ms <= this.#cutMs;
+    const isQuick = ms <= quickShare * this.#cutMs;
     if (isQuick && records >= this.#ceiling.value) this.#ceiling.hurry();
     if (!isQuick) this.#ceilingBefore = undefined;
     this.#ceiling.passed(records, 2 * records);
@@ -102,10 +115,14 @@ export class CallSize {
   /** Notes that a call was cut after this time. Half of it can be far too large as well, so calls start small again. */
   cut(records: number, ms: number): void {
     if (records === 1) return;
-    this.#isTimed = this.#settings.firstRecords !== undefined;
-    this.#cutMs = Math.min(ms, this.#settings.timeoutMs);
+    const { firstRecords, isGiven, timeoutMs } = this.#settings;
+    this.#mayBeOutage ||= isGiven && !this.#isTimed &&
+      records < 2 * this.#largest && this.longestMs < timeoutMs / 2;
+    this.#isTimed = firstRecords !== undefined;
+    this.#cutMs = Math.min(ms, timeoutMs);
     this.#times = new CallTimes();
     this.#largest = 0;
+    this.#isBehind = true;
     this.failed(records, ms);
   }
 
@@ -113,6 +130,12 @@ export class CallSize {
   restore(): void {
     this.#ceiling.value = this.#ceilingBefore ?? this.#ceiling.value;
     this.#ceilingBefore = undefined;
+  }
+
+  #forgetCut(): void {
+    this.#mayBeOutage = this.#isTimed = false;
+    this.#cutMs = this.#settings.timeoutMs;
+    this.restore();
   }
 
   get #first(): number {
@@ -133,7 +156,7 @@ export class CallSize {
       (likelyMs + cutMs) / 2,
     );
     // The open calls may wait for one worker. That wait looks like a fixed time, but grows with the records of all.
-    const safeMs = Math.max(cutMs / 2, 3 * this.#smallestMs);
+    const safeMs = Math.max(cutMs / 2, smallestCallFactor * this.#smallestMs);
     const safeLoad = load * growthTo(safeMs, calls === 1 ? sureMs : 0);
     return Math.min(
       most,

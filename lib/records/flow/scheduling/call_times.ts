@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** The sizes and times of a replica's recent calls. A call is taken to cost a fixed time, and a time for each record. */
-import { timedCallsKept } from "./limits.ts";
+import { sizeRangeMin, sureErrors, timedCallsKept } from "./limits.ts";
 
 /** The best estimate, and the part of it that uneven times cannot explain. */
 export interface FixedTime {
@@ -39,7 +39,7 @@ export class CallTimes {
    */
   get fixed(): FixedTime {
     const sizes = this.#sizes, times = this.#times, { length } = sizes;
-    if (Math.max(...sizes) < 1.5 * Math.min(...sizes)) return unknown;
+    if (Math.max(...sizes) < sizeRangeMin * Math.min(...sizes)) return unknown;
     const size = mean(sizes), time = mean(times);
     const spread = mean(sizes.map((n) => (n - size) ** 2));
     const slope = mean(sizes.map((n, at) => (n - size) * times[at]!)) / spread;
@@ -51,7 +51,7 @@ export class CallTimes {
       ? Math.sqrt(noise / (length - 2) * (1 + size ** 2 / spread))
       : Infinity;
     const within = (ms: number) => Math.max(0, Math.min(ms, ...times));
-    return { likelyMs: within(ms), sureMs: within(ms - 3 * errorMs) };
+    return { likelyMs: within(ms), sureMs: within(ms - sureErrors * errorMs) };
   }
 }
 

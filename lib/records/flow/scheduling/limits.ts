@@ -8,7 +8,23 @@ export const growthMax = 8;
 export const growingCalls = 5;
 /** Recent calls from which the fixed cost is estimated. */
 export const timedCallsKept = 32;
-/** Work that is too short to be shared between calls. */
+/** Their largest size must be this many times the smallest. The sure part is the estimate less so many standard errors. */
+export const sizeRangeMin = 1.5;
+export const sureErrors = 3;
+/** Rounds of the smallest calls after which a larger one is tried. */
+export const roundsBetweenTrials = 3;
+/** A service whose calls take this long is slow. */
+export const slowCallMs = 100;
+/** A call that takes at most this share of the time of a cut can safely double. */
+export const quickShare = 0.25;
+/** Open calls may always take this many times as long as the smallest call. */
+export const smallestCallFactor = 3;
+/** A call has timed out in a queue if less than this share of the calls before it have passed. */
+export const queuedShare = 0.8;
+/** The replica then gets this share of the calls that have passed in that time. */
+export const callsAfterQueueShare = 0.7;
+/** Work that is too short to be shared between calls: beside the fixed cost, and in itself. */
+export const shareFixedFactor = 4;
 export const shareMsMin = 20;
 /** A call that fails earlier was not cut for its length. */
 export const cutMsMin = 400;
@@ -17,14 +33,31 @@ export const passesAfterCut = 256;
 /** The same after the refusal of a call that was too large, and of one call too many. A refusal wastes no work. */
 export const passesAfterTooLarge = 32;
 export const passesAfterTooMany = 3;
+/** A call that was too large is divided by this. */
+export const refusedSizeDivisor = 4;
+/** Calls that must pass after the first call that seemed too large. */
+export const passesAfterDoubt = 3;
+/** Records that must pass before a refused call is sent again at once, if that has not helped the last time. */
+export const recordsForChance = 50;
+/** The weight of the latest call in the usual time of a call. */
+export const newTimeWeight = 0.25;
 /** Accepted calls in a row after which the pace has doubled. */
 export const paceDoublingCalls = 24;
+/** Large calls get there up to this many times sooner. */
+export const paceHurryMax = 3;
+/** A gap grows by at most this factor at a time. Beyond this many times its first value, it is measured anew. */
+export const paceStepMax = 1.3;
+export const paceBelievedFactor = 3;
+/** The first pause after a refusal is the gap divided by this. */
+export const pausesInGap = 4;
 /** Longest gap between two calls. Refusals that are rarer cost nothing. */
 export const paceMsMax = 5_000;
 /** Refusals in a row that are usual under a quota. With more, calls get smaller, and the stage has trouble. */
 export const usualRefusalsMax = 6;
 /** Time after a refusal for which a service counts as having a quota. */
-export const quotaKnownMs = 60_000;
+export const quotaKnownMs = 3 * 60_000;
+/** Time in which a usual quota fills. A costly record can need all of it. */
+export const quotaFillMs = 60_000;
 /** A replica that hangs is avoided for this many times the length of its call, then twice as long, up to the bound. */
 export const hungRestFactor = 4;
 export const hungRestMsMax = 5 * 60_000;

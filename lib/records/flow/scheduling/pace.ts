@@ -3,7 +3,14 @@
  * Finds the time between two calls that a quota allows. At each refusal the quota is used up, so the calls that pass
  * between two refusals show its rate. The stage keeps that rate, and then gets faster until the next refusal.
  */
-import { paceDoublingCalls, paceMsMax } from "./limits.ts";
+import {
+  paceBelievedFactor,
+  paceDoublingCalls,
+  paceHurryMax,
+  paceMsMax,
+  paceStepMax,
+  pausesInGap,
+} from "./limits.ts";
 
 export interface CountedCall {
   readonly records: number;
@@ -32,7 +39,7 @@ export class Pace {
     if (this.#gapMs === 0 || !this.#latest) return 0;
     const { startMs, records } = this.#latest;
     // A refusal costs less for each record if calls are large, so these get faster sooner.
-    const progress = this.#passes * Math.min(Math.sqrt(records), 3);
+    const progress = this.#passes * Math.min(Math.sqrt(records), paceHurryMax);
     const speed = 1 + (progress / paceDoublingCalls) ** 3;
     const gapMs = Math.min(this.#gapMs * this.#costOf(records), paceMsMax) /
       speed;
@@ -42,7 +49,8 @@ export class Pace {
   /** The pause after this many refusals in a row. Undefined if calls have no pace. */
   pauseMs(refusals: number): number | undefined {
     if (this.#gapMs === 0) return undefined;
-    return this.#gapMs / 4 * 2 ** Math.max(0, refusals - 2);
+    return Math.min(this.#gapMs, paceMsMax) / pausesInGap *
+      2 ** Math.max(0, refusals - 2);
   }
 
   /** Counts the next gap from this call. Without one, the next call is due at once. */
@@ -77,9 +85,9 @@ export class Pace {
     const size = this.#records / this.#passes, cost = this.#costOf(size);
     this.#gapMsMax = this.#gapMs > 0
       ? this.#gapMsMax * cost
-      : 3 * Math.min(gapMs, waitedMs);
+      : paceBelievedFactor * Math.min(gapMs, waitedMs);
     // Pauses for other reasons are in the time too, so a gap grows in steps.
-    const stepMs = 1.3 * this.#gapMs * cost || Infinity;
+    const stepMs = paceStepMax * this.#gapMs * cost || Infinity;
     this.#gapMs = gapMs <= this.#gapMsMax ? Math.min(gapMs, stepMs) : 0;
     this.#size = size;
   }

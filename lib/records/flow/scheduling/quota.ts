@@ -5,23 +5,28 @@
  */
 import { Ceiling } from "./ceiling.ts";
 import {
+  growthMax,
+  newTimeWeight,
+  passesAfterDoubt,
   passesAfterTooLarge,
   passesAfterTooMany,
+  recordsForChance,
+  refusedSizeDivisor,
   usualRefusalsMax,
 } from "./limits.ts";
 import { type CountedCall, Pace } from "./pace.ts";
 
 /** What a refusal is put down to. */
-export type Excess = "records" | "calls" | "pace";
+export type Excess = "records" | "calls" | "chance" | "pace";
 
 export class Quota {
   readonly records: Ceiling = new Ceiling();
   readonly pace: Pace = new Pace();
-  /** The largest call that has passed, and that size before many refusals in a row made calls smaller. */
+  /** The largest call that has passed, and the latest one that was too large. */
   #largest = 0;
-  #largestBefore = 0;
-  /** Calls in a row that were larger than all before. A quota of records that is used up allows few of them. */
-  #growths = 0;
+  #tooLarge = Infinity;
+  /** Refusals that may still be put down to chance. Each retry that passes at once earns more of them. */
+  #chances = 0;
   /** The latest refusal, the number of other calls that were open then, and the calls that have passed since. */
   #refused: CountedCall | undefined;
   #excess: Excess | undefined;
@@ -53,44 +58,56 @@ export class Quota {
   }
 
   passed(call: CountedCall): void {
-    const { records, startMs, endMs } = call, refused = this.#refused;
-    const hasGrown = records > this.#largest, wasGrowing = this.#growths >= 3;
+    const { records, startMs, endMs } = call;
     this.#largest = Math.max(this.#largest, records);
-    this.#callMs += (endMs - startMs - this.#callMs) / (this.#callMs ? 4 : 1);
-    if (refused === undefined) return;
+    this.#callMs += (endMs - startMs - this.#callMs) *
+      (this.#callMs ? newTimeWeight : 1);
+    if (this.#refused === undefined) return;
     this.#passes++;
     this.pace.passed(call);
-    this.#growths = hasGrown ? this.#growths + 1 : 0;
-    if (wasGrowing) this.pace.countsRecords = false;
-    if (this.#excess === "records" && !wasGrowing) {
-      // A smaller call has passed at once, so the size was the cause.
-      this.pace.countsRecords = true;
-      this.records.lower(Infinity, passesAfterTooLarge);
-    } else if (this.#largestBefore > 0 && refused.records === 1) {
-      // Even one record was too much, so the size was not the cause.
-      this.records.value = this.#largest = this.#largestBefore;
-    } else this.records.passed(records, 2 * records);
-    this.#largestBefore = 0;
+    this.#resize(records, this.#refused.records);
+    if (this.#excess === "chance") {
+      this.#chances = Math.min(this.#chances + 2, usualRefusalsMax);
+    } else if (this.#chances < 1) {
+      this.#chances = Math.min(1, this.#chances + records / recordsForChance);
+    }
     this.#excess = undefined;
   }
 
   /** `others` counts the calls that are still open, and `before` the earlier refusals of the same records. */
   refused(call: CountedCall, others: number, before: number): Excess {
-    const { records } = call, smaller = Math.ceil(records / 4);
+    const { records } = call, smaller = Math.ceil(records / refusedSizeDivisor);
     this.#refused = call;
     this.pace.countFrom(undefined);
     if (records > Math.max(1, this.#largest)) {
-      const passes = this.pace.countsRecords ? passesAfterTooLarge : 2;
+      const passes = this.pace.countsRecords ? passesAfterTooLarge : 1;
       this.records.lower(Math.max(this.#largest, smaller), passes);
       return this.#excess = "records";
     }
     if (before >= usualRefusalsMax && records > 1) {
-      this.#largestBefore ||= this.#largest;
       this.records.lower(this.#largest = smaller, 1);
+    } else if (others === 0 && records > 1 && this.#chances >= 1) {
+      this.#chances--;
+      return this.#excess = "chance";
     }
     this.#callsMax = Math.max(1, others);
     this.#passes = 0;
     if (others === 0) this.pace.refused(call);
     return this.#excess = others > 0 ? "calls" : "pace";
+  }
+
+  /** Calls grow quickly as long as their size does not seem to matter. */
+  #resize(records: number, refused: number): void {
+    if (this.#excess === "records" && records < refused) {
+      // A smaller call has passed at once, so the size was the cause. The first time, that can be chance.
+      const passes = this.pace.countsRecords
+        ? passesAfterTooLarge
+        : passesAfterDoubt;
+      this.records.lower(Infinity, passes);
+      this.#tooLarge = refused;
+    } else if (records > this.#tooLarge) this.#tooLarge = Infinity;
+    this.pace.countsRecords = this.#tooLarge < Infinity;
+    const growth = this.pace.countsRecords ? 2 : growthMax;
+    this.records.passed(records, growth * records);
   }
 }

@@ -1,12 +1,12 @@
 // Pure: no I/O, no clock, no randomness.
 /** Remembers what the answer "busy" has meant at a stage: a quota, or a record that the service cannot take. */
 import { turnedAwayMax } from "../../limits.ts";
-import { quotaKnownMs } from "./limits.ts";
+import { quotaFillMs, quotaKnownMs } from "./limits.ts";
 
 export class Refusals {
-  /** The last two times at which refused records passed after all. */
+  /** The last time at which refused records passed after all, and at which a quota held records back. */
   #passedMs = -Infinity;
-  #passedBeforeMs = -Infinity;
+  #pacedMs = -Infinity;
   #meansRecord = false;
 
   /** Refusals of the same records after which an inquiry begins. */
@@ -18,14 +18,20 @@ export class Refusals {
     return nowMs - this.#passedMs < quotaKnownMs;
   }
 
-  /** A single time can have been an outage. */
   isPaced(nowMs: number): boolean {
-    return nowMs - this.#passedBeforeMs < quotaKnownMs;
+    return nowMs - this.#pacedMs < quotaFillMs;
+  }
+
+  /** Notes that records wait until a quota has filled. */
+  waited(nowMs: number): void {
+    this.#pacedMs = nowMs;
   }
 
   /** Notes that records have passed which were first refused at `refusedMs`. */
   passed(refusedMs: number, nowMs: number): void {
-    if (refusedMs >= this.#passedMs) this.#passedBeforeMs = this.#passedMs;
+    // A single time can have been an outage.
+    const calmMs = refusedMs - this.#passedMs;
+    if (calmMs >= 0 && calmMs < quotaFillMs) this.#pacedMs = nowMs;
     this.#passedMs = nowMs;
     this.#meansRecord = false;
   }

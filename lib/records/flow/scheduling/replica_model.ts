@@ -14,7 +14,13 @@ import { backoffMs } from "../../../base/retry.ts";
 import type { RetrySettings } from "../../pipeline/types.ts";
 import { CallSize, type SizeSettings } from "./call_size.ts";
 import { Ceiling } from "./ceiling.ts";
-import { hungRestFactor, hungRestMsMax, passesAfterCut } from "./limits.ts";
+import {
+  callsAfterQueueShare,
+  hungRestFactor,
+  hungRestMsMax,
+  passesAfterCut,
+  queuedShare,
+} from "./limits.ts";
 import { type Excess, Quota } from "./quota.ts";
 
 type State = "well" | "away" | "failing" | "hung";
@@ -191,8 +197,11 @@ export class ReplicaModel {
     if (passes === 0) return void this.#rest("hung", call.endMs, restMs);
     // The calls before this one have used up its time, so the replica has fewer workers than calls.
     const isQueued = call.records === 1 && 2 * this.size.longestMs > ms;
-    if (isQueued && passes < 0.8 * (call.calls - 1)) {
-      this.#callsMax.lower(Math.floor(passes * 0.7), passesAfterCut);
+    if (isQueued && passes < queuedShare * (call.calls - 1)) {
+      this.#callsMax.lower(
+        Math.floor(passes * callsAfterQueueShare),
+        passesAfterCut,
+      );
     }
     this.failed(call, 1);
   }

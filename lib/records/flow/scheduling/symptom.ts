@@ -22,6 +22,12 @@ export type Symptom =
 const tooLarge =
   /larger than max|exceeds (the )?maximum|message.* too (large|big)/i;
 
+/** True if the words of a refusal suggest a quota. They only make a stage more patient. */
+export function namesQuota({ message }: ConveyorError): boolean {
+  return /quota|rate.?limit|throttl|too many requests|(per|a) min|\b429\b/i
+    .test(message);
+}
+
 /** `longestMs` is the time of the replica's longest recent call that has passed. */
 export function symptomOf(
   error: ConveyorError,

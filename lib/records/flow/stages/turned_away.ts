@@ -9,7 +9,8 @@ import {
   turnedAwayMax,
 } from "../../limits.ts";
 import { type Failure, ServerFailure } from "../failure.ts";
-import { usualRefusalsMax } from "../scheduling/limits.ts";
+import { quotaFillMs, usualRefusalsMax } from "../scheduling/limits.ts";
+import { namesQuota } from "../scheduling/symptom.ts";
 import { hintOf } from "./dead_letter_decision.ts";
 import type { CallingBatch } from "./next_call.ts";
 import type { ServiceCall } from "./stage_service.ts";
@@ -22,6 +23,7 @@ export class TurnedAway {
   #first: number | undefined;
   /** The last position of the latest call that got "busy", and the time of the first such answer. */
   #refused: { readonly last: number; readonly sinceMs: number } | undefined;
+  #stuck: { readonly first: number; readonly sinceMs: number } | undefined;
 
   constructor(calling: CallingBatch) {
     this.#calling = calling;
@@ -71,21 +73,40 @@ export class TurnedAway {
     isTest: boolean,
   ): boolean {
     if (isTest) return false;
-    const { service, calls } = this.#calling, { refusals } = service;
-    const { sinceMs = timed.endMs } = this.#refused ?? {};
+    const { stage: { settings }, service, calls } = this.#calling;
+    const { refusals } = service, { endMs: nowMs } = timed;
+    const { sinceMs = nowMs } = this.#refused ?? {};
     this.#refused = { last: calls.next.positions.at(-1)!, sinceMs };
-    if (this.count >= refusals.patience) return false;
     const { retryDelayMs } = error, isUsual = this.count < usualRefusalsMax;
-    const isQuota = error.code === Code.ResourceExhausted;
-    // The first UNAVAILABLE is more likely an outage, after which the calls should be as before.
-    const learns = isQuota || !isUsual || refusals.mayHaveQuota(timed.endMs);
-    const excess = learns ? model.refused(timed, this.count) : "pace";
-    const rests = !isQuota || excess === "pace" || retryDelayMs !== undefined;
-    if (!rests) return true;
+    const isExhausted = error.code === Code.ResourceExhausted;
+    const stuckMs = this.#stuckMs(isUsual, nowMs);
+    // A test would take the tokens that a costly record needs.
+    const mayFill = stuckMs < quotaFillMs &&
+      (namesQuota(error) || isExhausted && refusals.mayHaveQuota(nowMs));
+    if (this.count >= refusals.patience && !mayFill) return false;
+    // A rare UNAVAILABLE is more likely an outage, after which the calls should be as before.
+    const isQuota = isExhausted || mayFill || refusals.isPaced(nowMs);
+    const excess = isQuota || !isUsual
+      ? model.refused(timed, this.count)
+      : "pace";
+    if (isQuota && excess !== "pace" && retryDelayMs === undefined) return true;
     this.count++;
-    if (isQuota && model.failures < usualRefusalsMax) {
-      model.away(timed.endMs, retryDelayMs);
-    } else service.markUnavailable(instance, failure, retryDelayMs);
+    const fills = mayFill && model.lastPass !== undefined;
+    if (fills && !isUsual) refusals.waited(nowMs);
+    const isCalm = settings.onUnavailable === "block"
+      ? fills || isQuota && stuckMs < settings.retry.maxBackoffMs
+      : isExhausted && model.failures < usualRefusalsMax;
+    if (isCalm) model.away(nowMs, retryDelayMs);
+    else service.markUnavailable(instance, failure, retryDelayMs);
     return true;
+  }
+
+  /** For how long the first record of the call has had more refusals than usual. */
+  #stuckMs(isUsual: boolean, nowMs: number): number {
+    const first = this.#calling.calls.next.positions[0]!;
+    if (isUsual || this.#stuck?.first !== first) {
+      this.#stuck = { first, sinceMs: nowMs };
+    }
+    return nowMs - this.#stuck.sinceMs;
   }
 }

@@ -92,6 +92,10 @@ const bars: Record<string, readonly [bar: number, job: Job]> = {
       workers: 16,
     }),
   ],
+  "light load, and then a burst": [
+    1.05,
+    one(600, { recordMs: 200, workers: 4 }, { lightRows: 20 }),
+  ],
   "a proxy that cuts calls": [1.1, one(600, { recordMs: 50, proxyMs: 900 })],
 };
 
@@ -172,6 +176,61 @@ Deno.test("A rare token convicts no record, and a record that is always refused 
   }
 });
 
+Deno.test("A quota of tokens convicts no costly record", () => {
+  const costOf = (row: number) => row % 20 === 7 ? 900 : 10;
+  const quota = { ms: 60_000, costOf, message: "Rate limit reached" };
+  for (
+    const job of [
+      one(50, limited(1_000, { ...quota, message: "busy" })),
+      one(50, { ...limited(1_000, quota), workers: 4 }, keyed),
+      one(50, limited(1_000, { ...quota, isWindow: true }), { kind: "sink" }),
+    ]
+  ) checkRows(job, new SlowRun(job).finish());
+});
+
+/** The seconds of the first 100 in which the stage shows trouble. */
+function troubledSeconds(quota: Partial<Quota>): number[] {
+  const run = new SlowRun(one(25, limited(9, { isWindow: true, ...quota })));
+  const { time, flow } = run.world, seconds: number[] = [];
+  for (const second of rowsTo(100)) {
+    time.after(1_000 * second, () => {
+      if (flow.report("orders")!.stages.get("enrich")!.trouble) {
+        seconds.push(second);
+      }
+    });
+  }
+  run.finish();
+  return seconds;
+}
+
+Deno.test("A quota is trouble only if it does not fill within a minute", () => {
+  assertEquals(troubledSeconds({ ms: 60_000, message: "quota" }), []);
+  assert(troubledSeconds({ ms: 60_000 }).length < 58);
+  assert(troubledSeconds({ ms: 120_000, message: "quota" }).includes(80));
+});
+
+Deno.test("A fast service that is busy by chance stays fast", () => {
+  const model: Model = {
+    recordMs: 0.01,
+    refuses: [0.3, Code.ResourceExhausted],
+  };
+  const { ms } = new SlowRun(one(2_000, model, { stage: batches(10, 0) }))
+    .finish();
+  assert(ms < 2_000, `${ms} ms`);
+});
+
+Deno.test("A size that the user has set counts again after an outage that cuts calls", () => {
+  const model: Model = { recordMs: 20 };
+  const sizes = sizesOf(one(600, model, {
+    stage: batches(100, 0),
+    changes: [
+      [50, () => model.refuses = [1, Code.Unavailable, 600]],
+      [4_000, () => model.refuses = undefined],
+    ],
+  }));
+  assertEquals(sizes.slice(-4), [100, 100, 100, 100]);
+});
+
 for (const fault of ["down", "hangs"] as const) {
   Deno.test(`A replica gets its share again after it has failed and was ${fault === "down" ? fault : "hung"}`, () => {
     const third: Model = { recordMs: 100 };
@@ -215,7 +274,8 @@ function drawJob(seed: number): { job: Job; lostMs: number; repeats: number } {
     { length: pick(0, 0, 3) },
     () => Math.ceil(random() * rows / 2),
   );
-  let lostMs = bad.length * (code === Code.ResourceExhausted ? 60_000 : 15_000);
+  // A refused record has a quota to itself for a minute, before it is tested.
+  let lostMs = bad.length * (code === Code.ResourceExhausted ? 90_000 : 15_000);
   const changes = Array.from({ length: pick(0, 1, 2) }, (_, n) => {
     const model = pick(...models),
       before = { fault: undefined, proxyMs: undefined, ...model };
