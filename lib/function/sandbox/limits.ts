@@ -26,3 +26,8 @@ export const functionCursorBytesMax = 64 * 1024;
 /** The hint for `record.payload.NAME` learns the names of the first records, and then of one of so many. */
 export const namedRecordsFirst = 16;
 export const namedRecordsEvery = 1_024;
+/** Answers with status 429, for each record that passes, up to which records get no pace. */
+export const freeRefusalShare = 0.15;
+/** How many such answers a function can save up, and how many it makes up for by a pace. */
+export const freeRefusalsMax = 4;
+export const owedRefusalsMax = 16;

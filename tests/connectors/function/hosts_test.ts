@@ -175,6 +175,16 @@ Deno.test("what a request meets decides whether its record waits or fails", asyn
   assert(retryDelayMs! > 400_000 && !api.requests.includes("/200"));
 });
 
+Deno.test("a function whose requests all get 429 tries one record at a time", async () => {
+  await using api = new LoopbackApi(() => new Response("", { status: 429 }));
+  await using it = calling(api, { concurrency: 8 });
+  const payloads = Array.from({ length: 8 }, (_, n) => `get("/${n}")`);
+  for (const _ of [1, 2, 3]) await waits(it, payloads, "answered 429");
+  assertEquals(api.requests.slice(8), ["/0", "/0"]);
+  api.answer = echo;
+  assertEquals(await resultsOf(it, payloads.slice(0, 2)), ["/0", "/1"]);
+});
+
 Deno.test("a server that is silent or cuts its answer makes records wait, and a loop still fails", async () => {
   using server = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const host = `127.0.0.1:${server.addr.port}`;

@@ -22,6 +22,7 @@ import type { Reply } from "../../network_protocol.ts";
 import { describeError, type LoadedFunction } from "../load_function.ts";
 import { configOf, RecordCodec } from "../record_codec.ts";
 import { writeOutputs } from "./outputs.ts";
+import { RecordPace } from "./record_pace.ts";
 import { Outage, type Requests } from "./requests.ts";
 
 interface Result {
@@ -40,6 +41,7 @@ export class ConcurrentBatches {
   readonly #requests: Requests;
   readonly #concurrency: number;
   readonly #progress: () => void;
+  readonly #pace = new RecordPace();
   /** By the bytes of the record, oldest first. */
   readonly #kept: Map<string, Result> = new Map();
   #keptBytes = 0;
@@ -120,11 +122,15 @@ export class ConcurrentBatches {
     const results: (Result | Outage)[] = [];
     let endMs = Infinity, bytes = 0, running = 0;
     let wake = (): void => {};
+    const nextEnd = () => new Promise<void>((resolve) => wake = resolve);
     const isOpen = (): boolean =>
       bytes < functionBatchBytesMax && systemClock.monotonicMs() < endMs;
     const run = async (i: number): Promise<void> => {
       running++;
-      const result = results[i] = this.#takeKept(batch, i) ??
+      const kept = this.#takeKept(batch, i),
+        startMs = systemClock.monotonicMs();
+      if (!kept) this.#pace.began(startMs);
+      const result = results[i] = kept ??
         await roundables.run(
           new Map(),
           () =>
@@ -133,7 +139,13 @@ export class ConcurrentBatches {
             ),
         );
       running--;
-      endMs = Math.min(endMs, systemClock.monotonicMs() + functionBatchMsMax);
+      const nowMs = systemClock.monotonicMs();
+      if (isResult(result)) {
+        if (!kept) this.#pace.passed(startMs, nowMs);
+      } else if (result.status === 429) {
+        this.#pace.refused(startMs, nowMs, running);
+      }
+      endMs = Math.min(endMs, nowMs + functionBatchMsMax);
       if (isResult(result)) bytes += sizeOf(result);
       else endMs = 0;
       const next = successors.get(i);
@@ -147,9 +159,12 @@ export class ConcurrentBatches {
       if (ready.length > 0 && running < this.#concurrency && isOpen()) {
         await this.#requests.ready();
         if (!isOpen()) continue;
-        void run(ready.pop()!);
+        const waitMs = this.#pace.waitMs(running, systemClock.monotonicMs());
+        if (waitMs === 0) void run(ready.pop()!);
+        else if (waitMs === Infinity) await nextEnd();
+        else await this.#requests.pause(waitMs, nextEnd());
       } else if (running === 0) return results;
-      else await new Promise<void>((resolve) => wake = resolve);
+      else await nextEnd();
     }
   }
 

@@ -112,6 +112,16 @@ export class Requests {
     this.pending--;
   }
 
+  /** Waits for this time, or until `sooner` resolves. The function's timeout does not run meanwhile. */
+  async pause(ms: number, sooner: Promise<void>): Promise<void> {
+    const over = Promise.withResolvers<void>(),
+      timer = setTimeout(over.resolve, ms);
+    this.pending++;
+    await Promise.race([over.promise, sooner]);
+    this.pending--;
+    clearTimeout(timer);
+  }
+
   /** The outage that explains an error of work that began when `before` was the last one. */
   outageOf(error: unknown, before: Outage | undefined): Outage | undefined {
     const { permanent, statusCode, status = statusCode, code } = Object(error);
@@ -125,7 +135,7 @@ export class Requests {
     const origin = mayBeRecord ? this.#httpOrigin : undefined;
     return this.lastOutage = new Outage(
       describeError(error),
-      undefined,
+      isTemporary(status) ? status : undefined,
       0,
       origin,
     );
