@@ -127,6 +127,15 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "flow waits for a second test record that never comes",
+  job: "lib/records/flow/who_is_at_fault",
+  filter: "only one record follows",
+  edits: [{
+    file: "lib/records/flow/stages/inquiry.ts",
+    from: "? 1 : quotaProofs",
+    to: "? quotaProofs : quotaProofs",
+  }],
+}, {
   name: "flow reopens a cached record when the rest of its lookup fails",
   job: "lib/records/flow/lookups",
   filter: "from the cache once",

@@ -225,10 +225,16 @@ export class Inquiry {
     return { kind: "pause", attempts: 1 };
   }
 
+  /** At the end of a file, no record may be left for a second test. Many further refusals then take its place. */
+  get #proofsNeeded(): number {
+    const isAlone = this.#calls.rest.length === 0;
+    return isAlone && this.#rounds >= suspectFirstRounds ? 1 : quotaProofs;
+  }
+
   /** True if another record was sent after the last failure and passed recently. This proves that the service works. */
   #isProven({ instanceId, startMs, lastPass }: FailedCall): boolean {
     const suspect = this.#calls.next.positions[0]!;
-    if (this.isOfQuota) return this.#proofs >= quotaProofs;
+    if (this.isOfQuota) return this.#proofs >= this.#proofsNeeded;
     const last = this.#failures.get(suspect);
     return last?.instanceId === instanceId && lastPass !== undefined &&
       lastPass.startMs >= last.ms &&

@@ -272,3 +272,22 @@ Deno.test("Flow keeps refused records through an outage that follows", () => {
   assertEquals(world.letters, []);
   world.flow.close();
 });
+
+Deno.test("Flow tells a quota from a bad record although only one record follows it", () => {
+  for (const [refusedMs, dead] of [[60_000, []], [Infinity, [9]]] as const) {
+    const world = new FlowWorld(),
+      untilMs = world.time.monotonicMs() + refusedMs;
+    world.serve(
+      "archive",
+      (records) =>
+        has(records, 9) && world.time.monotonicMs() < untilMs
+          ? { error: Code.ResourceExhausted }
+          : writesAll(records),
+    );
+    world.flow.setPipeline(straight());
+    const source = world.source();
+    source.push(orders(1, 10));
+    assert(world.time.runUntil(() => source.acks.length === 10, 600_000));
+    assertEquals(world.deadSequences, dead);
+  }
+});
