@@ -301,3 +301,51 @@ Deno.test("results that wait in one stage leave room for another stage before th
   }
   assertEquals(world.sequencesOf("archive").flat().length, 200);
 });
+
+Deno.test("slow stages keep each key in order while they divide their lanes, flush, and get an update", () => {
+  for (let seed = testSeed, last = seed + 6; seed < last; seed++) {
+    const world = new FlowWorld({}, seed), stored: SeenRecord[] = [];
+    const below = (n: number) => Math.floor(world.random() * n);
+    const timed = { firstRecords: 1 }, count = 300;
+    for (let n = 0; n < 3; n++) {
+      const pending: SeenRecord[] = [], recordMs = 200 + below(900);
+      world.serve("enrich", (all) => {
+        // With `ended`, the stage can cancel an overdue call.
+        const afterMs = below(40) === 0 ? 25_000 : all.length * recordMs / 4;
+        return { ...passesOn(all), afterMs, ended: () => {} };
+      }, timed);
+      world.serve("archive", (all) => {
+        if (below(12) === 0) {
+          return { error: Code.Unavailable, noAnswer: "unsent" };
+        }
+        pending.push(...all);
+        return { status: WriteStatus.Pending, afterMs: all.length * recordMs };
+      }, { ...timed, onFlush: () => stored.push(...pending.splice(0)) });
+    }
+    const lanes = () =>
+      below(2) ? { autoParallelism: true } : { parallelism: 2 + below(3) };
+    const update = () =>
+      world.flow.setPipeline(through("transform", lanes(), lanes()));
+    update();
+    const source = world.source(), keyed = [0, 0.5, 1][seed % 3]!;
+    source.push(
+      orders(1, count).map((each) =>
+        world.random() < keyed
+          ? { ...each, key: Uint8Array.of(below(40)) }
+          : each
+      ),
+    );
+    world.time.pass(below(40_000));
+    update();
+    world.time.runUntil(() => source.acks.length === count, 3_600_000);
+    assertEquals(
+      [stored.length, world.flow.inFlight.bytes],
+      [count, 0],
+      `SEED=${seed}`,
+    );
+    for (const same of Map.groupBy(stored, ({ key }) => key[0]).values()) {
+      const numbers = same.map(numberOf);
+      assertEquals(numbers, numbers.toSorted((a, b) => a - b), `SEED=${seed}`);
+    }
+  }
+});
