@@ -43,7 +43,7 @@ groups:
           summary: Source {{ $labels.stage }} of pipeline {{ $labels.pipeline }} is more than 10 minutes behind its server.
           action: Run "conveyor status {{ $labels.pipeline }}", and repair or speed up the stage that it names.
       - alert: ConveyorRecordsOld
-        expr: max by (pipeline, stage) (conveyor_stage_oldest_record_seconds unless on (instance, pipeline) conveyor_stage_limiting == 1) > 300
+        expr: max by (pipeline, stage) (conveyor_stage_oldest_record_seconds) > 300
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -57,11 +57,11 @@ groups:
           summary: Over 1 % of the records of pipeline {{ $labels.pipeline }} take more than 10 s from arrival to settlement.
           action: Run "conveyor status {{ $labels.pipeline }}", and speed up the stage that it names. If one call or a linger takes this long, raise the 10 s of this rule.
       - alert: ConveyorServiceSlow
-        expr: histogram_quantile(0.99, sum by (pipeline, stage, le) (rate(conveyor_stage_latency_seconds_bucket[5m]))) > 5 unless sum by (pipeline, stage) (max_over_time(conveyor_stage_limiting[5m]) + increase(conveyor_stage_errors_total[5m])) == 0
+        expr: histogram_quantile(0.99, sum by (pipeline, stage, le) (rate(conveyor_stage_latency_seconds_bucket[5m]))) > 5
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Calls of stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} take more than 5 s, and the stage fails or does not keep up.
+          summary: Calls of stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} take more than 5 s.
           action: Look at the load of its service, and run "conveyor status {{ $labels.pipeline }}".
       - alert: ConveyorPullsFailing
         expr: conveyor_pulls_failing > 0

@@ -206,7 +206,7 @@ tests:
           - labels: '{alertname="ConveyorRecordsOld", stage="stuck"}'
             value: 1
 
-  - name: A backlog at a healthy model warns of that stage alone, and long calls that keep up do not warn
+  - name: A backlog at a healthy model warns of old records, and calls only that stage slow
     interval: 30s
     input_series:
       - series: conveyor_stage_waiting_records{pipeline="p", stage="before"}
@@ -229,27 +229,13 @@ tests:
         values: 0x60
       - series: conveyor_stage_limiting{pipeline="p", stage="model"}
         values: 1x60
-      - series: conveyor_stage_limiting{pipeline="q", stage="keeps_up"}
-        values: 0x60
-      - series: conveyor_stage_errors_total{pipeline="q", stage="keeps_up"}
-        values: 3x60
-      - series: conveyor_stage_latency_seconds_bucket{pipeline="q", stage="keeps_up", le="10"}
-        values: 0+10x60
-      - series: conveyor_stage_latency_seconds_bucket{pipeline="q", stage="keeps_up", le="+Inf"}
-        values: 0+10x60
-      - series: conveyor_stage_limiting{pipeline="q", stage="fails"}
-        values: 0x60
-      - series: conveyor_stage_errors_total{pipeline="q", stage="fails"}
-        values: 0+1x60
-      - series: conveyor_stage_latency_seconds_bucket{pipeline="q", stage="fails", le="10"}
-        values: 0+10x60
-      - series: conveyor_stage_latency_seconds_bucket{pipeline="q", stage="fails", le="+Inf"}
-        values: 0+10x60
     promql_expr_test:
       - expr: count by (alertname, stage) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples:
           - labels: '{alertname="ConveyorStageSlow", stage="model"}'
             value: 1
-          - labels: '{alertname="ConveyorServiceSlow", stage="fails"}'
+          - labels: '{alertname="ConveyorRecordsOld", stage="before"}'
+            value: 1
+          - labels: '{alertname="ConveyorRecordsOld", stage="model"}'
             value: 1
