@@ -385,6 +385,8 @@ export const rateMargin = 1.05;
 export const rateStepMs = 100;
 /** A stage that waits for its rate looks again after this time, because the rate can change. */
 export const rateLookMsMax = 1_000;
+/** The first calls of a stage count as this late until they end, because they may wait for a connection. */
+export const rateFirstLateMs = 2_000;
 /** A call counts as late if it is slower than this many calls before it. */
 export const rateCallsKept = 8;
 /** The rates of which the leader keeps an account. It forgets the least recently used one. */

@@ -1,5 +1,10 @@
 /** The `rate` of a stage in one process. All lanes and all versions of the stage share it. */
-import { rateAnswerLookMs, rateCallsKept, rateLookMsMax } from "../limits.ts";
+import {
+  rateAnswerLookMs,
+  rateCallsKept,
+  rateFirstLateMs,
+  rateLookMsMax,
+} from "../limits.ts";
 import type { RateShare } from "./rate_share.ts";
 import { RateWindow, type Spent } from "./rate_window.ts";
 
@@ -12,6 +17,8 @@ export class StageRate {
   /** The records of the call that is about to begin. */
   #unsent: Spent | undefined;
   #limitsUntilMs = -Infinity;
+  /** The time by which the first calls have surely arrived. */
+  #connectedMs: number | undefined;
 
   constructor(perSecond: number, share?: RateShare) {
     this.#share = share;
@@ -66,6 +73,11 @@ export class StageRate {
   beginCall(startMs: number): (endMs: number, cached?: number) => void {
     const spent = this.#unsent, usualMs = Math.max(0, ...this.#callsMs);
     this.#unsent = undefined;
+    this.#connectedMs ??= startMs + rateFirstLateMs;
+    const assumedMs = this.#callsMs.length > 0
+      ? 0
+      : Math.max(0, this.#connectedMs - startMs);
+    if (spent && assumedMs > 0) this.#window.correct(spent, assumedMs, 0);
     const endShared = this.#share?.beginCall(startMs);
     return (endMs, cached = 0) => {
       const ms = endMs - startMs;
@@ -75,7 +87,8 @@ export class StageRate {
       if (!spent) return;
       const free = Math.min(cached, spent.records);
       const lateMs = Math.max(0, ms - usualMs);
-      this.#window.correct(spent, lateMs, free);
+      const counted = { ...spent, atMs: spent.atMs + assumedMs };
+      this.#window.correct(counted, lateMs - assumedMs, free);
       endShared?.(lateMs, free);
     };
   }

@@ -139,6 +139,16 @@ Deno.test("StageRate counts a first call from its end, as it may have opened a c
   assertEquals(rate.allowed(2_500), 1);
 });
 
+Deno.test("StageRate sends no second window while its first calls may wait for a connection", () => {
+  const rate = new StageRate(1);
+  rate.spend(1, 0);
+  rate.beginCall(0);
+  assertEquals([rate.allowed(1_900), rate.allowed(3_050)], [0, 1]);
+  rate.spend(1, 3_050);
+  rate.beginCall(3_050);
+  assertEquals(rate.allowed(4_100), 1);
+});
+
 Deno.test("StageRate limits only while records wait for it", () => {
   const rate = new StageRate(1);
   rate.spend(1, 0);
