@@ -184,7 +184,7 @@ export class OnceRun {
           nowMs - lastMs,
           this.#progress(),
           troubles,
-          this.#callMs(),
+          this.#callMs() + this.#rateWaitMs(troubles),
         );
         if (last) throw errorOf(last, waitMs);
         const first = needsServers && this.counts.written === 0 &&
@@ -275,6 +275,14 @@ export class OnceRun {
   /** The usual duration of a call at the slowest stage. */
   #callMs(): number {
     return Math.max(0, ...this.reports.values().map((it) => it.avgLatencyMs));
+  }
+
+  /** The longest time for which a retry waits for the rate of its stage. */
+  #rateWaitMs(troubles: readonly Trouble[]): number {
+    const waits = this.#pipeline.stages
+      .filter(({ id }) => troubles.some(({ stageId }) => stageId === id))
+      .map(({ rate }) => rate ? 1_000 / rate : 0);
+    return Math.max(0, ...waits);
   }
 
   #progress(): number {

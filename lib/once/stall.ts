@@ -34,7 +34,7 @@ export class Stall {
   }
 
   /**
-   * `progress` rises with each record that passes a stage. A call of the slowest stage takes `callMs`.
+   * `progress` rises with each record that passes a stage. A call takes `callMs`, with its wait for a rate.
    * Returns the trouble that ends the run.
    */
   observe(

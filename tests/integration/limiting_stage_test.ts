@@ -211,7 +211,7 @@ Deno.test("status names the limit at each router and sidecar, and its advice hel
   assertMatch(text, /^wide: .*"parallelism" above 1.*\(\S+, \S+, \S+\)$/m);
 });
 
-Deno.test("a long run of once names its limit one time", () =>
+Deno.test("a long run of once names its limit one time, but not beside a report for a program", () =>
   inFolder(async (cwd) => {
     await using model = await slowModel();
     await Deno.writeTextFile(`${cwd}/in.jsonl`, "{}\n".repeat(300));
@@ -224,7 +224,16 @@ stages:
   - { id: out, connector: { file: { path: out.jsonl } } }
 edges: [in -> work -> out]`,
     );
-    const { code, stderr } = await ctl(["once", "embed.yaml"], { cwd });
+    const yaml = await Deno.readTextFile(`${cwd}/embed.yaml`);
+    await Deno.writeTextFile(
+      `${cwd}/b.yaml`,
+      yaml.replace("out.jsonl", "b.jsonl"),
+    );
+    const [{ code, stderr }, asJson] = await Promise.all([
+      ctl(["once", "embed.yaml"], { cwd }),
+      ctl(["once", "b.yaml", "-o", "json"], { cwd }),
+    ]);
+    assertEquals([asJson.code, asJson.stderr], [0, ""]);
     const notes = stderr.match(/^Stage "work" limits .*"parallelism"/gm);
     assertEquals([code, notes?.length], [0, 1], stderr);
   }));

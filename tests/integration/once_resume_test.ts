@@ -3,6 +3,7 @@
  * and is slow only in the first run.
  */
 import { assert, assertEquals } from "@std/assert";
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { pause } from "../../lib/base/pause.ts";
 import { serveSource, serveTransform } from "../../lib/connector/connector.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
@@ -65,4 +66,20 @@ Deno.test("after kill -9, the next run repeats only the last calls", async () =>
     assert(given - rows.length < first - 10, `${given} records in all`);
     assertEquals([...new Set(written)], rows);
   }
+});
+
+Deno.test("a run does not stop while a retry waits for a low rate", async () => {
+  let calls = 0;
+  await using model = await serveTransform((record) => {
+    if (++calls === 1) throw new ConveyorError(Code.Unavailable, "loading");
+    return record;
+  }, options);
+  using folder = new OnceFolder();
+  folder.write("in.jsonl", `${rows[0]}\n`).pipeline({
+    read: file,
+    model: { transform: { url: `http://${model.address}` }, rate: 0.3 },
+    out: { connector: { file: { path: "out.jsonl" } } },
+  });
+  await folder.once("--wait 1s");
+  assertEquals(folder.lines("out.jsonl"), [rows[0]]);
 });

@@ -26,7 +26,7 @@ export async function runCopy<Result>(
   timeoutMs: number,
   run: (
     pipeline: FilePipeline,
-    manner: Required<Omit<Manner, "needsServers" | "namesLimit">>,
+    manner: Required<Omit<Manner, "needsServers" | "notesProgress">>,
   ) => Promise<Result>,
 ): Promise<Result> {
   const { from, to, given, copy, variables, tell } = plan;

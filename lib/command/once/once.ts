@@ -22,7 +22,7 @@ export async function once(call: Call): Promise<void> {
     const pipeline = await chosenPipeline(call);
     prepareWorkers(workers, pipeline.plan);
     const { onceCommand } = await load("./once/once_command");
-    await onceCommand(call, pipeline, workers, { namesLimit: true });
+    await onceCommand(call, pipeline, workers, { notesProgress: true });
   } finally {
     workers.close();
   }

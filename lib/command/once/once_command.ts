@@ -22,13 +22,15 @@ export async function onceCommand(
   await using stack = new AsyncDisposableStack();
   stack.use(trimWhenGrown(onceFrugalBytes));
   const prints = pipeline.plan.stages.some(({ facts }) => facts.prints);
+  const isWatched = Deno.stderr.isTerminal();
   // A program that reads the report may have joined both outputs.
-  const logs = !Deno.stderr.isTerminal() &&
-    (flags.text("output") ?? "table") === "table";
+  const notes = manner.notesProgress &&
+    (isWatched || (flags.text("output") ?? "table") === "table");
+  const logs = notes && !isWatched;
   const line = stack.use(new ProgressLine(prints, logs ? note : undefined));
   const borrowed: string[] = [];
   const signal = endSignal(call, stack, borrowed);
-  const noteLimit = manner.namesLimit ? limitNote(note) : undefined;
+  const noteLimit = notes ? limitNote(note) : undefined;
   const job = stack.use(new AsyncDisposableStack());
   const outcome = await runJob(pipeline, {
     dataDir: flags.text("data-dir"),

@@ -49,8 +49,8 @@ export interface Job
 
 /** What `copy` does differently. */
 export interface Manner extends Pick<Job, "needsServers" | "variables"> {
-  /** True if the user has a pipeline file, and so can follow the advice for its limit. */
-  readonly namesLimit?: boolean;
+  /** True if a long run names its limit, and logs its progress without a terminal. */
+  readonly notesProgress?: boolean;
   /** Replaces the advice for dead letters, which needs the file of a pipeline. */
   readonly letterStep?: (result: OnceResult) => string;
   /** Reads the columns of the target, if the run has written it. It can end the job first. */
