@@ -13,8 +13,19 @@ import type {
 import type { StageFacts } from "./stage_facts.ts";
 
 export function reasonOf(stage: StageFacts): StageLimit {
+  if (!stage.isPaced) return withoutQuota(stage);
+  // Two short outages look like a quota too. But then the stage calls without a pause.
+  const hasNoPause = stage.openCalls >= allowedCalls(stage) &&
+    stage.silentMs <= stage.callMs && !stage.isTroubled;
+  if (!hasNoPause) return quota;
+  const limit = withoutQuota(stage);
+  const reason =
+    `${limit.reason}. Its service has also refused calls lately, and may have a quota`;
+  return { ...limit, reason };
+}
+
+function withoutQuota(stage: StageFacts): StageLimit {
   const { settings } = stage, { hosted } = settings.selector;
-  if (stage.isPaced) return quota;
   if (stage.isAtRate) return rate;
   if (settings.kind === "sink" && settings.delivery === "pull") return pulled;
   if (hosted?.kind === "function") return ofFunction(stage, hosted);

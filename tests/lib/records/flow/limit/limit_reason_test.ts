@@ -15,7 +15,9 @@ const small = { batch: { ...transform.batch, recordsMax: 10 } };
 
 Deno.test("reasonOf() does not advise parallelism if it would open no call", () => {
   const full = { replicas: { healthy: 1, isFull: true } };
-  assertEquals(said({ ...three, isPaced: true }), "quota");
+  assertEquals(said({ ...three, isPaced: true, openCalls: 0 }), "quota");
+  assertEquals(said({ isPaced: true, silentMs: 60_000 }), "quota");
+  assertEquals(said({ isPaced: true, silentMs: 0 }), said({}));
   assertEquals(said({ ...three, isAtRate: true }), "rate rate");
   assertEquals(said(three, { stopsAtFailure: true }), "mirror");
   assertEquals(said(full, { parallelism: 8 }), "stated_calls");
