@@ -140,9 +140,14 @@ function linkTo({ url }: TcpProxy): Link & AsyncDisposable {
   return Object.assign(link, { [Symbol.asyncDispose]: () => link.close() });
 }
 
-function write(link: Link, calls: number, records = 1): Promise<unknown> {
+function write(
+  link: Link,
+  calls: number,
+  records = 1,
+  isRated = false,
+): Promise<unknown> {
   const request = writeBatch.request.encode({ batch: { records: [{}] } });
-  const limits = { records, signal, timeoutMs: undefined };
+  const limits = { records, isRated, signal, timeoutMs: undefined };
   return Promise.all(
     Array.from(
       { length: calls },
@@ -179,6 +184,15 @@ Deno.test("a Link keeps to one connection once pending records are held", async 
   link.hold();
   await write(link, 3);
   assertEquals(proxy.accepted, 1);
+});
+
+Deno.test("a call that a rate has counted waits for no further connection", async () => {
+  await using setup = await RouterSetup.start();
+  const pods = [slowStore(), slowStore()];
+  await using link = linkTo(await balancer(setup, pods));
+  await write(link, 1);
+  await write(link, 2, 1, true);
+  assertEquals(pods.map((pod) => pod.batches.length), [3, 0]);
 });
 
 Deno.test("a Link works with a server that takes only one connection", async () => {

@@ -90,7 +90,7 @@ export class Link {
       this.#callMs >= slowCallMs;
     this.uses++;
     const opening = spreads && this.#openIfBusy();
-    if (opening) await inTime(branchWaitMs, opening);
+    if (opening && !limits.isRated) await inTime(branchWaitMs, opening);
     const connection = spreads ? this.#leastBusy() : this.#main;
     if (hasRecords) connection.calls++;
     const startMs = systemClock.monotonicMs();

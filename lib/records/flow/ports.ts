@@ -21,6 +21,8 @@ export interface CallLimits {
   readonly signal: AbortSignal;
   /** No write of the call may start after this lease has ended. Undefined if no other router can take the records over. */
   readonly lease?: Lease;
+  /** True if a rate has counted the call for this moment, so that it should not be delayed. */
+  readonly isRated?: boolean;
   /** True if the stage says that its target replaces records. */
   readonly hasReplacesBy?: boolean;
   /** A connector calls it before its call ends, if its server may still apply a request of that call. */
