@@ -41,13 +41,16 @@ export class Quota {
     const paceMs = this.pace.waitMs(nowMs), most = this.#callsMax;
     if (open === 0 || most === Infinity) return paceMs;
     if (open >= most + this.#passes) return Infinity;
+    const { records, endMs } = this.#refused!;
+    // A refusal costs less for each record if calls are large, so their number grows sooner.
+    const passes = passesAfterTooMany / Math.sqrt(records);
     // Calls that end together must not begin together again, as a quota allows only small bursts.
     const apartMs = this.#callMs /
-      (most + this.#passes / passesAfterTooMany + 2);
-    const rounds = passesAfterTooMany / most + Math.log((open + 1) / most);
+      (most + this.#passes / passes + 2);
+    const rounds = passes / most + Math.log((open + 1) / most);
     const dueMs = Math.max(
       this.#beganMs + apartMs,
-      open < most ? 0 : this.#refused!.endMs + rounds * this.#callMs,
+      open < most ? 0 : endMs + rounds * this.#callMs,
     );
     return Math.max(paceMs, Math.floor(dueMs - nowMs));
   }

@@ -45,7 +45,7 @@ export class StageScheduler {
   callsMax = Infinity;
   /** A replica with this many calls gets more only if no other one can take them. */
   evenCalls = Infinity;
-  /** If true, a call waits a moment for the quota of a replica. At another one, it would wait behind longer calls. */
+  /** If true, a replica that is away only waits for its quota. */
   isPaced = false;
   readonly #settings: Pick<StageSettings, "batch" | "retry">;
   readonly #balance: Balance;
@@ -77,7 +77,10 @@ export class StageScheduler {
         isAvoided(id, model) || (model?.calls ?? 0) >= this.evenCalls
       );
       if (even.kind === "call") return even;
-      if (this.isPaced && "ms" in even && even.ms < callGoalMs) {
+      // At another replica, the call would wait behind longer ones.
+      const mayWait = even.kind === "busy" ||
+        even.kind === "wait" && this.isPaced;
+      if (mayWait && even.ms < callGoalMs) {
         return { kind: "busy", ms: even.ms };
       }
     }

@@ -305,6 +305,18 @@ function drawJob(seed: number): { job: Job; lostMs: number; repeats: number } {
   };
 }
 
+Deno.test("Slow replicas do not take the calls of a fast one that keeps to its quota", () => {
+  const slow = { recordMs: 4_000, workers: 4 };
+  const models = [slow, { ...limited(3), recordMs: 1_000, workers: 4 }, slow];
+  const { ms, leastMs } = new SlowRun({
+    rows: 400,
+    models,
+    kind: "sink",
+    ...keyed,
+  }).finish();
+  assert(ms <= 1.4 * leastMs, `time ${ms / leastMs}`);
+});
+
 Deno.test("Drawn replicas, speeds, quotas, keys, bad records and failures keep order, bounds, work and time", () => {
   const seeds = Number(Deno.env.get("SEEDS") ?? 30);
   for (let seed = testSeed; seed < testSeed + seeds; seed++) {
