@@ -56,6 +56,15 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "this.#roomBehind",
   }],
 }, {
+  name: "a lane hands over the keys of an open batch",
+  job: lanes,
+  filter: "while replicas come",
+  edits: [{
+    file: "lib/records/flow/stages/lanes.ts",
+    from: " && lane.open === 0",
+    to: "",
+  }],
+}, {
   name: "a lane leaves the replica that has its pending records",
   job: lanes,
   edits: [{

@@ -45,13 +45,6 @@ const bugs: readonly Bug[] = [
     "if (lanes.compete) this.#service.spread(lanes.calls);",
     "",
   ],
-  [
-    "hands over the keys of an open batch",
-    "a slow replica and keys",
-    "stages/lanes",
-    " && lane.open === 0",
-    "",
-  ],
 ];
 
 export const schedulingMutants: readonly Mutant[] = bugs.map((
