@@ -112,7 +112,7 @@ export type PipelineStage = {
     /** Rules with a higher priority are checked first, and equal ones in the order of the list. */
     priority?: number | `\${${string}}` | undefined;
   }> | undefined;
-  /** Number of lanes, which process records in parallel. Order is kept within a lane. 0: one lane, or "auto" for a stage with an address. Files can write "auto", which sets auto_parallelism. With a number, each lane has one call open. Without, it can have several at a lookup or transform that states any_order. */
+  /** Number of lanes, which process records in parallel. Order is kept within a lane. 0: one lane, or "auto" for a stage with an address. Files can write "auto", which sets auto_parallelism. A number is that of the open calls. Without one, a lane can have several at a lookup or transform that states any_order. */
   parallelism?: number | `\${${string}}` | "auto" | undefined;
   /** Settings for a transform, sent as transform_config. */
   config?: { [name: string]: string } | undefined;
