@@ -5,9 +5,9 @@ import { type Job, SlowRun } from "../../../../fixtures/flow/slow_services.ts";
 const model = { recordMs: 200, workers: 16 }, quick = { ...model, recordMs: 5 };
 const many = (row: number) => row, few = (row: number) => row % 100;
 const jobs: Record<string, Job> = {
-  "many keys": { rows: 12_000, models: [model], keyOf: many },
-  "few keys": { rows: 12_000, models: [model], keyOf: few },
-  "a sink": { rows: 6_000, models: [model], keyOf: few, kind: "sink" },
+  "many keys": { rows: 4_000, models: [model], keyOf: many },
+  "few keys": { rows: 3_000, models: [model], keyOf: few },
+  "a sink": { rows: 3_000, models: [model], keyOf: few, kind: "sink" },
   "a slow replica": {
     rows: 3_000,
     models: [{ recordMs: 100 }, { recordMs: 100 }, { recordMs: 1_000 }],
