@@ -15,6 +15,7 @@ import {
 import { Link } from "../../lib/hosting/addresses/link.ts";
 import { healthAt } from "../../lib/hosting/addresses/service_health.ts";
 import { ChannelPool } from "../../lib/net/channel_pool.ts";
+import type { CallLimits } from "../../lib/records/flow/ports.ts";
 import { HealthCheckResponseServingStatus as Status } from "../../proto/messages/health.ts";
 import { WriteStatus } from "../../proto/messages/sink.ts";
 import { rawMethod } from "../../proto/service.ts";
@@ -143,11 +144,10 @@ function linkTo({ url }: TcpProxy): Link & AsyncDisposable {
 function write(
   link: Link,
   calls: number,
-  records = 1,
-  isRated = false,
+  more: Partial<CallLimits> = {},
 ): Promise<unknown> {
   const request = writeBatch.request.encode({ batch: { records: [{}] } });
-  const limits = { records, isRated, signal, timeoutMs: undefined };
+  const limits = { records: 1, signal, timeoutMs: undefined, ...more };
   return Promise.all(
     Array.from(
       { length: calls },
@@ -160,7 +160,7 @@ Deno.test("a Link bounds its connections, and closes idle and old ones after the
   await using pod = await slowStore().listen();
   await using proxy = new TcpProxy(pod.port);
   await using link = linkTo(proxy);
-  await Promise.all([write(link, 2, 0), write(link, 1)]);
+  await Promise.all([write(link, 2, { records: 0 }), write(link, 1)]);
   assertEquals(proxy.accepted, 1, "questions move no call to another pod");
   const incarnation = link.incarnation();
   await write(link, 2 * connectionsMax);
@@ -191,8 +191,16 @@ Deno.test("a call that a rate has counted waits for no further connection", asyn
   const pods = [slowStore(), slowStore()];
   await using link = linkTo(await balancer(setup, pods));
   await write(link, 1);
-  await write(link, 2, 1, true);
+  await write(link, 2, { isRated: true });
   assertEquals(pods.map((pod) => pod.batches.length), [3, 0]);
+});
+
+Deno.test("a Link does not take the parts of a batch for slow while they wait for each other", async () => {
+  await using pod = await slowStore().listen();
+  await using proxy = new TcpProxy(pod.port);
+  await using link = linkTo(proxy);
+  for (const calls of [1, 3]) await write(link, calls, { parts: 10_000 });
+  assertEquals(proxy.accepted, 1);
 });
 
 Deno.test("a Link works with a server that takes only one connection", async () => {

@@ -100,7 +100,8 @@ export class Link {
         : this.pool.call(this.url, method, request, limits));
       this.calledMs = systemClock.monotonicMs();
       if (hasRecords) {
-        this.#callMs += (this.calledMs - startMs - this.#callMs) / 16;
+        const ms = (this.calledMs - startMs) / (limits.parts ?? 1);
+        this.#callMs += (ms - this.#callMs) / 16;
       }
       return answer;
     } catch (error) {

@@ -21,6 +21,8 @@ export interface CallLimits {
   readonly signal: AbortSignal;
   /** No write of the call may start after this lease has ended. Undefined if no other router can take the records over. */
   readonly lease?: Lease;
+  /** Set if a batch is sent as this many calls at once. They can wait for each other. */
+  readonly parts?: number;
   /** True if a rate has counted the call for this moment, so that it should not be delayed. */
   readonly isRated?: boolean;
   /** True if the stage says that its target replaces records. */

@@ -18,9 +18,10 @@ export async function lookUpEach(
   const results = [];
   for (let at = 0; at < records.length; at += singleLookupsMax) {
     const some = records.slice(at, at + singleLookupsMax);
+    const part = { ...limits, records: 1, parts: some.length };
     const ended = await Promise.allSettled(some.map(async (inputRecord) => {
       const one = lookup.request.encode({ lookupId, inputRecord, keyFields });
-      const answer = await call(lookupOne, one, { ...limits, records: 1 });
+      const answer = await call(lookupOne, one, part);
       // The call says which record the answer means.
       return { ...lookup.response.decode(answer), originalId: inputRecord.id };
     }));
