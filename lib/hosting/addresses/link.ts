@@ -25,6 +25,7 @@ import {
   branchPauseMs,
   branchWaitMs,
   connectionsMax,
+  connectTimerMs,
   slowCallMs,
 } from "./limits.ts";
 import { flushAfter, isPending } from "./pending_write.ts";
@@ -47,6 +48,8 @@ interface Branch extends Connection {
   state: "opening" | "ready" | "retired";
   readonly openedMs: number;
   usedMs: number;
+  /** Its first check. */
+  opened?: Promise<void>;
 }
 
 export class Link {
@@ -145,6 +148,11 @@ export class Link {
   /** Idempotent. */
   async close(): Promise<void> {
     this.pin();
+    // A channel of grpc-js that is closed while it connects leaves a timer behind.
+    const opening = [...this.#branches].flatMap(({ state, opened }) =>
+      state === "opening" ? [opened] : []
+    );
+    if (opening.length > 0) await inTime(connectTimerMs, Promise.all(opening));
     const all = [this.#main, ...this.#branches];
     await Promise.all(all.map(({ pool }) => pool.close()));
   }
@@ -177,7 +185,7 @@ export class Link {
       usedMs: nowMs,
     };
     this.#branches.add(branch);
-    return this.#check(branch);
+    return branch.opened = this.#check(branch);
   }
 
   async #check(branch: Branch): Promise<void> {
