@@ -102,6 +102,8 @@ export class Lane implements BatchLane {
   }
 
   passedBehind(run: BatchRun, position: number): Held | undefined {
+    // A new record is the better test, as the service can have an old one in its cache.
+    if (this.queue.count > 0) return undefined;
     const window = this.#window;
     const at = window.findIndex((it) => it.run === run && it.end > position);
     for (const { run: { batch }, end } of window.slice(at)) {
