@@ -219,7 +219,9 @@ export class AddressedService {
         ...messageBytesMax && { messageBytesMax },
       });
     const isFit = async (pool: ChannelPool): Promise<boolean> => {
-      const check = await this.#check(pool, url);
+      // The link ends this check when it closes.
+      const { signal } = new AbortController();
+      const check = await healthAt(pool, url, serviceNames[this.#role], signal);
       return check === "busy" || mayGetCalls(check, this.#members.some(passes));
     };
     return new Link({ url, newPool, isFit });
