@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Spaces the records of a function whose server answers 429, as a stage spaces its calls under a quota. */
-import { Quota } from "../../../records/flow/scheduling/quota.ts";
+import { Quota } from "../../../records/flow/scheduling/quota/quota.ts";
 import {
   freeRefusalShare,
   freeRefusalsMax,

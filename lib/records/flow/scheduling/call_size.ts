@@ -4,12 +4,11 @@
  * If each call has a high fixed cost, they grow further, but stay well below the time at which calls are cut.
  */
 import { CallTimes } from "./call_times.ts";
-import { Ceiling } from "./ceiling.ts";
+import { Ceiling } from "./quota/ceiling.ts";
 import {
   callGoalMs,
   fixedCostFactor,
   growingCalls,
-  growthMax,
   passesAfterCut,
   quickShare,
   roundsBetweenTrials,
@@ -18,6 +17,7 @@ import {
   slowCallMs,
   smallestCallFactor,
 } from "./limits.ts";
+import { growthMax } from "./quota/limits.ts";
 
 export interface SizeSettings {
   /** The size of the first call. Undefined if only failures make calls smaller, as at a connector. */

@@ -2,8 +2,6 @@
 export const callGoalMs = 1_000;
 /** A call takes this many times its fixed cost longer, so that this cost is a small part of the whole. */
 export const fixedCostFactor = 12;
-/** A call has at most this many times the records of the largest one that has passed. */
-export const growthMax = 8;
 /** Calls after which a size has stopped growing. */
 export const growingCalls = 5;
 /** Recent calls from which the fixed cost is estimated. */
@@ -30,30 +28,6 @@ export const shareMsMin = 20;
 export const cutMsMin = 400;
 /** Calls that must pass before a replica gets more work again than it could do in time. */
 export const passesAfterCut = 256;
-/** The same after the refusal of a call that was too large, and of one call too many. A refusal wastes no work. */
-export const passesAfterTooLarge = 32;
-export const passesAfterTooMany = 3;
-/** A call that was too large is divided by this. */
-export const refusedSizeDivisor = 4;
-/** Calls that must pass after the first call that seemed too large. */
-export const passesAfterDoubt = 3;
-/** Records that must pass before a refused call is sent again at once, if that has not helped the last time. */
-export const recordsForChance = 50;
-/** The weight of the latest call in the usual time of a call. */
-export const newTimeWeight = 0.25;
-/** Accepted calls in a row after which the pace has doubled. */
-export const paceDoublingCalls = 24;
-/** Large calls get there up to this many times sooner. */
-export const paceHurryMax = 3;
-/** A gap grows by at most this factor at a time. Beyond this many times its first value, it is measured anew. */
-export const paceStepMax = 1.3;
-export const paceBelievedFactor = 3;
-/** The first pause after a refusal is the gap divided by this. */
-export const pausesInGap = 4;
-/** Longest gap between two calls. Refusals that are rarer cost nothing. */
-export const paceMsMax = 5_000;
-/** Refusals in a row that are usual under a quota. With more, calls get smaller, and the stage has trouble. */
-export const usualRefusalsMax = 6;
 /** Time after a refusal for which a service counts as having a quota. */
 export const quotaKnownMs = 3 * 60_000;
 /** Time in which a usual quota fills. A costly record can need all of it. */

@@ -13,7 +13,7 @@ import type { Random } from "../../../base/random.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import type { RetrySettings } from "../../pipeline/types.ts";
 import { CallSize, type SizeSettings } from "./call_size.ts";
-import { Ceiling } from "./ceiling.ts";
+import { Ceiling } from "./quota/ceiling.ts";
 import {
   callsAfterQueueShare,
   hungRestFactor,
@@ -21,7 +21,7 @@ import {
   passesAfterCut,
   queuedShare,
 } from "./limits.ts";
-import { type Excess, Quota } from "./quota.ts";
+import { type Excess, Quota } from "./quota/quota.ts";
 
 type State = "well" | "away" | "failing" | "hung";
 

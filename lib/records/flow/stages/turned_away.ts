@@ -9,7 +9,8 @@ import {
   turnedAwayMax,
 } from "../../limits.ts";
 import { type Failure, ServerFailure } from "../failure.ts";
-import { quotaFillMs, usualRefusalsMax } from "../scheduling/limits.ts";
+import { quotaFillMs } from "../scheduling/limits.ts";
+import { usualRefusalsMax } from "../scheduling/quota/limits.ts";
 import { namesQuota } from "../scheduling/symptom.ts";
 import { hintOf } from "./dead_letter_decision.ts";
 import type { CallingBatch } from "./next_call.ts";

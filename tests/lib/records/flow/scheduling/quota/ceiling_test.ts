@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Ceiling } from "../../../../../lib/records/flow/scheduling/ceiling.ts";
+import { Ceiling } from "../../../../../../lib/records/flow/scheduling/quota/ceiling.ts";
 
 Deno.test("A ceiling rises only after enough calls have passed at it", () => {
   const ceiling = new Ceiling();

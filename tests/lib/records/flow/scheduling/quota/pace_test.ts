@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Pace } from "../../../../../lib/records/flow/scheduling/pace.ts";
+import { Pace } from "../../../../../../lib/records/flow/scheduling/quota/pace.ts";
 
 const at = (startMs: number) => ({ records: 1, startMs, endMs: startMs });
 

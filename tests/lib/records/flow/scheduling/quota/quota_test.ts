@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Quota } from "../../../../../lib/records/flow/scheduling/quota.ts";
+import { Quota } from "../../../../../../lib/records/flow/scheduling/quota/quota.ts";
 
 const call = (records: number) => ({ records, startMs: 0, endMs: 10 });
 
