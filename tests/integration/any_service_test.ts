@@ -266,7 +266,12 @@ for (const isInPod of [false, true]) {
       const { stages, ...rest } = line("split", "last", "out");
       await (await setup.admin()).createPipeline({
         ...rest,
-        stages: [...stages.slice(0, -1), pulledLine().stages[1]!],
+        // With a given size, only the ids can make calls smaller.
+        stages: [...stages.slice(0, -1), pulledLine().stages[1]!].map((stage) =>
+          stage.id === "last"
+            ? { ...stage, batch: { maxRecords: 1_000 } }
+            : stage
+        ),
       });
       let source: SourceClient;
       if (isInPod) {
