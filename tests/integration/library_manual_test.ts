@@ -15,13 +15,13 @@ import { Shell } from "../fixtures/process/shell.ts";
 const [, table, load, sum, clients] = blocksOf("docs/tasks/library.md", "ts");
 const [router] = blocksOf("docs/reference/library.md", "ts");
 
-/** V8 doubles its young generation at a moment that differs from run to run, which would move the peak of memory. */
-const fixedYoungHeap = "--v8-flags=--max-semi-space-size=16";
+/** V8 grows both generations at moments that depend on the load of the machine, and their garbage would move the peak. */
+const fixedHeap = "--v8-flags=--max-semi-space-size=16,--max-old-space-size=96";
 
 function outputOf(folder: string, program: string): Promise<string> {
   Deno.writeTextFileSync(`${folder}/main.ts`, program);
   return new Shell(folder).output(
-    `deno run ${fixedYoungHeap} --config ${checkout}/deno.json --allow-read --allow-write --allow-env --allow-net=127.0.0.1 --allow-sys main.ts`,
+    `deno run ${fixedHeap} --config ${checkout}/deno.json --allow-read --allow-write --allow-env --allow-net=127.0.0.1 --allow-sys main.ts`,
   );
 }
 
