@@ -49,7 +49,14 @@ export function columnType(type: DataType): DataType {
 /** Its name in the definitions of tables. */
 export const sqliteFamily = "sqlite";
 
-/** SQLite has few types, so the values decide for another database. RTRIM ignores the padding of `character`. */
+/** The length of a `character`. Its source ignores the padding in a comparison, and so does the collation RTRIM. */
+export function paddedLength(type: DataType): number | undefined {
+  return type.kind === "other" && type.name === "character"
+    ? type.size
+    : undefined;
+}
+
+/** SQLite has few types, so the values decide for another database. */
 export function declaredType(
   { name, own, type = "", isLoose, next }: DefinedColumn,
   family: string,
@@ -63,9 +70,8 @@ export function declaredType(
   ) {
     return { sql: "INTEGER" };
   }
-  if (named.kind === "other" && named.name === "character") {
-    return { sql: `CHAR(${named.size}) COLLATE RTRIM` };
-  }
+  const length = paddedLength(named);
+  if (length) return { sql: `CHAR(${length}) COLLATE RTRIM` };
   const isExact = named.kind === "bigDecimal" ||
     "scale" in named && named.scale > 0;
   const isText = named.kind === "time"

@@ -45,6 +45,27 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
     assertEquals(await rows("zeros", ["id", "n"]), ["01,", "1,7"]);
   });
 
+  await t.step("ignores padding only while the source does", async () => {
+    const table = new MigratingTable("padded", trial.openFor);
+    const id = ["id", "character(2)"] as const;
+    const added = ["d", "character(3)"] as const;
+    const found = (condition: string) =>
+      file.values(`select 1 from public_padded where ${condition}`).length;
+    table.take({ columns: { 1: id, 2: ["c", "character(4)"] } });
+    await table.copy([{ id: "1 ", c: "ab  " }]);
+    assertEquals(found("id = '1' and c = 'ab' and length(c) = 4"), 1);
+    await table.migrate({
+      columns: { ...table.columns, 3: added },
+      fill: "x  ",
+    });
+    assertEquals(found("d = 'x'"), 1);
+    for (const [type, count] of [["text", 0], ["character(3)", 1]] as const) {
+      await table.migrate({ columns: { ...table.columns, 2: ["c", type] } });
+      await table.copy([{ id: "1 ", c: "ab ", d: "x  " }]);
+      assertEquals([found("c = 'ab '"), found("c = 'ab'")], [1, count]);
+    }
+  });
+
   await t.step("decimals compare, and widen without a loss", async () => {
     const c = new Changes("prices");
     const columns = [["id", "numeric(20,2)"], ["n", "numeric"]] as const;

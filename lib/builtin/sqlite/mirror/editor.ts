@@ -8,7 +8,14 @@ import { identifier } from "../../../sql/clauses.ts";
 import type { Database } from "../database.ts";
 import { dependentsOf, recreate } from "../recreate.ts";
 import { type Affinity, readCatalog, tableSqlOf } from "../table.ts";
-import { textOf, typeOf, type Value, valueOf, withType } from "./layout.ts";
+import {
+  textOf,
+  typeOf,
+  typeSql,
+  type Value,
+  valueOf,
+  withType,
+} from "./layout.ts";
 
 const convertFunction = "conveyor_convert";
 const movingTable = "_conveyor_moving";
@@ -58,7 +65,10 @@ export class SqliteEditor implements StoreEditor {
     const table = identifier(target), name = identifier(column[0]);
     const type = typeOf(column, false, await this.#keepsText());
     if (this.#column(target, column[0])) this.convert(target, column, type);
-    else this.alter(`alter table ${table} add column ${name} ${type}`);
+    else {
+      const definition = `${name} ${typeSql(column, type)}`;
+      this.alter(`alter table ${table} add column ${definition}`);
+    }
     const value = valueOf(
       this.#column(target, column[0])!.affinity,
       text,
@@ -124,11 +134,18 @@ export class SqliteEditor implements StoreEditor {
     this.#log.info("Altered the target", { statement });
   }
 
-  /** Gives a column this type. False if the type does not hold its values. */
+  /** Gives a column this type, and the collation that it needs. False if the type does not hold its values. */
   convert(target: string, column: SourceColumn, type: Affinity): boolean {
     const database = this.#database, found = this.#column(target, column[0]);
     // A column without a type keeps each value as it is.
-    if (!found?.type || found.affinity === type) return true;
+    if (!found?.type) return true;
+    const hasType = found.affinity === type;
+    const before = tableSqlOf(database, target);
+    const wanted = typeSql(column, hasType ? found.type : type);
+    const creation = withType(before, found, wanted);
+    // SQLite reports some types in upper case.
+    const isSame = !creation || creation.toLowerCase() === before.toLowerCase();
+    if (hasType && isSame) return true;
     // An integer passes as a text, because the function would get a double.
     const name = identifier(found.name);
     const value =
@@ -141,7 +158,6 @@ export class SqliteEditor implements StoreEditor {
     if (this.#hasRow(target, `${name} not null and ${value} is null`)) {
       return false;
     }
-    const creation = withType(tableSqlOf(database, target), found, type);
     if (!creation) {
       throw new Error(
         `give the column ${quote(found.name)} of ${

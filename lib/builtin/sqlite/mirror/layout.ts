@@ -5,7 +5,7 @@ import { withoutZeros } from "../../../table/number_text.ts";
 import { columnType } from "../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { significand } from "../../../sql/precision.ts";
-import { typeName } from "../column_types.ts";
+import { paddedLength, typeName } from "../column_types.ts";
 import type { Affinity } from "../table.ts";
 
 export type Value = string | bigint | number | Uint8Array | null;
@@ -30,17 +30,25 @@ export function typeOf(
     : typeName(type).toLowerCase() as Affinity;
 }
 
+/** The comment tells the mirror's collation from a user's. Files store this text, so it never changes. */
+const padding = " /* padded */ collate rtrim";
+
+/** The type with the collation that the column needs. */
+export function typeSql(column: SourceColumn, type: string): string {
+  return paddedLength(columnType(column)) ? type + padding : type;
+}
+
 /** The statement of a table with another type for one column. Undefined if it has no plain definition of that column. */
 export function withType(
   creation: string,
   { name, type }: Readonly<Record<"name" | "type", string>>,
-  now: Affinity,
+  now: string,
 ): string | undefined {
   const spellings = [identifier(name), `\`${name}\``, `[${name}]`, name];
   const definition = new RegExp(
     `(?<=[(,]\\s*(?:${spellings.map(RegExp.escape).join("|")})\\s+)${
       RegExp.escape(type)
-    }(?!\\w)`,
+    }(?!\\w)(?:${RegExp.escape(padding)})?`,
     "i",
   );
   return definition.test(creation)

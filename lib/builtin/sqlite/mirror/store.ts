@@ -38,6 +38,7 @@ import {
   storedText,
   textOf,
   typeOf,
+  typeSql,
   type Value,
   valueOf,
   versionColumn,
@@ -159,8 +160,8 @@ export class SqliteStore implements MirrorStore {
     const types = columns.map((column) =>
       typeOf(column, key.includes(column[0]), asText)
     );
-    const definitions = columns.map(([name], n) =>
-      `${identifier(name)} ${types[n]}`
+    const definitions = columns.map((column, n) =>
+      `${identifier(column[0])} ${typeSql(column, types[n]!)}`
     );
     const creation = creationOf(
       target,
