@@ -16,6 +16,7 @@ export interface TableDefinition {
 export type LeftOutKind =
   | "check"
   | "collation"
+  | "comment"
   | "default"
   | "deferral"
   | "generated"
@@ -39,6 +40,8 @@ export interface DefinedColumn {
   readonly type?: string | undefined;
   /** True if `type` says less than `shown`, as a text does for an enum. */
   readonly isLoose?: boolean;
+  /** The most characters or bytes of a value. Only a source with prefixes in its indexes sets it. */
+  readonly length?: number | undefined;
   readonly isRequired: boolean;
   /** True if "a" equals "A" by a collation that only `own` has. */
   readonly ignoresCase?: boolean;
@@ -48,6 +51,8 @@ export interface DefinedColumn {
   readonly skipsOldIds?: boolean;
   /** A text is the value as a record has it. */
   readonly default?: { readonly text: string } | "now" | "uuid" | undefined;
+  /** Set if the source cuts the current time for this column: the digits of a second that stay. */
+  readonly nowDigits?: number | undefined;
 }
 
 export interface Index {

@@ -8,6 +8,10 @@ export const columnStemBytesMax = 54;
 export const tableChangesMax = 20;
 /** Length of the name of a copied index or foreign key. A longer name is cut. */
 export const ruleNameBytesMax = 63;
+/** Length of a text that is indexed whole, in place of its prefix. A longer text keeps the prefix. */
+export const wholeIndexCharsMax = 512;
+/** The same for all texts of an index together. An entry of PostgreSQL holds 2,700 bytes, and a character has up to four. */
+export const indexEntryCharsMax = 640;
 /** Bytes of the lines of blocks that a sink writes at a time. More go into its next transactions. */
 export const blockStepBytesMax = 8 * 1024 * 1024;
 /** Bytes of lines from which a sink begins to write blocks as they are. Fewer go as records, which need fewer round trips. */

@@ -426,6 +426,46 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "if (!copied || marked.length >= 0) return [];",
   }],
 }, {
+  name: "a copied default rounds the current time into the future",
+  job: "connectors/loads/ways",
+  edits: [{
+    file: "lib/builtin/mysql/defined_table.ts",
+    from: "isDate(column) ? column.size : undefined",
+    to: "undefined",
+  }],
+}, {
+  name: "a planned index of a short text serves no search",
+  job: "lib/sql/definitions/plan",
+  edits: [{
+    file: "lib/sql/definitions/plan.ts",
+    from: "length > wholeIndexCharsMax",
+    to: "length > 0",
+  }],
+}, {
+  name: "a planned index refuses a row with several long texts",
+  job: "lib/sql/definitions/plan",
+  edits: [{
+    file: "lib/sql/definitions/plan.ts",
+    from: "grown > indexEntryCharsMax",
+    to: "false",
+  }],
+}, {
+  name: "a planned table loses its comments in silence",
+  job: "lib/sql/definitions/plan",
+  edits: [{
+    file: "lib/builtin/mysql/defined_table.ts",
+    from: '...of("comment", commented),',
+    to: "",
+  }],
+}, {
+  name: "a SQLite mirror compares the padding of a char",
+  job: "connectors/mirror/sqlite_mirror",
+  edits: [{
+    file: "lib/builtin/sqlite/mirror/layout.ts",
+    from: "? type + padding",
+    to: "? type",
+  }],
+}, {
   name: "a declared type of SQLite rounds the values that break it",
   job: "connectors/query/snapshot",
   edits: [{

@@ -82,8 +82,6 @@ export const mysqlCutoverLockSeconds = 60;
 export const mysqlCutoverIdleSeconds = 7 * 24 * 3600;
 /** Rows that `cutover` names for each constraint that they break. */
 export const mysqlBrokenRowsMax = 10;
-/** `cutover` indexes a text of this length whole, in place of its prefix. An entry of PostgreSQL holds 2,700 bytes. */
-export const mysqlWholeIndexCharsMax = 512;
 /** Rows of a table that a snapshot sends as records. The rest goes as blocks, if the sink takes them. */
 export const mysqlBlockRowsMin = 500;
 /** The time for which the binlog is read to count the changes that an edit skips. */

@@ -53,6 +53,7 @@ export type OpenBuilder<Options> = (
 const leftOutTexts: Record<LeftOutKind, string> = {
   check: "Checks are left out",
   collation: "Collations are left out, so texts can compare in another way",
+  comment: "Comments are left out",
   default: "Defaults that are expressions are left out",
   deferral: "Unique keys are checked at once, as DEFERRABLE is left out",
   generated: "Generated columns have their values, but not their expressions",

@@ -8,6 +8,8 @@ import type {
 import { identifier } from "../clauses.ts";
 import { ruleNameBytesMax } from "../limits.ts";
 import type { CopiedTable } from "./copied_table.ts";
+import { planTable } from "./plan.ts";
+import { copyPurpose } from "./purposes.ts";
 
 export type Rule = ColumnRule | IndexRule | KeyRule;
 
@@ -19,6 +21,12 @@ export interface ColumnRule {
 
 export interface IndexRule extends Index {
   readonly kind: "index";
+  readonly parts: readonly PlannedPart[];
+}
+
+export interface PlannedPart extends IndexPart {
+  /** True if a database without prefixes must index `substr` in place of the whole value. */
+  readonly isCut?: boolean;
 }
 
 export interface KeyRule extends Omit<ForeignKey, "parent"> {
@@ -36,25 +44,20 @@ export interface Place {
 /** Marks a foreign key that `replace` may lift while it changes both tables. Tables store it, so it never changes. */
 export const keyMark = "copied by Conveyor";
 
-/** A counter comes last, because it can need an index. */
+/** The rules of the plan, with the names that the columns have at the target. */
 export function rulesOf({ definition, created }: CopiedTable): Rule[] {
   const { nameOf } = created!;
-  const columns = definition.columns.map((it) => ({
-    ...it,
-    name: nameOf(it.name),
-  }));
-  const of = (kind: ColumnRule["kind"], has: (it: DefinedColumn) => unknown) =>
-    columns.filter(has).map((column) => ({ kind, name: column.name, column }));
-  return [
-    ...of("not null", (it) => it.isRequired),
-    ...of("default", (it) => it.default),
-    ...definition.indexes.map((index) => ({
-      ...index,
-      kind: "index" as const,
-      parts: index.parts.map((it) => ({ ...it, column: nameOf(it.column) })),
-    })),
-    ...of("counter", (it) => it.next),
-  ];
+  return planTable(definition, copyPurpose).rules.map((rule) => {
+    if (rule.kind === "index") {
+      const parts = rule.parts.map((it) => ({
+        ...it,
+        column: nameOf(it.column),
+      }));
+      return { ...rule, parts };
+    }
+    const name = nameOf(rule.name);
+    return { ...rule, name, column: { ...rule.column, name } };
+  });
 }
 
 /**
@@ -92,7 +95,7 @@ export function columnsOf(rule: Rule): readonly string[] {
 export function partSql(
   { prefix, isDescending }: IndexPart,
   column: string,
-  isCut: boolean,
+  isCut: boolean | undefined,
 ): string {
   return (isCut ? `substr(${column}, 1, ${prefix})` : column) +
     (isDescending ? " DESC" : "");

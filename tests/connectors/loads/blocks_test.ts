@@ -1,7 +1,7 @@
 /**
  * Goal: a user sees no difference between blocks and records. Method: a seeded table with every type, NULL, long and odd
  * values goes over each way twice, with and without blocks. The reports, the warnings, the dead letters and the targets
- * must be equal. `-- COUNT` runs more tables.
+ * must be equal. `-- COUNT` runs more tables. `-- small` sends one small table from PostgreSQL into two databases.
  */
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals } from "@std/assert";
@@ -18,9 +18,10 @@ import { peersMissing, python } from "../servers/parquet_peers.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { creationOf, drawLargeTable, spoiled } from "./drawn_table.ts";
 
-const tables = Number(Deno.args[0] ?? 1),
-  firstSeed = (testSeed - 1) * tables + 1;
-const rows = 12_000;
+const isSmall = Deno.args[0] === "small";
+const tables = isSmall ? 1 : Number(Deno.args[0] ?? 1);
+const firstSeed = (testSeed - 1) * tables + 1;
+const rows = isSmall ? 4_000 : 12_000;
 const counter = new URL("count_blocks.ts", import.meta.url);
 
 /** One of the two ways, with its own folder and its own database as the target. */
@@ -32,7 +33,7 @@ class Side implements AsyncDisposable {
   constructor(
     readonly way: "on" | "off",
     server: PostgresServer,
-    mysql: MySqlServer,
+    mysql: MySqlServer | undefined,
   ) {
     this.sql = server.clientOf(`way_${way}`);
     this.#env = {
@@ -40,7 +41,7 @@ class Side implements AsyncDisposable {
       TMPDIR: this.folder.path,
       FROM: server.url,
       TO: server.url.replace(/postgres$/, `way_${way}`),
-      MYSQL: mysql.url,
+      MYSQL: mysql?.url ?? "",
     };
   }
 
@@ -116,11 +117,14 @@ function timeless(text: string): string {
 }
 
 testOrSkip(
-  postgresMissing ?? mysqlMissing("mariadb") ?? peersMissing,
+  postgresMissing ??
+    (isSmall ? undefined : mysqlMissing("mariadb") ?? peersMissing),
   "a table gives the same targets, warnings and dead letters in blocks as in records",
   async () => {
     await using server = await PostgresServer.start();
-    await using mysql = await MySqlServer.start("mariadb");
+    await using mysql = isSmall
+      ? undefined
+      : await MySqlServer.start("mariadb");
     for (let seed = firstSeed; seed < firstSeed + tables; seed++) {
       for (const name of ["way_on", "way_off"]) {
         await server.sql.unsafe(`drop database if exists ${name} with (force)`);
@@ -137,7 +141,7 @@ async function compareWays(
   seed: number,
   sides: readonly [Side, Side],
   { sql }: PostgresServer,
-  mysql: MySqlServer,
+  mysql: MySqlServer | undefined,
 ): Promise<void> {
   const random = seededRandom(seed);
   const both = <T>(work: (side: Side) => T) => Promise.all(sides.map(work));
@@ -165,7 +169,9 @@ async function compareWays(
   const columns = drawLargeTable(random, "postgres", rows);
   for (const each of creationOf("t", columns)) await sql.unsafe(each);
   await compare("t", 'conveyor copy "$FROM" "$TO" --table t');
-  for (const file of ["t.csv", "t.parquet", "t.db"]) {
+  await compare("t.db", 'conveyor copy "$FROM" t.db --table t');
+  if (!mysql) return;
+  for (const file of ["t.csv", "t.parquet"]) {
     await compare(file, `conveyor copy "$FROM" ${into(file)} --table t`);
   }
   // The idempotency keys name the inode, so both ways read one file.

@@ -5,8 +5,9 @@ import {
   type TableNotice,
   tableText,
 } from "../../../data/table_change.ts";
+import { mirrorPurpose } from "../../../sql/definitions/purposes.ts";
 import type { Admitted, Shape } from "./admission.ts";
-import { declaredType, typeNames } from "../type_names.ts";
+import { declaredType, plannedType, typeNames } from "../type_names.ts";
 import { type CopyState, noteOf } from "./copy_state.ts";
 
 export interface DescribedTable extends CopiedTable {
@@ -31,10 +32,9 @@ export function describeTable(
         name,
         key,
       },
-      // Targets take an interval only in the form of ISO 8601, and a time can exceed a day.
       columns: columns.map((
         { name, type },
-      ): SourceColumn => [name, type === "interval" ? "text" : type]),
+      ): SourceColumn => [name, plannedType({ type }, mirrorPurpose)]),
     }),
     notice: {
       kind: "table",

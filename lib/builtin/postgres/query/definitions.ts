@@ -3,12 +3,15 @@ import type {
   DefinedColumn,
   TableDefinition,
 } from "../../../connector/table_definition.ts";
+import { isUserComment } from "../../../sql/definitions/comments.ts";
 import { CatalogTypes, type TypeUse } from "../backfill/catalog_types.ts";
 import { postgresFamily, type Sql, textParameter } from "../database.ts";
+import { nowDigitsIn } from "../default_sql.ts";
 import { namesSql } from "../replace/catalog.ts";
 
 interface Entry extends Omit<TableDefinition, "family" | "columns"> {
   readonly columns: readonly CatalogColumn[];
+  readonly comment: string | null;
 }
 
 interface CatalogColumn extends TypeUse {
@@ -16,6 +19,7 @@ interface CatalogColumn extends TypeUse {
   readonly isRequired: boolean;
   readonly next: string | null;
   readonly default: string | null;
+  readonly comment: string | null;
 }
 
 const dateType = 1082;
@@ -36,12 +40,13 @@ const columnsSql =
   `pg_attribute left join pg_attrdef on adrelid = attrelid and adnum = attnum
   where attrelid = c.oid and attnum > 0 and not attisdropped`;
 
-const definitionsSql = `select
+const definitionsSql = `select obj_description(c.oid, 'pg_class') as comment,
     to_json(array(
       select json_build_object('name', attname, 'type', atttypid::bigint, 'modifier', atttypmod,
         'isRequired', attnotnull or (select typnotnull from pg_type where oid = atttypid),
         'default', case attgenerated when '' then coalesce(pg_get_expr(adbin, adrelid),
           (select pg_get_expr(typdefaultbin, 0) from pg_type where oid = atttypid)) end,
+        'comment', col_description(attrelid, attnum),
         'next', (
           select case when has_sequence_privilege(seqrelid, 'select, usage')
             then coalesce(pg_sequence_last_value(seqrelid)::numeric + 1, seqstart) else 1 end::text
@@ -104,7 +109,7 @@ export async function readDefinitions(
     entries.flatMap((it) => it.columns),
   );
   await held`commit`;
-  return entries.map(({ columns, leftOut, ...rest }) => ({
+  return entries.map(({ columns, leftOut, comment, ...rest }) => ({
     ...rest,
     family: postgresFamily,
     columns: columns.map((column) => definedColumn(column, types)),
@@ -115,6 +120,9 @@ export async function readDefinitions(
         !plainDefault(it)
       )
         .map(({ name }) => ["default", name] as const),
+      ...[{ name: "", comment }, ...columns]
+        .filter((it) => isUserComment(it.comment))
+        .map(({ name }) => ["comment", name] as const),
     ],
   }));
 }
@@ -131,7 +139,12 @@ function definedColumn(
     isRequired: column.isRequired,
     next: column.next ?? undefined,
     default: plainDefault(column),
+    nowDigits: nowDigitsOf(column),
   };
+}
+
+function nowDigitsOf(column: CatalogColumn): number | undefined {
+  return nowDigitsIn(column.default ?? "", column.type === dateType);
 }
 
 /** Undefined for an expression. */
@@ -139,6 +152,7 @@ function plainDefault(column: CatalogColumn): DefinedColumn["default"] {
   const sql = column.default ?? "";
   if (sql === "CURRENT_DATE" && column.type === dateType) return "now";
   if (/^(now\(\)|CURRENT_TIMESTAMP(\(\d\))?)$/.test(sql)) return "now";
+  if (nowDigitsOf(column) !== undefined) return "now";
   if (sql === "gen_random_uuid()") return "uuid";
   const [, plain, quoted] =
     /^(?:\(?(\d+(?:\.\d+)?|true|false)\)?|'((?:[^']|'')*)')(?:::(?:[\w .]|"[^"]*"|\([\d,]+\)|\[\])+)?$/

@@ -18,6 +18,7 @@ import {
   type Sql,
   wordsOf,
 } from "../database.ts";
+import { defaultSql } from "../default_sql.ts";
 import type { SinkOptions } from "../definition.ts";
 import { postgresSetupTimeoutMs } from "../limits.ts";
 import { literal } from "../mirror/sql_names.ts";
@@ -74,7 +75,7 @@ class PostgresBuilder implements Builder {
       if (rule.kind === "index") {
         const columns = rule.parts.map(({ column }) => identifier(column));
         const parts = rule.parts.map((it, n) =>
-          partSql(it, columns[n]!, it.prefix > 0)
+          partSql(it, columns[n]!, it.isCut)
         );
         statements.push(
           indexStatement(table, rule.name, rule.isUnique, parts, columns),
@@ -87,11 +88,7 @@ class PostgresBuilder implements Builder {
       } else if (rule.kind === "not null") {
         clauses.push(`ALTER ${sql} SET NOT NULL`);
       } else if (rule.kind === "default") {
-        const given = rule.column.default!;
-        const value = typeof given === "object"
-          ? literal(given.text)
-          : functions[given];
-        clauses.push(`ALTER ${sql} SET DEFAULT ${value}`);
+        clauses.push(`ALTER ${sql} SET DEFAULT ${defaultSql(rule.column)}`);
       } else {
         // The server would name the sequence after the draft.
         const taken = await this.namesBeside(place.table);
@@ -159,5 +156,3 @@ class PostgresBuilder implements Builder {
     }
   }
 }
-
-const functions = { now: "now()", uuid: "gen_random_uuid()" };

@@ -3,7 +3,8 @@ import { listed } from "../../../mirror/name_list.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { hasZeroDefault } from "../../../builtin/mysql/shown_table.ts";
 import type { Index } from "../../../connector/table_definition.ts";
-import { hasCaselessKey, isCut } from "./key_parts.ts";
+import { lostNames } from "../../../sql/definitions/plan.ts";
+import { hasCaselessKey } from "./key_parts.ts";
 import type { ColumnPair, TablePair } from "./types.ts";
 
 export function behaviourWarnings(tables: readonly TablePair[]): string[] {
@@ -14,11 +15,8 @@ export function behaviourWarnings(tables: readonly TablePair[]): string[] {
         `${table.label}.${source.name}`
       )
     );
-  const indexes = (
-    among: readonly TablePair[],
-    test: (index: Index, table: TablePair) => boolean,
-  ) =>
-    among.flatMap((table) =>
+  const indexes = (test: (index: Index, table: TablePair) => boolean) =>
+    tables.flatMap((table) =>
       table.source.indexes.filter((it) => test(it, table)).map(({ name }) =>
         `${table.label}.${name}`
       )
@@ -28,24 +26,19 @@ export function behaviourWarnings(tables: readonly TablePair[]): string[] {
     typeNamed(column.target.type).kind === "string";
   const lists = {
     "These unique keys ignored letter case, and will take both 'a' and 'A'":
-      indexes(
-        tables,
-        (index, table) =>
-          index.isUnique && !hasCaselessKey(table, index) &&
-          index.parts.some((it) =>
-            losesCase(table.columns.get(it.column.toLowerCase()))
-          ),
+      indexes((index, table) =>
+        index.isUnique && !hasCaselessKey(table, index) &&
+        index.parts.some((it) =>
+          losesCase(table.columns.get(it.column.toLowerCase()))
+        )
       ),
     "These enums and sets are texts now, which take any value and sort by their letters":
       columns(({ source }) => /^(enum|set)$/.test(source.type)),
     "The default of these columns was a zero date, so they take NULL in its place":
       columns(({ source }) => hasZeroDefault(source)),
     "These indexes have only the start of a value, so they serve only queries with substr()":
-      indexes(
-        made,
-        (index, table) =>
-          index.isPlain && !index.isUnique &&
-          index.parts.some((it) => isCut(table, index, it)),
+      made.flatMap(({ plan, label }) =>
+        lostNames(plan, "prefix").map((name) => `${label}.${name}`)
       ),
   };
   const notes = [
@@ -53,7 +46,7 @@ export function behaviourWarnings(tables: readonly TablePair[]): string[] {
     "=, LIKE and ORDER BY tell letter case and accents apart",
     made.length > 0 &&
     "the tables that the mirror has made check no UNSIGNED, and only the lengths that their types show",
-    columns(({ source }) => source.isCounter).length > 0 &&
+    columns(({ planned }) => !!planned.next).length > 0 &&
     "an id of NULL or 0 draws no number",
     columns(({ source }) => source.hasUpdateTime).length > 0 &&
     "ON UPDATE also moves a time that a statement sets to its old value",

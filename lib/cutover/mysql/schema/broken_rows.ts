@@ -7,7 +7,6 @@ import type { Obstacle } from "../../move.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { type Connection, quoted } from "../../../builtin/mysql/connection.ts";
 import { mysqlBrokenRowsMax } from "../../../builtin/mysql/limits.ts";
-import { isRequired } from "./defaults.ts";
 import { columnsOf } from "./key_parts.ts";
 import type { ColumnPair, TablePair } from "./types.ts";
 
@@ -61,9 +60,9 @@ function queryOf({ table, columns, clauses }: Search): string {
 /** A column that has got NOT NULL from a cutover has no such row. */
 function zeroDates(table: TablePair): Search[] {
   const { isAdopted } = table.target;
-  return [...table.columns.values()].filter(({ source, target }) =>
+  return [...table.columns.values()].filter(({ source, planned, target }) =>
     isDate(source) &&
-    (isAdopted ? target.isRequired : isRequired(source) && !target.isRequired)
+    (isAdopted ? target.isRequired : planned.isRequired && !target.isRequired)
   ).map(({ source: { name } }) => {
     const date = `c.${quoted(name)}`;
     return {

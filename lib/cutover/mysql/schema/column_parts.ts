@@ -8,9 +8,10 @@ import {
   shortName,
   sqlNameOf,
 } from "../../../builtin/postgres/mirror/sql_names.ts";
-import { hasZeroDefault } from "../../../builtin/mysql/shown_table.ts";
+import { type LossKind, lostNames } from "../../../sql/definitions/plan.ts";
+import { nowSql } from "../../../builtin/postgres/default_sql.ts";
 import { counterSql } from "../../../builtin/postgres/rule_sql.ts";
-import { defaultSql, isRequired, nowSql, valueIn } from "./defaults.ts";
+import { fittedDefault, valueIn } from "./defaults.ts";
 import type { TargetColumn, TargetTable } from "./target_schema.ts";
 import type { ColumnPair, Part, TablePair } from "./types.ts";
 
@@ -32,24 +33,27 @@ export function columnParts(
   column: ColumnPair,
   zone: string,
 ): Part[] {
-  const { source, target } = column, name = `${table.label}.${source.name}`;
-  if (source.isGenerated) {
+  const { source, planned, target } = column;
+  const name = `${table.label}.${source.name}`;
+  const loses = (kind: LossKind) =>
+    lostNames(table.plan, kind).includes(source.name);
+  if (loses("generated")) {
     return target.isGenerated ? [] : [{
       object: `generated column ${name}`,
       reason: "Its values arrive, but the target does not compute new ones",
     }];
   }
   return [
-    isRequired(source) && {
+    planned.isRequired && {
       object: `not null ${name}`,
       id: ruleId("not null", table.target.id, target.number),
       clause: target.isRequired
         ? undefined
         : `ALTER ${target.sql} SET NOT NULL`,
     },
-    source.isCounter &&
+    planned.next &&
     { object: `counter ${name}`, ...counter(table, column) },
-    source.default && !hasZeroDefault(source) &&
+    (planned.default || loses("default")) &&
     { object: `default ${name}`, ...plainDefault(table, column, zone) },
     source.hasUpdateTime && updateTime(table, column, `update time ${name}`),
   ].flatMap((part) => part || []);
@@ -71,7 +75,7 @@ function plainDefault(
   column: ColumnPair,
   zone: string,
 ): Partial<Part> {
-  const { target } = column, sql = defaultSql(column, zone);
+  const { target } = column, sql = fittedDefault(column, zone);
   if (table.isAdopted && target.default !== null) return {};
   if (sql === undefined) {
     const reason =
@@ -89,7 +93,7 @@ function plainDefault(
 /** As in MySQL, the time moves only if the row changes, and a new time of the statement wins. */
 function updateTime(
   table: TablePair,
-  { source, target }: ColumnPair,
+  { planned, target }: ColumnPair,
   object: string,
 ): Part {
   const helper = helperOf(table, target, "on_update"), { sql } = target;
@@ -97,7 +101,7 @@ function updateTime(
   const name = sqlNameOf(helper);
   const body =
     `BEGIN IF NEW *<> OLD AND NEW.${sql} IS NOT DISTINCT FROM OLD.${sql} ` +
-    `THEN NEW.${sql} := ${nowSql(source)}; END IF; RETURN NEW; END`;
+    `THEN NEW.${sql} := ${nowSql(planned)}; END IF; RETURN NEW; END`;
   const statements = [
     `CREATE OR REPLACE FUNCTION ${name}() RETURNS trigger LANGUAGE plpgsql AS ${
       literal(body)

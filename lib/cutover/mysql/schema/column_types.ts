@@ -7,15 +7,13 @@
  *   bit(1)          bigint          boolean
  *   time(3)         text            time(3), or interval(3) if a row has 25:00:00
  */
-import {
-  nameOfType,
-  typeNamed,
-  withSize,
-} from "../../../table/postgres_types.ts";
+import { typeNamed } from "../../../table/postgres_types.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { typeId } from "../../../builtin/postgres/mirror/cutover_rules.ts";
 import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
-import { typeNames } from "../../../builtin/mysql/type_names.ts";
+import { cutoverPurpose } from "../../../sql/definitions/purposes.ts";
+import { isCheckedJson } from "../../../builtin/mysql/defined_table.ts";
+import { plannedType, typeNames } from "../../../builtin/mysql/type_names.ts";
 import { defaultId } from "./column_parts.ts";
 import type { ColumnPair, TablePair } from "./types.ts";
 
@@ -30,7 +28,6 @@ export interface TypeRules {
   allRows(table: TablePair, condition: string): Promise<boolean>;
 }
 
-const clock = nameOfType({ kind: "time", form: "clock", digits: 6 });
 const clockForm = "^([01][0-9]|2[0-3]):";
 
 /** The table as it will be. A type that a user has chosen stays. */
@@ -72,11 +69,10 @@ export function isFlag({ source }: ColumnPair): boolean {
 }
 
 export function isJson({ source }: TablePair, column: ColumnPair): boolean {
-  return source.checks.some((it) =>
-    it.isJson && it.name === column.source.name
-  );
+  return isCheckedJson(source, column.source.name);
 }
 
+/** The planned type, unless the rows or the keys of the table need a wider one. */
 async function typeOf(
   table: TablePair,
   column: ColumnPair,
@@ -84,9 +80,7 @@ async function typeOf(
 ): Promise<string> {
   const { source: { name, type, size, default: given }, target, plainType } =
     column;
-  const sized = (type: string) => size === 6 ? type : withSize(type, size);
   if (isFlag(column) && hasFlags) return "boolean";
-  if (/^(datetime|timestamp)$/.test(type)) return sized(plainType);
   if (type === "time") {
     const isClock = !(typeof given === "object" && "text" in given) ||
       new RegExp(clockForm).test(given.text);
@@ -98,20 +92,23 @@ async function typeOf(
     const fits = isClock && (typeNamed(target.type).kind === "time" ||
       await allRows(table, `${target.sql}::text ~ '${clockForm}'`));
     const span = size === 6 ? "interval" : `interval(${size})`;
-    return fits ? sized(clock) : isKey ? plainType : span;
+    if (fits) {
+      return plannedType({ type: typeNames.interval, size }, cutoverPurpose);
+    }
+    return isKey ? plainType : span;
   }
   // An index of the first characters needs a text.
   const isIndexed = table.source.indexes.some(({ parts }) =>
     parts.some((it) => it.column === name)
   );
-  if (
-    isJson(table, column) && !isIndexed &&
+  const fitsJson = isJson(table, column) && !isIndexed &&
     (target.type === typeNames.json ||
-      await allRows(table, keepsMembersSql(target.sql)))
-  ) return typeNames.json;
-  return /char$/.test(type) && size > 0 && plainType === typeNames.text
-    ? withSize(plainType, size)
-    : plainType;
+      await allRows(table, keepsMembersSql(target.sql)));
+  return plannedType({
+    type: plainType,
+    size: /(char|datetime|timestamp)$/.test(type) ? size : undefined,
+    isCheckedJson: fitsJson,
+  }, cutoverPurpose);
 }
 
 function isInForeignKey(

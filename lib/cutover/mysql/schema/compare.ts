@@ -1,6 +1,9 @@
 /** Compares the schema of MySQL or MariaDB with that of the target. */
 import type { MirroredTable, MoveSettings, Obstacle } from "../../move.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
+import { planTable } from "../../../sql/definitions/plan.ts";
+import { cutoverPurpose } from "../../../sql/definitions/purposes.ts";
+import { definedTable } from "../../../builtin/mysql/defined_table.ts";
 import { lateKey } from "../../postgres/late_objects.ts";
 import type { Step } from "../../postgres/schema/types.ts";
 import type { TargetSide } from "../../postgres/target_side.ts";
@@ -169,25 +172,37 @@ export class SchemaComparer {
     target: TargetTable,
     drawn: ReadonlySet<string>,
   ): TablePair {
-    const pairs = source.columns.flatMap((column) => {
+    const typed = source.columns.map(({ name, type: shown }) => (
+      { name, shown, type: columns.find(([it]) => it === name)?.[1] }
+    ));
+    // The target can lack the primary key, and can have its own form of a special index.
+    const plan = planTable(
+      { ...definedTable(source, typed), indexes: source.indexes },
+      cutoverPurpose,
+    );
+    const pairs = source.columns.flatMap((column, n) => {
       const name = usableName(column.name, this.target.options);
       const found = target.columns.find((it) => it.name === name);
       // The application's table can get its numbers in another way than by a plain default.
       const isDrawn = target.isAdopted &&
         drawn.has(`${target.schema}.${target.name}.${name}`);
-      const [, type] = columns.find(([it]) => it === column.name) ?? [];
-      return found && type
+      const planned = plan.columns[n]!;
+      return found && planned.type
         ? [
           [column.name.toLowerCase(), {
-            source: isDrawn ? { ...column, isCounter: false } : column,
+            source: column,
+            planned: isDrawn ? { ...planned, next: undefined } : planned,
             target: found,
-            plainType: fittedType(type, this.target.options),
+            plainType: fittedType(planned.type, this.target.options),
           }] as const,
         ]
         : [];
     });
     return {
-      ...{ source, target, columns: new Map(pairs) },
+      source,
+      plan,
+      target,
+      columns: new Map(pairs),
       label: `${source.schema}.${source.name}`,
       key: key.filter((it) => it !== numberColumn.name),
     };

@@ -1,35 +1,37 @@
-/** Writes the plain default of a column for PostgreSQL, and recognizes it in the server's own spelling. */
+/** Fits the planned default of a column to its type at the target, and recognizes it in the server's own spelling. */
 import { isNumeric } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
 import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
+import { defaultSql } from "../../../builtin/postgres/default_sql.ts";
 import { isDate, zeroSign } from "../../../builtin/mysql/changed_values.ts";
-import {
-  type Column,
-  hasZeroDefault,
-} from "../../../builtin/mysql/shown_table.ts";
+import { typeNames } from "../../../builtin/mysql/type_names.ts";
 import type { ColumnPair } from "./types.ts";
 
-/** True if the column gets NOT NULL. The target would not fill a generated one. */
-export function isRequired(column: Column): boolean {
-  return column.isRequired && !column.isGenerated && !hasZeroDefault(column);
-}
-
-/** MySQL cuts the time to the column's digits, and PostgreSQL would round it into the future. */
-export function nowSql({ size, type }: Column): string {
-  if (size > 3) return "now()";
-  const unit = type === "date" ? "day" : size > 0 ? "milliseconds" : "second";
-  return `date_trunc('${unit}', now())`;
-}
-
 /** `zone` is that of a datetime. Undefined if the default is not plain, or is NULL. */
-export function defaultSql(
-  { source, target }: ColumnPair,
+export function fittedDefault(
+  column: ColumnPair,
   zone: string,
 ): string | undefined {
-  const given = source.default, type = typeNamed(target.type);
-  if (!given || given === "unknown" || hasZeroDefault(source)) return undefined;
-  if (given === "now") return isDate(source) ? nowSql(source) : undefined;
-  const bytes = "text" in given ? new TextEncoder().encode(given.text) : given;
+  const { source, planned } = column;
+  // The current time has another spelling in a text.
+  if (planned.default === "now" && !isDate(source)) return undefined;
+  return planned.default &&
+    defaultSql(planned, (value) => constantSql(column, value, zone));
+}
+
+/** The mirror's options and the target's owner can give a column another type than the plan has. */
+function constantSql(
+  { source, planned, target }: ColumnPair,
+  value: string,
+  zone: string,
+): string {
+  const type = typeNamed(target.type);
+  const plain = source.type === "timestamp"
+    ? value.replace(/\+00$/, "")
+    : value;
+  const bytes = planned.type === typeNames.bytes
+    ? Uint8Array.fromHex(value.slice(2))
+    : new TextEncoder().encode(plain);
   if (type.kind === "bytes") return literal(`\\x${bytes.toHex()}`);
   const text = new TextDecoder().decode(bytes).replaceAll("\0", zeroSign);
   if (type.kind === "boolean") return `${Number(text) !== 0}`;
@@ -51,7 +53,7 @@ export function defaultSql(
     : `${literal(text)}::text::${target.type}`;
 }
 
-/** The first value in a default. It is equal for `defaultSql` and for the server's text of that. */
+/** The first value in a default. It is equal for `fittedDefault` and for the server's text of that. */
 export function valueIn(sql: string, { type }: ColumnPair["target"]): string {
   const [, escaped, quoted] = /(E)?'((?:[^']|'')*)'/.exec(sql) ?? [];
   const text = quoted?.replace(escaped ? /(['\\])\1/g : /(')'/g, "$1") ?? sql;

@@ -8,14 +8,9 @@ import {
 import { identifier } from "../../../sql/clauses.ts";
 import { lateKey } from "../../postgres/late_objects.ts";
 import { ruleId } from "../../../builtin/postgres/mirror/cutover_rules.ts";
-import { mysqlWholeIndexCharsMax } from "../../../builtin/mysql/limits.ts";
 import type { Check } from "../../../builtin/mysql/shown_table.ts";
-import type {
-  ForeignKey,
-  Index,
-  IndexPart,
-} from "../../../connector/table_definition.ts";
-import { partSql } from "../../../sql/definitions/rules.ts";
+import type { ForeignKey, Index } from "../../../connector/table_definition.ts";
+import { type IndexRule, partSql } from "../../../sql/definitions/rules.ts";
 import { indexStatement } from "../../../builtin/postgres/rule_sql.ts";
 import type { TargetColumn } from "./target_schema.ts";
 import type { ColumnPair, Part, TablePair } from "./types.ts";
@@ -35,20 +30,10 @@ function hasName(objects: readonly { name: string }[], name: string): boolean {
   return objects.some((it) => it.name.toLowerCase() === name.toLowerCase());
 }
 
-/** A query uses an index of `substr` only if it calls that function, so a short text is indexed whole. */
-export function isCut(
-  table: TablePair,
-  { isUnique }: Index,
-  { column, prefix }: IndexPart,
-): boolean {
-  const size = columnsOf(table, [column])?.[0]?.source.size;
-  return prefix > 0 && (isUnique || !size || size > mysqlWholeIndexCharsMax);
-}
-
 /** `freeName` takes a name in the target's schema. */
 export function indexPart(
   table: TablePair,
-  index: Index,
+  index: IndexRule,
   freeName: () => string,
 ): Part {
   const { name, isUnique, isPlain } = index, { target } = table;
@@ -60,7 +45,7 @@ export function indexPart(
   const columns = columnsOf(table, index.parts.map((it) => it.column));
   if (!columns) return { object };
   const parts = index.parts.map((part, n) =>
-    partSql(part, columns[n]!.target.sql, isCut(table, index, part))
+    partSql(part, columns[n]!.target.sql, part.isCut)
   );
   const found = target.indexes.find((it) =>
     it.isUnique === isUnique &&

@@ -114,7 +114,8 @@ function partsOf(
   table: TablePair,
   freeName: (index: Index) => string,
 ): Part[] {
-  const { indexes, keys, checks } = table.source;
+  const { keys, checks } = table.source;
+  const indexes = table.plan.rules.filter((it) => it.kind === "index");
   const own = table.target.indexes.filter(({ name }) =>
     table.target.isAdopted || !cascadeIndex.test(name)
   );

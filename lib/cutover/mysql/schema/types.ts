@@ -2,10 +2,13 @@
 /** What the decisions about a schema from MySQL share. */
 import type { Step } from "../../postgres/schema/types.ts";
 import type { Column, Definition } from "../../../builtin/mysql/shown_table.ts";
+import type { DefinedColumn } from "../../../connector/table_definition.ts";
+import type { PlannedTable } from "../../../sql/definitions/plan.ts";
 import type { TargetColumn, TargetTable } from "./target_schema.ts";
 
 export interface TablePair {
   readonly source: Definition;
+  readonly plan: PlannedTable;
   readonly target: TargetTable;
   /** The source's name, for people. */
   readonly label: string;
@@ -17,6 +20,7 @@ export interface TablePair {
 
 export interface ColumnPair {
   readonly source: Column;
+  readonly planned: DefinedColumn;
   /** Has the type that the column will have, after `retyping`. */
   readonly target: TargetColumn;
   /** The type that the mirror gives such a column. */

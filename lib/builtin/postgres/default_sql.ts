@@ -1,0 +1,44 @@
+/** Writes the default of a planned column, for a copy and for a cutover. */
+import type { DefinedColumn } from "../../connector/table_definition.ts";
+import { literal } from "./mirror/sql_names.ts";
+
+const fullDigits = 6;
+
+/** `constantSql` writes a value. Without it, the server reads the value as one of the column's type. */
+export function defaultSql(
+  column: DefinedColumn,
+  constantSql: (text: string) => string = untypedSql,
+): string {
+  const given = column.default!;
+  if (given === "now") return nowSql(column);
+  return given === "uuid" ? "gen_random_uuid()" : constantSql(given.text);
+}
+
+/** MySQL cuts the time to the column's digits, and PostgreSQL would round it into the future. */
+export function nowSql(
+  { type, nowDigits: digits = fullDigits }: DefinedColumn,
+): string {
+  if (digits === fullDigits) return "now()";
+  if (type === "date") return "date_trunc('day', now())";
+  if (digits === 0) return "date_trunc('second', now())";
+  if (digits === 3) return "date_trunc('milliseconds', now())";
+  // Half a step earlier, the time rounds to its cut value. As a text, the step has one spelling in each session.
+  const half = `'0.${"0".repeat(digits)}5 s'::text::interval`;
+  return `(now() - ${half})::timestamptz(${digits})`;
+}
+
+/** The digits in the server's text of a cut `nowSql`. Undefined for any other default. */
+export function nowDigitsIn(sql: string, isDate: boolean): number | undefined {
+  const [, unit] = /^date_trunc\('(\w+)'::text, now\(\)\)$/.exec(sql) ?? [];
+  if (unit === "second" || unit === "day" && isDate) return 0;
+  if (unit === "milliseconds") return 3;
+  const [, zeros, digits] =
+    /^\(\(now\(\) - \('0\.(0+)5 s'::text\)::interval\)\)::timestamp\((\d)\) with time zone$/
+      .exec(sql) ?? [];
+  return zeros?.length === Number(digits) ? zeros.length : undefined;
+}
+
+/** A zero byte would end the statement. With its escape, the server refuses only this default. */
+function untypedSql(text: string): string {
+  return literal(text).replaceAll("\0", "\\000");
+}

@@ -1,0 +1,53 @@
+/** The differences between the tables that `copy`, a mirror and `cutover` create. Each value is released, so it stays. */
+import type { LeftOutKind } from "../../connector/table_definition.ts";
+
+/** For a source whose types the target lacks. A mirror builds only columns, so it has only this part of a purpose. */
+export interface ColumnPurpose {
+  /** The kinds of types that get their length or their digits. */
+  readonly sized: readonly ("text" | "local" | "instant" | "clock")[];
+  /** True if a time with all six digits shows them in its type. */
+  readonly showsFullDigits: boolean;
+  /** The type of a time that can be negative, or longer than a day. */
+  readonly duration: "interval" | "text" | "clock";
+  /** The type of a text that a check restricts to JSON. */
+  readonly checkedJson: "text" | "json";
+}
+
+export interface Purpose extends ColumnPurpose {
+  /** The parts that no sink can build, but this command does. */
+  readonly builds: readonly LeftOutKind[];
+  /** True if a generated column keeps its NOT NULL, although the target does not compute it. */
+  readonly requiresGenerated: boolean;
+  /** True if short texts keep their prefixes in an index whose entry could not hold them all. */
+  readonly boundsIndexEntry: boolean;
+}
+
+/** Later runs bring more rows, so the table takes each value that the source's types allow. */
+export const copyPurpose: Purpose = {
+  sized: ["text", "local"],
+  showsFullDigits: true,
+  duration: "interval",
+  checkedJson: "text",
+  builds: [],
+  requiresGenerated: true,
+  boundsIndexEntry: true,
+};
+
+/** A refused value would stop the table. Targets take an interval only in the form of ISO 8601. */
+export const mirrorPurpose: ColumnPurpose = {
+  sized: [],
+  showsFullDigits: false,
+  duration: "text",
+  checkedJson: "text",
+};
+
+/** An application will write the table, and expects the types that it has declared. */
+export const cutoverPurpose: Purpose = {
+  sized: ["text", "local", "instant", "clock"],
+  showsFullDigits: false,
+  duration: "clock",
+  checkedJson: "json",
+  builds: ["comment", "update time"],
+  requiresGenerated: false,
+  boundsIndexEntry: false,
+};
