@@ -4,6 +4,7 @@
  * alone, so all runs and routers find the same column. Tables have these names, so the rules never change.
  */
 import { crc32c } from "../base/crc32c.ts";
+import { copyPurpose, unreservedName } from "./definitions/purposes.ts";
 import { columnStemBytesMax, createdColumnsMax } from "./limits.ts";
 
 /** What a database asks of the name of a column. */
@@ -45,7 +46,9 @@ export function canName(
 }
 
 function plainName(field: string, rules: NameRules): string | undefined {
-  const names = field === "" ? ["unnamed"] : [field, `${field}_`];
+  const names = field === ""
+    ? ["unnamed"]
+    : [field, unreservedName(field, copyPurpose)];
   return names.find((name) => isUsable(name, rules));
 }
 

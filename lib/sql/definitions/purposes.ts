@@ -1,9 +1,12 @@
+// Pure: no I/O, no clock, no randomness.
 /** The differences between the tables that `copy`, a mirror and `cutover` create. Each value is released, so it stays. */
 import type { LeftOutKind } from "../../connector/table_definition.ts";
 
-/** For a source whose types the target lacks. A mirror builds only columns, so it has only this part of a purpose. */
+/** A mirror builds only columns, so it has only this part of a purpose. */
 export interface ColumnPurpose {
-  /** The kinds of types that get their length or their digits. */
+  /** What a column gets around a name such as `xmin`. */
+  readonly reservedName: { readonly before: string; readonly after: string };
+  /** The types of MySQL that get their length or their digits. */
   readonly sized: readonly ("text" | "local" | "instant" | "clock")[];
   /** True if a time with all six digits shows them in its type. */
   readonly showsFullDigits: boolean;
@@ -20,10 +23,13 @@ export interface Purpose extends ColumnPurpose {
   readonly requiresGenerated: boolean;
   /** True if short texts keep their prefixes in an index whose entry could not hold them all. */
   readonly boundsIndexEntry: boolean;
+  /** True if an index that is named after its column becomes `t_a_b_idx`, and not `t_a`. */
+  readonly namesByColumns: boolean;
 }
 
 /** Later runs bring more rows, so the table takes each value that the source's types allow. */
 export const copyPurpose: Purpose = {
+  reservedName: { before: "", after: "_" },
   sized: ["text", "local"],
   showsFullDigits: true,
   duration: "interval",
@@ -31,10 +37,12 @@ export const copyPurpose: Purpose = {
   builds: [],
   requiresGenerated: true,
   boundsIndexEntry: true,
+  namesByColumns: true,
 };
 
 /** A refused value would stop the table. Targets take an interval only in the form of ISO 8601. */
 export const mirrorPurpose: ColumnPurpose = {
+  reservedName: { before: "source_", after: "" },
   sized: [],
   showsFullDigits: false,
   duration: "text",
@@ -43,6 +51,7 @@ export const mirrorPurpose: ColumnPurpose = {
 
 /** An application will write the table, and expects the types that it has declared. */
 export const cutoverPurpose: Purpose = {
+  reservedName: mirrorPurpose.reservedName,
   sized: ["text", "local", "instant", "clock"],
   showsFullDigits: false,
   duration: "clock",
@@ -50,4 +59,13 @@ export const cutoverPurpose: Purpose = {
   builds: ["comment", "update time"],
   requiresGenerated: false,
   boundsIndexEntry: false,
+  namesByColumns: false,
 };
+
+/** The name of a column whose own name the target reserves. */
+export function unreservedName(
+  name: string,
+  { reservedName: { before, after } }: ColumnPurpose,
+): string {
+  return before + name + after;
+}

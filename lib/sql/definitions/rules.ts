@@ -9,7 +9,7 @@ import { identifier } from "../clauses.ts";
 import { ruleNameBytesMax } from "../limits.ts";
 import type { CopiedTable } from "./copied_table.ts";
 import { planTable } from "./plan.ts";
-import { copyPurpose } from "./purposes.ts";
+import { copyPurpose, type Purpose } from "./purposes.ts";
 
 export type Rule = ColumnRule | IndexRule | KeyRule;
 
@@ -69,19 +69,34 @@ export function freeName(
   rule: Rule,
   taken?: Set<string>,
 ): string {
-  const columns = columnsOf(rule);
-  const own = taken && rule.name === columns[0] ? "" : rule.name;
+  const isOwn = rule.name !== "" &&
+    !(taken && rule.name === columnsOf(rule)[0]);
+  const name = ruleNames(table, rule, isOwn, copyPurpose).map(
+    ({ stem, suffix }) => {
+      const room = new Uint8Array(ruleNameBytesMax - suffix.length);
+      const { read } = new TextEncoder().encodeInto(stem, room);
+      return stem.slice(0, read) + suffix;
+    },
+  ).find((it) => !taken?.has(it.toLowerCase()))!;
+  taken?.add(name.toLowerCase());
+  return name;
+}
+
+/** The names that a rule can get, without end. The best is first. With `isOwn`, that is its name at the source. */
+export function* ruleNames(
+  table: string,
+  rule: Rule,
+  isOwn: boolean,
+  { namesByColumns }: Purpose,
+): Generator<{ readonly stem: string; readonly suffix: string }> {
+  if (isOwn) yield { stem: rule.name, suffix: "" };
   const ending = rule.kind !== "index" ? "fkey" : rule.isUnique ? "key" : "idx";
-  const stem = [table, ...own ? [own] : [...columns, ending]].join("_");
-  for (let count = own ? 0 : 1;; count++) {
-    const suffix = count > 1 ? `_${count}` : "", text = count ? stem : own;
-    const room = new Uint8Array(ruleNameBytesMax - suffix.length);
-    const { read } = new TextEncoder().encodeInto(text, room);
-    const name = text.slice(0, read) + suffix;
-    if (taken?.has(name.toLowerCase())) continue;
-    taken?.add(name.toLowerCase());
-    return name;
-  }
+  const words = namesByColumns && !isOwn
+    ? [...columnsOf(rule), ending]
+    : [rule.name];
+  const stem = [table, ...words].join("_");
+  yield { stem, suffix: "" };
+  for (let count = 2;; count++) yield { stem, suffix: `_${count}` };
 }
 
 export function columnsOf(rule: Rule): readonly string[] {

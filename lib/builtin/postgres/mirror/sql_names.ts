@@ -4,11 +4,12 @@ import { mirrorStop, tableLabel } from "../../../mirror/stops.ts";
 import type { TableName } from "../../../connector/contract.ts";
 import { digest } from "../../../connector/digest.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import { postgresNameBytesMax } from "../limits.ts";
 import { type Fitting, folded } from "./fitting.ts";
 
 export const defaultTemplate = "{{schema}}.{{table}}";
-/** The server cuts longer names without an error. */
-const nameBytesMax = 63;
+
+const systemColumn = /^(tableoid|xmin|cmin|xmax|cmax|ctid)$/;
 
 /** The target of a source's table. The first dot of the template ends the schema. */
 export function targetOf(
@@ -31,16 +32,21 @@ export function targetOf(
   );
 }
 
+export function isSystemColumn(name: string): boolean {
+  return systemColumn.test(name);
+}
+
 /** A name that is too long keeps its start, and ends with a digest. Targets have these names, so they never change. */
 export function shortName(name: string): string {
-  if (startOf(name, nameBytesMax) === name) return name;
+  if (startOf(name, postgresNameBytesMax) === name) return name;
   const suffix = `_${digest([name]).slice(0, 8)}`;
-  return startOf(name, nameBytesMax - suffix.length) + suffix;
+  return startOf(name, postgresNameBytesMax - suffix.length) + suffix;
 }
 
 export function isShortened(name: string): boolean {
   // A character at the end of the start can have four bytes.
-  return /_[\da-f]{8}$/.test(name) && startOf(name, nameBytesMax - 4) !== name;
+  return /_[\da-f]{8}$/.test(name) &&
+    startOf(name, postgresNameBytesMax - 4) !== name;
 }
 
 export function sqlNameOf({ schema, name }: TableName): string {
@@ -54,7 +60,7 @@ export function literal(text: string): string {
 
 /** The start of a name, short enough for a suffix. */
 export function stemOf(name: string): string {
-  return startOf(name, nameBytesMax - "_old_999".length);
+  return startOf(name, postgresNameBytesMax - "_old_999".length);
 }
 
 /** True for a type that the mirror has renamed, to make room for the source's new definition. */

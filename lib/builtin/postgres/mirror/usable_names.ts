@@ -4,15 +4,19 @@
  */
 import type { SourceColumn, SourceTable } from "../../../data/table_change.ts";
 import type { MigrationStep } from "../../../mirror/migrations/steps.ts";
+import {
+  mirrorPurpose,
+  unreservedName,
+} from "../../../sql/definitions/purposes.ts";
 import { fittedType, type Fitting, folded } from "./fitting.ts";
-import { shortName } from "./sql_names.ts";
-
-const systemColumn = /^(tableoid|xmin|cmin|xmax|cmax|ctid)$/;
+import { isSystemColumn, shortName } from "./sql_names.ts";
 
 /** The result is its own usable name. */
 export function usableName(column: string, options: Fitting): string {
   const name = folded(column, options);
-  return systemColumn.test(name) ? `source_${name}` : shortName(name);
+  return isSystemColumn(name)
+    ? unreservedName(name, mirrorPurpose)
+    : shortName(name);
 }
 
 export function usableTable(table: SourceTable, options: Fitting): SourceTable {

@@ -31,16 +31,16 @@ import {
   postgresNameBytesMax,
   postgresSetupTimeoutMs,
 } from "../limits.ts";
+import { isSystemColumn } from "../mirror/sql_names.ts";
 import { locate, type Location } from "../replace/catalog.ts";
 import { declaredTypes } from "./declared_types.ts";
 import { type PostgresColumn, readCatalog } from "./table.ts";
 
-const reserved = ["", "tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"];
 const encoder = new TextEncoder();
 
 const names: NameRules = {
   isUsable: (name) =>
-    !reserved.includes(name) &&
+    name !== "" && !isSystemColumn(name) &&
     encoder.encode(name).length <= postgresNameBytesMax,
   fold: (name) => name,
 };

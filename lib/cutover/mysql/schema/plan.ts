@@ -17,7 +17,8 @@ import { shortName } from "../../../builtin/postgres/mirror/sql_names.ts";
 import { listings } from "./behaviour.ts";
 import { columnParts, defaultId } from "./column_parts.ts";
 import { commentSteps } from "./comments.ts";
-import type { Index } from "../../../connector/table_definition.ts";
+import { cutoverPurpose } from "../../../sql/definitions/purposes.ts";
+import { type IndexRule, ruleNames } from "../../../sql/definitions/rules.ts";
 import { checkPart, indexPart, keyPart } from "./key_parts.ts";
 import type { Program, SourceSchema } from "./source_schema.ts";
 import type { TargetName } from "./target_schema.ts";
@@ -112,7 +113,7 @@ export function planSchema(schemas: Schemas): SchemaPlan {
 function partsOf(
   schemas: Schemas,
   table: TablePair,
-  freeName: (index: Index) => string,
+  freeName: (index: IndexRule) => string,
 ): Part[] {
   const { keys, checks } = table.source;
   const indexes = table.plan.rules.filter((it) => it.kind === "index");
@@ -226,20 +227,17 @@ function indexNamer({ tables, names, spell }: Schemas) {
   );
   return (
     { source, target: { schema, name: table } }: TablePair,
-    index: Index,
+    index: IndexRule,
   ): string => {
     const isOwn = byName.get(index.name)!.length === 1 &&
       index.name !== index.parts[0]!.column &&
       !(index.isUnique && source.keys.some((it) => it.name === index.name));
-    for (let count = isOwn ? 0 : 1;; count++) {
-      const own = spell(index.name);
-      const name = count === 0
-        ? own
-        : shortName(`${table}_${own}${count > 1 ? `_${count}` : ""}`);
-      if (taken.has(nameKey({ schema, name }))) continue;
-      taken.add(nameKey({ schema, name }));
-      return name;
-    }
+    const spelled = { ...index, name: spell(index.name) };
+    const name = ruleNames(table, spelled, isOwn, cutoverPurpose)
+      .map(({ stem, suffix }) => shortName(stem + suffix))
+      .find((name) => !taken.has(nameKey({ schema, name })))!;
+    taken.add(nameKey({ schema, name }));
+    return name;
   };
 }
 
