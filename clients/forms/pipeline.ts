@@ -437,6 +437,8 @@ export type PipelineConnector = {
     headers?: { [name: string]: string } | undefined;
     /** For a URL: `all` also reads its next pages. Default: `all`, unless the URL chooses a page. */
     pages?: "all" | "first" | undefined;
+    /** For a URL: the columns that an error in JSON must fit to be data, or `*` for any. `copy` sets them. */
+    target_columns?: ReadonlyArray<string> | undefined;
     /** Under `once`: reads these tables of a folder, a workbook or a JSON document, such as `["*"]`. Default: all rows are one table. */
     tables?: ReadonlyArray<string> | undefined;
     /** Adds each folder such as `year=2026` to the records as a field. Default: unless the sink refuses the fields. */
@@ -447,7 +449,7 @@ export type PipelineConnector = {
     require_files?: boolean | undefined;
     /** The types that the target has already, by the name of the column, or as `TABLE.COLUMN` in a set of tables. `copy --append` sets them. */
     target_types?: { [name: string]: string } | undefined;
-    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
+    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target that holds any value. Default: `false`. */
     keep_values?: boolean | undefined;
     /** `{"user":{"id":7}}` in JSON becomes `{"user__id":7}` before `types` applies. A row stays nested if two fields would get one name. Default: `false`. */
     flatten?: boolean | undefined;
@@ -1196,6 +1198,8 @@ export type PipelineConnector = {
     query?: string | undefined;
     /** The tables that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
+    /** The child tables and the tables of extensions that get a target of their own if `snapshot` matches them. */
+    own_tables?: ReadonlyArray<string> | undefined;
     /** With `snapshot`, the tables that a sink creates get the types, constraints and indexes of their source. Default: `false`. */
     definitions?: boolean | undefined;
     /** A column of the result of `query` whose value grows with each change. The source then takes only new and changed rows. */
@@ -1227,7 +1231,7 @@ export type PipelineConnector = {
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
-    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
+    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target that holds any value. Default: `false`. */
     keep_values?: boolean | undefined;
     /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
@@ -1509,6 +1513,8 @@ export type PipelineConnector = {
     query?: string | undefined;
     /** The tables that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
+    /** The child tables and the tables of extensions that get a target of their own if `snapshot` matches them. */
+    own_tables?: ReadonlyArray<string> | undefined;
     /** With `snapshot`, the tables that a sink creates get the types, constraints and indexes of their source. Default: `false`. */
     definitions?: boolean | undefined;
     /** A column of the result of `query` whose value grows with each change. The source then takes only new and changed rows. */
@@ -1540,7 +1546,7 @@ export type PipelineConnector = {
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
-    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
+    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target that holds any value. Default: `false`. */
     keep_values?: boolean | undefined;
     /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
@@ -1852,7 +1858,7 @@ export type PipelineConnector = {
     require_files?: boolean | undefined;
     /** The types that the target has already, by the name of the column, or as `TABLE.COLUMN` in a set of tables. `copy --append` sets them. */
     target_types?: { [name: string]: string } | undefined;
-    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
+    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target that holds any value. Default: `false`. */
     keep_values?: boolean | undefined;
     /** `{"user":{"id":7}}` in JSON becomes `{"user__id":7}` before `types` applies. A row stays nested if two fields would get one name. Default: `false`. */
     flatten?: boolean | undefined;
@@ -2040,6 +2046,8 @@ export type PipelineConnector = {
     query?: string | undefined;
     /** The tables that `once` reads whole, in place of a `query`. `*` stands for any text. */
     snapshot?: ReadonlyArray<string> | undefined;
+    /** The child tables and the tables of extensions that get a target of their own if `snapshot` matches them. */
+    own_tables?: ReadonlyArray<string> | undefined;
     /** With `snapshot`, the tables that a sink creates get the types, constraints and indexes of their source. Default: `false`. */
     definitions?: boolean | undefined;
     /** A column of the result of `query` whose value grows with each change. The source then takes only new and changed rows. */
@@ -2071,7 +2079,7 @@ export type PipelineConnector = {
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
-    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text. Default: `false`. */
+    /** `types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target that holds any value. Default: `false`. */
     keep_values?: boolean | undefined;
     /** Tables to leave out of `snapshot`. */
     exclude?: ReadonlyArray<string> | undefined;

@@ -83,6 +83,11 @@ export const hasRows: Problem = {
   ],
 };
 
+/** For a source that matches nothing. */
+export const allowNoFiles: readonly Advice[] = [
+  ofSource("If that is no fault, set", "require_files", false),
+];
+
 export function advises(problem: Problem | undefined, option: string): boolean {
   return !!problem?.advice?.some((each) => each.option === option);
 }

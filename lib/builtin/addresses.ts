@@ -53,6 +53,8 @@ export function addressOf(
       source: { path: text },
       sink: onlySource,
       name: unescape(basename(new URL(text).pathname)),
+      formerName: basename(new URL(text).pathname).replaceAll("%20", " "),
+      isDownload: true,
     };
   }
   if (scheme === "kafka" && rest && !text.includes("@")) {
@@ -83,7 +85,7 @@ function pathAt(
   const place = withSlashes(real, system);
   const isPipe = kind === "file" && start === "";
   const name = place.split("/").findLast((part) => /^[^*.]/.test(part));
-  const file = { ...files, place, source: { path }, name };
+  const file = { ...files, place, source: { path }, name, isMissing: !kind };
   if (path.includes("*")) {
     return { ...file, source: { path, ...mustMatch }, ...pattern(place) };
   }

@@ -1,11 +1,24 @@
 /** The addresses of databases, and how each lists its columns. */
 import { dirname } from "node:path";
-import type { Address, Database, Surroundings } from "../connector/address.ts";
+import {
+  type Address,
+  type Database,
+  type Surroundings,
+  variablesText,
+} from "../connector/address.ts";
 import { serverOf } from "../connector/place.ts";
 import { identifier } from "../sql/clauses.ts";
 import { databasesOf } from "./postgres/definition.ts";
 import { withVariables } from "./postgres/login/variables.ts";
 import { withSlashes } from "../base/systems.ts";
+
+const postgresTables =
+  `with of_extension as (select classid, objid from pg_depend where deptype = 'e')
+  select nspname::text as schema, pg_table_is_visible(c.oid) as visible, relname::text as table
+  from pg_class c join pg_namespace n on n.oid = relnamespace
+  where relkind in ('r', 'p') and not relispartition`;
+const isOfExtension =
+  "((c.tableoid, c.oid) in (table of_extension) or (n.tableoid, n.oid) in (table of_extension))";
 
 const postgres: Database = {
   schemas: "kept",
@@ -16,12 +29,17 @@ const postgres: Database = {
     from pg_class c join pg_namespace n on n.oid = relnamespace
     where relkind in ('r', 'p', 'v', 'm', 'f') and not relispartition and nspname !~ '^(pg_|information_schema$)'
     order by 1`,
+  userTablesQuery: `${postgresTables} and not ${isOfExtension}`,
+  dependentTablesQuery:
+    `${postgresTables} and (${isOfExtension} or c.oid in (select inhrelid from pg_inherits))`,
   columnsQuery: (table) =>
     `select nspname::text as schema, pg_table_is_visible(c.oid) as visible, relname::text as table,
       attname::text as column, format_type(atttypid, atttypmod) as type
     from pg_class c join pg_namespace n on n.oid = relnamespace join pg_attribute on attrelid = c.oid
     where attnum > 0 and not attisdropped and relkind in ('r', 'p', 'v', 'f')
-      and nspname !~ '^(pg_|information_schema$)' ${only("relname", table)}
+      and nspname !~ '^(pg_|information_schema$)' ${
+      only("relname", table, "::name")
+    }
     order by 1, 3, attnum`,
 };
 
@@ -34,6 +52,8 @@ const mysql: Database = {
     from information_schema.columns
     where table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')
     group by table_schema, table_name order by 1 limit 1000000`,
+  userTablesQuery:
+    "select table_schema as `schema`, table_schema = database() as visible, table_name as `table` from information_schema.tables",
   columnsQuery: (table) =>
     `select table_schema as \`schema\`, table_schema = database() as visible, table_name as \`table\`,
       column_name as \`column\`, cast(column_type as char) as type
@@ -48,15 +68,19 @@ const sqlite: Database = {
   tablesQuery:
     `select name as "table", (select count(*) from pragma_table_info(t.name)) as columns
     from sqlite_schema t where type in ('table', 'view') and name not glob 'sqlite_*' order by 1`,
+  userTablesQuery:
+    `select 'main' as schema, 1 as visible, name as "table" from sqlite_schema where type = 'table'`,
   columnsQuery: (table) =>
     `select 'main' as schema, 1 as visible, t.name as "table", c.name as "column", c.type
     from sqlite_schema t, pragma_table_info(t.name) c
-    where t.type = 'table' ${only("t.name collate nocase", table)}
+    where t.type = 'table' ${only("t.name", table)}
     order by t.name, c.cid`,
 };
 
-function only(column: string, value: string | undefined): string {
-  return value ? `and ${column} = '${value.replaceAll("'", "''")}'` : "";
+function only(column: string, value: string | undefined, cast = ""): string {
+  return value
+    ? `and lower(${column}) = lower('${value.replaceAll("'", "''")}'${cast})`
+    : "";
 }
 
 /** Undefined if the text names no database. */
@@ -71,8 +95,13 @@ export function databaseAt(
     options: object,
   ) => ({ connector, database, place, source: options, sink: options });
   if (/^(jdbc:)?postgres[\w+]*:\/\//.test(text)) {
-    const url = withVariables(text, variables, (path) => !!fileAt(path).kind);
-    return at("postgres", postgres, databasesOf(url)[0]!, { url });
+    const { url, used } = withVariables(
+      text,
+      variables,
+      (path) => !!fileAt(path).kind,
+    );
+    const address = at("postgres", postgres, databasesOf(url)[0]!, { url });
+    return { ...address, variables: used, warning: redirectWarning(used) };
   }
   if (/^(jdbc:)?(mysql|mariadb)[\w+]*:\/\//.test(text)) {
     return at("mysql", mysql, serverOf(text, 3306), { url: text });
@@ -83,8 +112,22 @@ export function databaseAt(
   const isNamed = kind !== "folder" && /\.(db3?|sqlite3?)$/i.test(path);
   const place = withSlashes(real, system);
   return path !== text || isNamed || start.startsWith("SQLite format 3\0")
-    ? { ...at("sqlite", sqlite, place, { path }), warning, hasLooseTypes: true }
+    ? {
+      ...at("sqlite", sqlite, place, { path }),
+      warning,
+      hasLooseTypes: true,
+      isMissing: !kind,
+    }
     : undefined;
+}
+
+/** Names the variables that can lead to other tables than the URL alone. A URL without a host asks for its server. */
+function redirectWarning(used: readonly string[]): string | undefined {
+  const names = used.filter((name) =>
+    name === "PGOPTIONS" ||
+    !used.includes("PGHOST") && /^PG(HOSTADDR|PORT|DATABASE)$/.test(name)
+  );
+  return names.length > 0 ? variablesText(names) : undefined;
 }
 
 /** `sqlite:///shop.db` is relative for SQLAlchemy, and absolute for others. So the disk decides. */

@@ -17,6 +17,13 @@ export interface Address {
   readonly sinkOfTables?: (table: string, format: string) => object;
   /** The name of its file, folder or topic. */
   readonly name?: string | undefined;
+  /** The name as release 5 has read it, which earlier runs may have given to a table. */
+  readonly formerName?: string;
+  readonly isDownload?: boolean;
+  /** True for a path at which the disk has nothing yet. */
+  readonly isMissing?: boolean;
+  /** The environment variables that have added settings to its URL. */
+  readonly variables?: readonly string[];
   /** True if the options for reading files apply. */
   readonly hasFiles?: boolean;
   /** True if it can be read only once, or only at a cost: a pipe or a download. */
@@ -39,18 +46,25 @@ export interface Database {
   readonly quoted: (name: string) => string;
   /** A query for the `table` and the number of `columns` of each table and view. */
   readonly tablesQuery: string;
+  /** A query for the `CatalogTable`s that belong to no extension. */
+  readonly userTablesQuery: string;
+  /** A query for the `CatalogTable`s that get a target only with `own_tables`. */
+  readonly dependentTablesQuery?: string;
   /**
-   * A query for the columns of the tables with this name, or of all tables. Its rows are `CatalogColumn`s, in the
-   * order of each table.
+   * A query for the columns of the tables with this name in any letter case, or of all tables. Its rows are
+   * `CatalogColumn`s, in the order of each table.
    */
   readonly columnsQuery: (table?: string) => string;
 }
 
-export interface CatalogColumn {
+export interface CatalogTable {
   readonly schema: string;
   /** True if a name without a schema finds the table. */
   readonly visible: boolean | number;
   readonly table: string;
+}
+
+export interface CatalogColumn extends CatalogTable {
   readonly column: string;
   readonly type: string;
 }
@@ -72,4 +86,13 @@ export interface Surroundings {
     readonly kind: "folder" | "file" | undefined;
     readonly start: string;
   };
+}
+
+/** Says that these `variables` of an address count. */
+export function variablesText(names: readonly string[]): string {
+  return `The URL gets settings from ${
+    names.join(", ")
+  }. To use the URL alone, unset ${
+    names.length > 1 ? "these variables" : "this variable"
+  }`;
 }

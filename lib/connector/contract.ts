@@ -273,6 +273,8 @@ export interface Draft {
   readonly skipsConflicts: boolean;
   /** True with `require_empty`. */
   readonly isNew?: boolean;
+  /** True if the table did not exist before the run. */
+  readonly wasMissing?: boolean | undefined;
   /** A MySQL sink notes the table's version here, if the draft has new column types. */
   readonly madeFrom?: string | undefined;
   /** For an SQL sink: the draft of each of its tables. `rows` is their sum. */

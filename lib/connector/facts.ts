@@ -43,6 +43,8 @@ export interface SinksBehind {
   readonly needCommits: boolean;
   /** True if the source should send blocks. */
   readonly takeBlocks?: boolean;
+  /** True if a sink of the pipeline has `replace`. */
+  readonly replaceRows?: boolean;
 }
 
 export interface LocalFiles {

@@ -11,6 +11,8 @@ export interface SnapshotTable extends TableName {
   /** The columns of the primary key. It can be empty. */
   readonly key: readonly string[];
   readonly type: DataType;
+  /** True for a view, which can sort its rows. */
+  readonly isView?: boolean;
   /** True if the source finds the type while it reads, and saves it under `typeName`. */
   readonly findsType?: boolean;
   /** Set if the source has `definitions: true`. */

@@ -85,7 +85,12 @@ export class ReplacedTables {
         this.results.splice(
           this.results.indexOf(result),
           1,
-          ...draft.parts.map(({ table, rows }) => ({ ...result, table, rows })),
+          ...draft.parts.map(({ table, rows, wasMissing }) => ({
+            ...result,
+            table,
+            rows,
+            ...wasMissing && { is_new: true },
+          })),
         );
       }
     }

@@ -43,6 +43,8 @@ export interface TableOptions extends RowOptions {
   readonly showsOrder?: boolean | undefined;
   /** No option: the primary key at the source, which can be empty. A new table gets it unless `key` is set. */
   readonly sourceKey?: readonly string[] | undefined;
+  /** No option: true if the rows come from a view, whose order the table must keep. */
+  readonly isOfView?: boolean | undefined;
   /** No option: set if the source has sent the definition of the table. */
   readonly copied?: CopiedTable | undefined;
 }
@@ -70,7 +72,7 @@ export function optionsForTable<Options extends TableOptions>(
   }
   const copied = sourceKey && source?.definition &&
     { schema: source.schema, name: source.name, definition: source.definition };
-  return { ...options, table, sourceKey, copied };
+  return { ...options, table, sourceKey, copied, isOfView: source?.isView };
 }
 
 export const rowFields: {

@@ -4,6 +4,7 @@
  */
 import { connectorMutants } from "./connectors.ts";
 import { diskMutants } from "./disks.ts";
+import { earlierTargetMutants } from "./earlier_targets.ts";
 import { editMutants } from "./edits.ts";
 import { resumeMutants } from "./resumes.ts";
 import { counterMutants } from "./counters.ts";
@@ -34,6 +35,7 @@ export const mutants: readonly Mutant[] = [
   ...rateMutants,
   ...handoverMutants,
   ...keptMutants,
+  ...earlierTargetMutants,
   ...editMutants,
   ...leakMutants,
   ...connectorMutants,

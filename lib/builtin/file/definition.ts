@@ -24,6 +24,7 @@ import {
 } from "../../connector/definition.ts";
 import type { Facts } from "../../connector/facts.ts";
 import { draftOption } from "../../sql/replace/options.ts";
+import { targetColumnsField } from "./error_answers.ts";
 import { draftConflict, draftFacts, draftFields } from "./drafts/options.ts";
 import {
   binaryConflict,
@@ -176,6 +177,7 @@ const sourceOptions = group({
     "For a URL: `all` also reads [its next pages](#pipes-and-downloads).",
     { unset: "`all`, unless the URL chooses a page", since: 6 },
   ),
+  target_columns: targetColumnsField,
   tables: tablesField,
   ...lakeFields,
   ...readFields,

@@ -12,17 +12,22 @@ import { optionText } from "../../base/option_words.ts";
 import { DamagedFile, formatOfName } from "../../formats/format.ts";
 import { ofJson } from "../../formats/format_probe.ts";
 import type { FileSourceOptions } from "./definition.ts";
+import { errorFields } from "./error_answers.ts";
 import type { Labels } from "./stream_format.ts";
 
 const ofXml = /^<(\?xml|br ?\/?>|([\w:]+)[\s>][^]*<\/\2>)/;
 const ofLfs = /^version https:\/\/git-lfs\S+\r?\noid sha256:/;
 const binaryName = /\.(parquet|avro|xls[xm]|zip)$/i;
 
+/** True if an answer that reports a failure with these fields is data. */
+export type TakesError = (fields: readonly string[]) => boolean;
+
 /** `text` is the start of a download that is not binary. Throws DamagedFile. */
 export function requireData(
   text: string,
   labels: Labels,
   { format, records_at, skip_lines }: FileSourceOptions,
+  takesError?: TakesError,
 ): void {
   if (format === "text") return;
   if (ofLfs.test(text)) {
@@ -41,7 +46,9 @@ export function requireData(
     );
   // A log of errors can have one line.
   const mayBeLog = promised === "jsonl" && !/[/+]json\b/.test(labels.mediaType);
-  if (isAuto && !mayBeLog && isError(text)) {
+  const mayBeRow = /^(jsonl?|text)$/.test(promised) && !records_at;
+  const fields = isAuto && !mayBeLog && errorFields(text);
+  if (fields && !(mayBeRow && takesError?.(fields))) {
     throw refusal("the server has sent an error with the status 200");
   }
   // A short text that begins with words, and that the server does not call a table either.
@@ -69,25 +76,4 @@ function promisedFormat({ names, mediaType }: Labels): string {
     .map((name) => binaryName.exec(name)?.[1] ?? formatOfName(name))
     .find((format) => format !== "text") ??
     (mediaType.includes("csv") ? "csv" : "text");
-}
-
-const ofError =
-  /^(errors?|fault|(error|status)?_?(code|message|description)|msg|status|success|ok|details?|reason|title|type|instance|path|timestamp|(request|trace)_?id|documentation_url)$/i;
-
-/** True for one object that reports a failure, and has no other value. */
-function isError(text: string): boolean {
-  try {
-    const all = Object.entries(JSON.parse(text)).filter(([, value]) =>
-      !/^(null|""|\[\]|\{\})$/.test(JSON.stringify(value))
-    );
-    return all.every(([name]) => ofError.test(name)) &&
-      all.some(([name, value]) =>
-        /^(error|fault)/i.test(name)
-          ? value
-          : /^((success|ok)=false|status=(error|fail\w*))$/i
-            .test(`${name}=${value}`)
-      );
-  } catch {
-    return false;
-  }
 }

@@ -3,6 +3,7 @@
  * are bounded: if too many files match, the source opens them in steps and closes finished files.
  */
 import { messageOf } from "../../base/errors.ts";
+import { advised, allowNoFiles } from "../../base/problem.ts";
 import type {
   ReadRows,
   ReadStart,
@@ -358,7 +359,8 @@ export class FileSet implements Disposable {
         ? !require_files
         : follow || this.#done || this.#until && path.includes("*");
       if (!mayBeEmpty && matching.size === 0) {
-        throw new Error("no file matches");
+        const advice = this.#until && require_files ? allowNoFiles : [];
+        throw new Error(advised("no file matches", advice));
       }
     }
     const logged = new Map(faults.entries().take(fileFaultsLoggedMax));

@@ -8,7 +8,7 @@ import {
   type InputFormat,
 } from "../../formats/format.ts";
 import { type FileSourceOptions, sourceFormat } from "./definition.ts";
-import { requireData } from "./download_check.ts";
+import { requireData, type TakesError } from "./download_check.ts";
 import { isUrl } from "./stream_path.ts";
 
 /** What a stream says about itself. */
@@ -27,6 +27,7 @@ export function streamFormat(
   start: Uint8Array,
   { names, mediaType }: Labels,
   options: FileSourceOptions,
+  takesError?: TakesError,
 ): InputFormat {
   const text = new TextDecoder(encodingOf(start, options.encoding))
     .decode(start).trimStart();
@@ -40,7 +41,7 @@ export function streamFormat(
     );
   }
   if (isUrl(options.path) && !binaryNameOf(start, "", {})) {
-    requireData(text, { names, mediaType }, options);
+    requireData(text, { names, mediaType }, options, takesError);
   }
   const name = names.find((name) => formatOfName(name) !== "text");
   const format = sourceFormat(options, name ?? names.at(-1)!);

@@ -27,6 +27,8 @@ import { wantsBlocks } from "../../connector/source/blocks.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
 import { Busy, download } from "./download.ts";
 import { choosesPage, nextMember, PageTrail } from "./download_pages.ts";
+import type { TakesError } from "./download_check.ts";
+import { fitsTarget } from "./error_answers.ts";
 import { firstBookmark } from "./file_cursor.ts";
 import {
   downloadPageAttempts,
@@ -208,7 +210,12 @@ export class StreamReader implements Reader {
       options = { ...options, encoding };
     }
     // A web page is refused also in place of a binary format.
-    const format = streamFormat(start, stream, options);
+    const format = streamFormat(
+      start,
+      stream,
+      options,
+      await this.#takesError(),
+    );
     const reached: Reached = (byte) => records.reached(byte * bytes.ratio());
     const steps = (binary
       ? (await binaryReader(binary))
@@ -234,6 +241,22 @@ export class StreamReader implements Reader {
       yield* take();
       throw error;
     }
+  }
+
+  /** An error is never data in place of a later page, which has another name. */
+  async #takesError(): Promise<TakesError | undefined> {
+    const { path, target_columns } = this.#options;
+    if (this.#name !== streamName(path)) return undefined;
+    const { replaceRows = false } = await this.#stage.sinksBehind?.() ?? {};
+    return (fields) => {
+      if (!fitsTarget(fields, target_columns, replaceRows)) return false;
+      this.#stage.log.warn(
+        "The server's JSON reports a failure, and is read as a row",
+        { file: this.#name, fields: fields.join(", ") },
+        guess(ofSource("If that is the data, set", "format", "json")),
+      );
+      return true;
+    };
   }
 
   #error(reason: string, code: Code = Code.FailedPrecondition): ConveyorError {

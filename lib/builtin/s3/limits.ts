@@ -32,3 +32,5 @@ export const mergePartBytes = 8 * 1024 * 1024;
 export const prefixBytesMax = 940;
 /** Time for a reset to a time to list the objects. Then the reset fails. */
 export const resetListingMs = 12_000;
+/** Skipped subfolders that a warning names. It counts the objects of all. */
+export const subfoldersNamedMax = 5;

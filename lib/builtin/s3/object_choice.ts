@@ -1,5 +1,6 @@
 /** Chooses the objects of a listing that an `s3` source reads. */
-import { Code, hasCode } from "../../base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
+import { advised, allowNoFiles } from "../../base/problem.ts";
 import type { ListLog, LogFile } from "../../connector/files/delta_log.ts";
 import { type Lake, Leftovers } from "../../connector/files/lake.ts";
 import { isLeftover } from "../../formats/lake_names.ts";
@@ -7,7 +8,7 @@ import { textOf } from "../../connector/http/http_answer.ts";
 import { element } from "../../connector/login/aws_xml.ts";
 import { type Bucket, Denied, type ListedObject, s3Error } from "./bucket.ts";
 import { fitsUrl, type S3SourceOptions } from "./definition.ts";
-import type { KeySelection } from "./key_selection.ts";
+import { type KeySelection, selectionOf } from "./key_selection.ts";
 
 /**
  * Lists the objects that can fit. A name can be both an object and a folder, or the login can be allowed to see only
@@ -114,4 +115,18 @@ export function logsIn(bucket: Bucket, signal: AbortSignal): ListLog {
   return async (folder) =>
     (await Array.fromAsync(bucket.list(`${folder}/`, signal))).flat()
       .map((object) => fileOf(object, folder));
+}
+
+/** Throws FailedPrecondition unless the source may match nothing. */
+export function allowNoMatch(options: S3SourceOptions): void {
+  const { bucket, path, prefix, suffix, require_files } = options;
+  if (!(require_files ?? selectionOf(options).name)) return;
+  const place = `s3://${bucket}/${path ?? `${prefix}*${suffix}`}`;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    advised(
+      `Cannot read ${JSON.stringify(place)}: no object matches`,
+      allowNoFiles,
+    ),
+  );
 }

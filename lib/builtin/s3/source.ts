@@ -43,11 +43,13 @@ import {
 } from "./limits.ts";
 import {
   adoptTablesAbove,
+  allowNoMatch,
   isChosen,
   listing,
   logsIn,
 } from "./object_choice.ts";
 import { ObjectCursor, scopeOf, timeOf, versionOf } from "./object_cursor.ts";
+import { SkippedSubfolders } from "./skipped_subfolders.ts";
 import { foundInBucket } from "./table_store.ts";
 
 interface Reading {
@@ -171,7 +173,10 @@ class ObjectReader implements Reader {
     while (!signal.aborted) {
       const before = cursor.position;
       const leftovers = new Leftovers();
-      const { objects, hasMatch } = await unreadObjects(reading, leftovers);
+      const { objects, hasMatch, subfolders } = await unreadObjects(
+        reading,
+        leftovers,
+      );
       const { doubts, lost, wasExact } = cursor.endListing();
       yield* reportDoubts(doubts, "objects", this.#stage);
       for (const version of lost) yield lostGap(options, version);
@@ -180,6 +185,9 @@ class ObjectReader implements Reader {
       }
       if (lake.adopt(leftovers) || !wasExact) continue;
       lake.report(leftovers);
+      if (until && objects.length < objectsListedMax) {
+        subfolders.report(this.#stage.log);
+      }
       if (until && !hasMatch) allowNoMatch(options);
       if (objects.length < objectsListedMax) {
         this.#stage.run?.input.expect(
@@ -243,8 +251,15 @@ class ObjectReader implements Reader {
 async function unreadObjects(
   { bucket, options, cursor, lake, signal }: Reading,
   leftovers: Leftovers,
-): Promise<{ objects: readonly ListedObject[]; hasMatch: boolean }> {
+): Promise<
+  {
+    objects: readonly ListedObject[];
+    hasMatch: boolean;
+    subfolders: SkippedSubfolders;
+  }
+> {
   const selection = selectionOf(options);
+  const subfolders = new SkippedSubfolders(options.path, selection);
   let oldest: ListedObject[] = [], hasMatch = false;
   // The marker of a folder or of a job has no bytes either.
   const isEmptyFile = (key: string) =>
@@ -256,6 +271,7 @@ async function unreadObjects(
       const isWanted = isChosen(object, selection, options, lake, leftovers);
       hasMatch ||= isWanted || object.size === 0 && isEmptyFile(object.key);
       if (isWanted) lake.see(object.key);
+      else subfolders.see(object);
       // The spans of an earlier version have leftovers too, and must not miss them.
       return object.size > 0 && selection.fits(object.key) &&
         cursor.see(object) && isWanted;
@@ -263,20 +279,7 @@ async function unreadObjects(
     oldest = [...oldest, ...unread].sort((a, b) => a.modifiedMs - b.modifiedMs)
       .slice(0, objectsListedMax);
   }
-  return { objects: oldest, hasMatch };
-}
-
-function allowNoMatch(options: S3SourceOptions): void {
-  const { bucket, path, prefix, suffix, require_files } = options;
-  if (!(require_files ?? selectionOf(options).name)) return;
-  const place = `s3://${bucket}/${path ?? `${prefix}*${suffix}`}`;
-  const hint = path?.includes("*") && !path.includes("**")
-    ? '. A "*" stays in its folder, and "**/" stands for any folders'
-    : "";
-  throw new ConveyorError(
-    Code.FailedPrecondition,
-    `Cannot read ${JSON.stringify(place)}: no object matches${hint}`,
-  );
+  return { objects: oldest, hasMatch, subfolders };
 }
 
 /** A cursor has no keys, so after a restart the object has only its time. */

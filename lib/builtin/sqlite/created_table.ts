@@ -3,6 +3,7 @@ import { messageOf } from "../../base/errors.ts";
 import { identifier } from "../../sql/clauses.ts";
 import type { NameRules } from "../../sql/column_names.ts";
 import { copiedMark } from "../../sql/definitions/copied_table.ts";
+import type { TableOptions } from "../../sql/options.ts";
 import { booleanWords, floatScale } from "../../sql/spelling.ts";
 import type { Catalog } from "../../sql/table.ts";
 import {
@@ -18,6 +19,7 @@ import {
   declaredType,
   plainDefinition,
   redefined,
+  sqliteFamily,
   typedDefinition,
   typeName,
 } from "./column_types.ts";
@@ -54,9 +56,10 @@ export function tableStore(
     declare: ({ definition: { family, columns } }, key) =>
       Promise.resolve(columns.map((it) => declaredType(it, family, key))),
     read: async () =>
-      create && !database.exists
-        ? undefined
-        : await database.read(() => readCatalog(database, table)),
+      create && !database.exists ? undefined : forSource(
+        await database.read(() => readCatalog(database, table)),
+        options,
+      ),
     change: (change) => {
       const make = (): TableChange | undefined => {
         const catalog = readCatalog(database, table);
@@ -73,6 +76,18 @@ export function tableStore(
         : database.write(make);
     },
   };
+}
+
+/** An empty text of another SQLite file is a value, also among numbers. The user's own table may not take it. */
+function forSource(
+  catalog: Catalog<SqliteColumn> | undefined,
+  { copied }: TableOptions,
+): Catalog<SqliteColumn> | undefined {
+  if (!catalog?.isTyped || copied?.definition.family !== sqliteFamily) {
+    return catalog;
+  }
+  const columns = catalog.columns.map((it) => ({ ...it, emptyIsNull: false }));
+  return { ...catalog, columns };
 }
 
 function add(

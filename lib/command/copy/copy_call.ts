@@ -58,9 +58,9 @@ export function copyCall(
         const told = { warnings, notes, ...columns && { columns } };
         return { ...outcome, result: { ...outcome.result, ...told } };
       })
-    ).catch((error) => Promise.reject(copyError(error)));
+    ).catch((error) => Promise.reject(copyError(error, plan)));
     if (failure !== undefined) {
-      const { code, message } = asConveyorError(copyError(failure));
+      const { code, message } = asConveyorError(copyError(failure, plan));
       throw new CopyError(code, message, result);
     }
     const losses = lossesOf(result);

@@ -30,7 +30,7 @@ export async function copyCommand(
       note(label ? `${label}: ${text}` : text);
     },
   );
-  const fail = (error: unknown) => call.fail(copyError(error));
+  const fail = (error: unknown) => call.fail(copyError(error, plan));
   const form = formOf(plan.copy), timeoutMs = session.patient.timeoutMs!;
   try {
     const pipeline = await loadGiven(form);

@@ -2,11 +2,14 @@
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { optionStyle, worded } from "../../base/option_words.ts";
 import { advised, advises } from "../../base/problem.ts";
+import { type Address, variablesText } from "../../connector/address.ts";
 import { flagWords } from "../once/next_steps.ts";
 import type { OnceResult } from "../once/run_once.ts";
 import type { CopyOptions } from "./copy.ts";
 
-export function copyError(error: unknown): unknown {
+type Ends = Partial<Record<"from" | "to", Pick<Address, "variables">>>;
+
+export function copyError(error: unknown, { from, to }: Ends = {}): unknown {
   if (!(error instanceof ConveyorError)) return error;
   const { code, details, problem = {} } = error,
     { kind, stage, text, advice } = problem;
@@ -17,7 +20,13 @@ export function copyError(error: unknown): unknown {
     return at ? [`\n  ${worded(at === "0" ? "FROM" : "TO")}: ${fault}`] : [];
   });
   if (faults[0]) {
-    return new ConveyorError(code, `Cannot copy:${faults.join("")}`);
+    const ends = details.map(({ field }) =>
+      field.startsWith("stages[0]") ? from : to
+    );
+    return new ConveyorError(
+      code,
+      `Cannot copy:${faults.join("")}${variablesLine(ends)}`,
+    );
   }
   if (!stage || !text) return error;
   const flags = advises(problem, "key")
@@ -31,7 +40,15 @@ export function copyError(error: unknown): unknown {
   const words = kind === "has_rows"
     ? `${text}. Add ${worded(`--replace${flags}`)}`
     : advised(text, advice);
-  return new ConveyorError(code, worded(side) + words);
+  const ends = side ? [stage === "read" ? from : to] : [];
+  return new ConveyorError(code, worded(side) + words + variablesLine(ends));
+}
+
+/** The user may not know of a variable such as PGSSLMODE. */
+function variablesLine(ends: readonly Ends["from"][]): string {
+  const names = new Set(ends.flatMap((end) => end?.variables ?? []));
+  names.delete("PGPASSWORD");
+  return names.size > 0 ? `\n${variablesText([...names])}` : "";
 }
 
 /** What to do about refused rows. A replay is only for a target that has the other rows: it cannot skip a title. */

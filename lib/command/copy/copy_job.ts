@@ -1,5 +1,5 @@
 /** The run of `copy`, with its looks at the source and the target. Only Deno can import this file. */
-import { messageOf } from "../../base/errors.ts";
+import { messageOf, quote } from "../../base/errors.ts";
 import { onLine } from "../../base/log.ts";
 import { type FilePipeline, loadGiven } from "../../apply/pipeline_file.ts";
 import type { Manner } from "../once/once_job.ts";
@@ -10,6 +10,7 @@ import { letterStep } from "./copy_error.ts";
 import { CopyNotes } from "./copy_notes.ts";
 import { kindOf } from "./copy_pipeline.ts";
 import { type CopyPlan, formOf } from "./copy_plan.ts";
+import { fitToTarget } from "./existing_target.ts";
 import { typeNotes } from "./lost_types.ts";
 import {
   mergeWarning,
@@ -29,15 +30,17 @@ export async function runCopy<Result>(
     manner: Required<Omit<Manner, "needsServers" | "notesProgress">>,
   ) => Promise<Result>,
 ): Promise<Result> {
-  const { from, to, given, copy, variables, tell } = plan;
-  const look = { timeoutMs, variables }, target = { to, copy, look };
+  const { from, to, given, variables, tell } = plan;
+  const look = { timeoutMs, variables };
+  const { copy, doubt } = await fitToTarget({ ...plan, look });
+  const target = { to, copy, look };
   if (to.database && !from.database && given.table) {
     const warning = await unreadPart(from, copy.source, given.table, look);
     if (warning) tell([warning, "Warning"]);
   }
   if (copy.sink.options.keep_types) {
     pipeline = await loadGiven(formOf(await withTargetTypes(target, from)));
-  }
+  } else if (copy !== plan.copy) pipeline = await loadGiven(formOf(copy));
   const notes = new CopyNotes();
   const stop = onLine((line) => {
     const note = notes.noteOf(line);
@@ -49,6 +52,7 @@ export async function runCopy<Result>(
       letterStep: (result) => letterStep(result, given),
       columns: async (outcome, job) => {
         if (!isWritten(outcome)) return;
+        if (doubt) tell([doubt, "Warning"]);
         // The look at the target loads a driver, for which the run's threads make room.
         await job.disposeAsync();
         return columnsOf(plan, target, outcome, notes).catch((error) =>
@@ -77,7 +81,15 @@ async function columnsOf(
 ): Promise<TargetColumn[]> {
   const warning = await mergeWarning(target, result.written);
   if (warning) tell([warning, "Warning"]);
-  const columns = await targetColumns(target, copied);
+  const columns = await targetColumns(target, copied, (name, twin) => {
+    const isNew = result.replace?.some(({ is_new }) => is_new);
+    // PostgreSQL reads a name without quotes in lower case.
+    if (!isNew && twin !== name.toLowerCase()) return;
+    const text = `The rows are in the table ${quote(name)}. The table ${
+      quote(twin)
+    } is another one, and has not changed. To write it, give its name in exactly these letters`;
+    notes.last.push([text, "Warning"]);
+  });
   // With definitions, the sink names the types of all tables.
   if (copy.source.options.definitions) return columns;
   const declared = await sourceType(target, from, atSource, columns);

@@ -1,7 +1,7 @@
 /** The pipeline that the addresses and the options of `copy` stand for. */
 import { type ConveyorError, notAccepted } from "../../base/errors.ts";
 import { worded } from "../../base/option_words.ts";
-import type { Address } from "../../connector/address.ts";
+import type { Address, Database } from "../../connector/address.ts";
 import type { CopyOptions } from "./copy.ts";
 import {
   listOf,
@@ -74,7 +74,8 @@ export function copyOf(from: Address, to: Address, given: CopyOptions): Copy {
       options: {
         ...sink,
         ...connectionsAt(to, given),
-        ...to.place !== "-" && earlierData(given),
+        ...to.place !== "-" &&
+          earlierData(given, !keepsLooseValues(from, to, given)),
         ...given.write,
       },
     },
@@ -106,10 +107,13 @@ function connectionsAt(
 }
 
 /** What happens to the data that the target has. */
-function earlierData(given: CopyOptions): Options {
+function earlierData(given: CopyOptions, keepsTypes: boolean): Options {
   if (given.replace) return { replace: true };
   const adds = !!(given.append || given.key || given.replay);
-  return { require_empty: !adds, ...adds && { keep_types: true } };
+  return {
+    require_empty: !adds,
+    ...adds && keepsTypes && { keep_types: true },
+  };
 }
 
 export type TargetKind = "database" | "typed file" | "text";
@@ -120,8 +124,20 @@ export function kindOf(to: Address, given: CopyOptions): TargetKind {
   return /\b(parquet|avro)$/i.test(format ?? "") ? "typed file" : "text";
 }
 
+/** One SQLite file holds each value of another, so no value is judged or refused. */
+function keepsLooseValues(
+  from: Address,
+  to: Address,
+  given: CopyOptions,
+): boolean {
+  const asksForAuto = given.types === "auto" ||
+    given.read?.keep_values === false;
+  return !!from.hasLooseTypes && !!to.hasLooseTypes && !asksForAuto;
+}
+
 /** A target without types holds the values of JSON and SQLite as they are. */
 function keepsValues(from: Address, to: Address, given: CopyOptions): boolean {
+  if (keepsLooseValues(from, to, given)) return true;
   const hasValues = from.hasLooseTypes ||
     from.hasFiles && !/\.([ct]sv|xlsx|parquet|avro)$/i.test(from.place);
   return !!hasValues && kindOf(to, given) === "text" &&
@@ -237,7 +253,8 @@ function targetTable(from: Address, to: Address, given: CopyOptions): string[] {
   if (!into && table && from.database && !given.query) {
     return partsOf(table, from.database).slice(keepsSchema ? 0 : -1);
   }
-  const name = into ?? table ?? tableAfter(from.name ?? "");
+  const name = into ?? table ??
+    (tableAfter(from.name ?? "") || tableAfter(from.formerName ?? ""));
   if (name) return partsOf(name, database);
   throw refusal("TO", "a database needs --table NAME");
 }
@@ -247,14 +264,20 @@ function tableSink(
   parts: readonly string[],
   given: CopyOptions,
 ): Options {
-  const { schemas, quoted } = to.database!;
   const key = listOf(given.key);
   return {
     ...to.sink as object,
-    table: schemas === "none" ? parts.join(".") : sqlName(parts, quoted),
+    table: tableOption(to.database!, parts),
     create: true,
     ...key.length > 0 && { key, on_conflict: "update" },
   };
+}
+
+export function tableOption(
+  { schemas, quoted }: Database,
+  parts: readonly string[],
+): string {
+  return schemas === "none" ? parts.join(".") : sqlName(parts, quoted);
 }
 
 function fileSink(to: Address, given: CopyOptions): Options {

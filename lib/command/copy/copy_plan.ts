@@ -34,7 +34,9 @@ export async function planCopy(
     source: { ...source, options: secrets.hide(source.options, "FROM") },
     sink: { ...sink, options: secrets.hide(sink.options, "TO") },
   };
-  for (const { warning } of [from, to]) if (warning) tell([warning, "Warning"]);
+  for (const warning of new Set([from.warning, to.warning])) {
+    if (warning) tell([warning, "Warning"]);
+  }
   return { from, to, given, copy, variables: secrets.added, tell };
 }
 

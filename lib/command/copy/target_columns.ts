@@ -18,10 +18,14 @@ export interface Target {
   readonly look: Look;
 }
 
-/** A database has its own names for types. A file gets those of `peek`. `copied` are the tables of a snapshot. */
+/**
+ * A database has its own names for types. A file gets those of `peek`. `copied` are the tables of a snapshot.
+ * `onTwin` gets a written table, and another table whose name differs only in the case of letters.
+ */
 export async function targetColumns(
   target: Target,
   copied: readonly TableName[],
+  onTwin: (name: string, twin: string) => void,
 ): Promise<TargetColumn[]> {
   const { to, copy } = target;
   const { database } = to, { table: parts = [], sink } = copy;
@@ -33,7 +37,7 @@ export async function targetColumns(
     const isParquet = format
       ? format === "parquet"
       : /\.parquet$/.test(to.place);
-    const { fields } = await read(
+    const { fields } = await readTarget(
       target,
       { format, types: "auto", require_files: false },
       isParquet ? 0 : undefined,
@@ -41,23 +45,34 @@ export async function targetColumns(
     return fields.map(({ field, type }) => ({ column: field, type }));
   }
   const [name, schema] = parts.toReversed(), isOne = name !== eachTable;
-  const sample = await read(target, {
+  const sample = await readTarget(target, {
     query: database.columnsQuery(isOne ? name : undefined),
   }, catalogRowsMax);
-  // A server can fold the case of names.
   const keyOf = (parts: readonly string[]) =>
-    JSON.stringify(parts.slice(schema ? -2 : -1)).toLowerCase();
+    JSON.stringify(parts.slice(schema ? -2 : -1));
+  const keyOfRow = (row: CatalogColumn) => keyOf([row.schema, row.table]);
   const written = new Set(
     (isOne ? [parts] : copied.map((
       it,
     ) => [schema === eachSchema ? it.schema : schema!, it.name])).map(keyOf),
   );
-  return sample.rows<CatalogColumn>()
-    .filter((row) =>
-      (schema || row.visible) && written.has(keyOf([row.schema, row.table]))
-    )
+  // A server can fold the case of names, or have a table for each spelling.
+  const folded = new Set(written.values().map((key) => key.toLowerCase()));
+  const alike = Map.groupBy(
+    sample.rows<CatalogColumn>().filter((row) => schema || row.visible),
+    (row) => keyOfRow(row).toLowerCase(),
+  );
+  const nameOf = (row: CatalogColumn) =>
+    schema ? `${row.schema}.${row.table}` : row.table;
+  return [...alike].filter(([key]) => folded.has(key))
+    .flatMap(([, rows]) => {
+      const exact = rows.filter((row) => written.has(keyOfRow(row)));
+      const twin = rows.find((row) => !written.has(keyOfRow(row)));
+      if (exact[0] && twin) onTwin(nameOf(exact[0]), nameOf(twin));
+      return exact[0] ? exact : rows;
+    })
     .map((row) => ({
-      table: schema ? `${row.schema}.${row.table}` : row.table,
+      table: nameOf(row),
       column: row.column,
       type: row.type,
     }));
@@ -101,7 +116,7 @@ export async function mergeWarning(
   const { to: { database }, copy: { table, sink } } = target;
   if (!database || !sink.options.key || table!.includes(eachTable)) return;
   const name = table!.map(database.quoted).join(".");
-  const sample = await read(target, {
+  const sample = await readTarget(target, {
     query:
       `select count(*) as n from (select 1 from ${name} limit ${written}) t`,
   });
@@ -133,7 +148,7 @@ export async function withTargetTypes(
     const name = table?.map((part) =>
       database!.quoted(part === eachTable ? own : part)
     ).join(".");
-    const sample = await read(
+    const sample = await readTarget(
       target,
       database
         ? { query: `select * from ${name} limit ${peekRecordsMax}` }
@@ -161,7 +176,7 @@ export async function withTargetTypes(
   };
 }
 
-function read(
+export function readTarget(
   { to, copy: { sink }, look }: Target,
   more: object,
   recordsMax?: number,

@@ -109,7 +109,7 @@ export interface OnceResult extends Omit<OnceProgress, "waiting"> {
     table: string;
     /** Set for a `file`, a `folder`, an `object` or a `prefix`. */
     kind?: string;
-    /** True with `require_empty`. */
+    /** True with `require_empty`, or if the run has created the table. */
     is_new?: boolean;
     outcome: "replaced" | "no input" | "failed" | "unknown";
     rows: number;

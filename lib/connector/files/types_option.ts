@@ -121,7 +121,7 @@ export const typesOption: Option<GivenTypes> = withShorthand(
 
 export const keepValuesField = optional(
   flag,
-  "`types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target of JSON, CSV or text.",
+  "`types: auto` leaves the values of JSON and of a database as they are. `copy` sets it for a target that [holds any value](types.md#json-and-databases).",
   { unset: "`false`", since: 6 },
 );
 

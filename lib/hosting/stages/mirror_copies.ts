@@ -86,7 +86,10 @@ export function storedSinksBehind(
   const plan = storedPlan(pipelines.get(pipelineId) ?? noPipeline(pipelineId));
   const isOff = permittedVariable("CONVEYOR_TEST_BLOCKS") === "off";
   const takeBlocks = !isOff && sendsBlocks(plan, stageId);
-  return { ...sinksBehind(plan, stageId), takeBlocks };
+  const replaceRows = plan.stages.some(({ facts: { table } }) =>
+    table?.isReplaced && !table.isNew
+  );
+  return { ...sinksBehind(plan, stageId), takeBlocks, replaceRows };
 }
 
 /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */

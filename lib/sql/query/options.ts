@@ -46,6 +46,7 @@ export interface SnapshotOptions extends TypesOptions {
   readonly snapshot: readonly string[];
   readonly exclude: readonly string[] | undefined;
   readonly definitions?: boolean | undefined;
+  readonly own_tables?: readonly string[] | undefined;
 }
 
 /** A source can have another mode, so `query` and `snapshot` may be missing. */
@@ -55,6 +56,7 @@ type GivenOptions = Omit<QueryOptions, "query"> & {
   readonly query: string | undefined;
   readonly snapshot: readonly string[] | undefined;
   readonly definitions: boolean | undefined;
+  readonly own_tables?: readonly string[] | undefined;
 };
 
 const dayMs = 86_400_000;
@@ -106,6 +108,11 @@ export const queryFields: {
     "The [tables](query.md#many-tables) that `once` reads whole, in place of a `query`. `*` stands for any text.",
     { since: 5 },
   ),
+  own_tables: optional(
+    patterns,
+    "The child tables and the tables of extensions that get [a target of their own](../copy.md#tables-of-earlier-runs) if `snapshot` matches them.",
+    { since: 7 },
+  ),
   definitions: optional(
     flag,
     "With `snapshot`, the tables that a sink creates get the [types, constraints and indexes](../copy.md#definitions) of their source.",
@@ -156,6 +163,9 @@ export function queryConflict(
     .find((name) => options[name] !== undefined);
   if (options.types && !selects(options)) {
     return 'has "types", which needs "query" or "snapshot"';
+  }
+  if (options.own_tables && !options.snapshot) {
+    return 'has "own_tables", which needs "snapshot"';
   }
   return options.definitions && !options.snapshot
     ? 'has "definitions", which needs "snapshot"'

@@ -96,11 +96,12 @@ export class SnapshotReader implements Reader {
     const isWanted = await wanted;
     this.#mayBeLines = this.#results.map((it) => isWanted && !it.readsRows);
     await session.startTables?.(this.#mayBeLines);
-    const tables = chosen.map(({ schema, name, key }, n) => (
+    const tables = chosen.map(({ schema, name, key, kind }, n) => (
       {
         schema,
         name,
         key,
+        ...kind === "view" && { isView: true },
         type: this.#results[n]!.type,
         definition: defined?.[n] && underTypes(defined[n], this.#options.types),
       }
@@ -149,7 +150,7 @@ export class SnapshotReader implements Reader {
       views.map(({ name }) => name),
     );
     warn(
-      "Tables lack the rows of children with further columns, which are in tables of their own",
+      "Tables lack the rows of children that have tables of their own",
       "tables",
       chosen.flatMap(({ name, without }) =>
         without.map((child) => `${name} lacks ${child.name}`)

@@ -16,15 +16,18 @@ import type { SnapshotOptions } from "./options.ts";
 /** Throws FailedPrecondition if a pattern stands for no table, or if a table cannot be read whole. */
 export function chosenTables(
   listed: readonly ListedTable[],
-  { snapshot, exclude }: SnapshotOptions,
+  { snapshot, exclude, own_tables }: SnapshotOptions,
   letters: LetterCase,
 ): readonly ChosenTable[] {
   const isExcluded = matcherOf(exclude, letters);
+  const matchesOwn = matcherOf(own_tables, letters);
+  const isOwn = ({ schema, name }: TableName) => matchesOwn(schema, name);
+  const isApart = (table: ListedTable) => table.addsColumns || isOwn(table);
   const chosen = new Map<string, ListedTable>();
   for (const pattern of snapshot) {
     const found = matching(listed, pattern, letters).filter((table) =>
       isInReach(table, pattern, letters) &&
-      (table.kind === "table" || !hasWildcard(pattern))
+      (table.kind === "table" || !hasWildcard(pattern) || isOwn(table))
     );
     if (found.length === 0) throw noMatch(pattern, listed);
     for (const table of found) chosen.set(nameKey(table), table);
@@ -32,15 +35,16 @@ export function chosenTables(
   // The rows of a child come with its parent, and are excluded with it. Further columns need a table of their own.
   const own = [...chosen.values()].filter((table) =>
     !isExcluded(table.schema, table.name) &&
-    (table.addsColumns || !table.parents?.some((it) => chosen.has(nameKey(it))))
+    (isApart(table) || !table.parents?.some((it) => chosen.has(nameKey(it))))
   );
-  const children = own.filter(({ addsColumns }) => addsColumns);
+  const children = own.filter(isApart);
   const isNamed = matcherOf(snapshot.filter((it) => !hasWildcard(it)), letters);
   const tables = own.map((table) => ({
     ...table,
-    without: children.filter(({ parents }) =>
-      !isNamed(table.schema, table.name) &&
-      parents!.some((each) => nameKey(each) === nameKey(table))
+    without: children.filter((child) =>
+      (!isNamed(table.schema, table.name) ||
+        isOwn(child) && !child.addsColumns) &&
+      child.parents?.some((each) => nameKey(each) === nameKey(table))
     ),
   }));
   if (tables.length === 0) {

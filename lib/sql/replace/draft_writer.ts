@@ -60,6 +60,7 @@ export interface OpenDraft {
   /** True if the table's triggers or counters show the order of the draft's rows. */
   readonly showsOrder?: boolean;
   readonly madeFrom?: Draft["madeFrom"];
+  readonly wasMissing?: Draft["wasMissing"];
 }
 
 /** The start of the names of a table's drafts. */
@@ -209,9 +210,10 @@ async function finished(
     throw lostDraft(`${written} records have become ${rows} rows`);
   }
   const skipsConflicts = on_conflict === "nothing";
-  const parts = open.drafts.map(({ name, madeFrom }, n) => ({
+  const parts = open.drafts.map(({ name, madeFrom, wasMissing }, n) => ({
     ...{ table: tables[n]!.table, name, rows: counts[n]! },
     ...{ create, skipsConflicts, isNew, madeFrom },
+    wasMissing,
   }));
   return { ...parts[0]!, rows, parts };
 }

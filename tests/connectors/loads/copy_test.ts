@@ -248,6 +248,8 @@ testOrSkip(
     const { stdout } = await folder.sh(
       `${writer} copy 's3://lake/t.csv/*.csv' s3://lake/all.jsonl
       ${reader} copy s3://lake/all.jsonl -`,
+      0,
+      /subfolders are left out.*"t.csv\/\*\*\/\*.csv"/,
     );
     assertEquals(stdout, lines);
     const read = async (command: string) =>

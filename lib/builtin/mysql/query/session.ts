@@ -70,6 +70,8 @@ const jsonNullWarning =
 class Session implements QuerySession {
   readonly #connection: Connection;
   #query: string;
+  /** In a snapshot, the table itself. In a subquery, a view would lose its order. */
+  #table: string | undefined;
   #tables: readonly OpenTable[] = [];
   /** In a snapshot, it names the table before a column. */
   #prefix = "";
@@ -140,6 +142,7 @@ class Session implements QuerySession {
   selectTable(n: number): Promise<unknown> {
     const { schema, name, query, columns } = this.#tables[n]!;
     this.#query = query;
+    this.#table = quoted(schema, name);
     this.#columns = columns;
     this.#prefix = `${schema}.${name}.`;
     return this.select("");
@@ -197,9 +200,9 @@ class Session implements QuerySession {
       columns.every(({ name, sql }) => sql === this.column(name));
     const sql = isBare
       ? this.#query.slice(1, -1)
-      : `select ${
-        columns.map(({ sql }) => sql)
-      } from ${this.#query} as q ${clauses}`;
+      : `select ${columns.map(({ sql }) => sql)} from ${
+        this.#table ?? this.#query
+      } as q ${clauses}`;
     this.#end = undefined;
     this.#taken = 0;
     const end = connection.call((done) => {

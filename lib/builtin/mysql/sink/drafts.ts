@@ -183,7 +183,7 @@ class MySqlDrafts implements OpenDrafts {
     const draft = { name, keepsEachRow: true, formerTypes: new FormerTypes() };
     this.#names.push(name);
     const catalog = await readCatalog(connection, options);
-    if (!catalog) return draft;
+    if (!catalog) return { ...draft, wasMissing: true };
     await connection.query(`create table ${name} like ${table}`);
     await followSource(connection, options, name, catalog, this.log);
     draft.formerTypes.add(catalog.columns);

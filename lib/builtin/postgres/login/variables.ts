@@ -27,18 +27,19 @@ const irregular: Readonly<Record<string, string>> = {
 /** libpq ignores these files if they are missing. So some machines name a missing file on purpose. */
 const optionalFile = /^ssl(rootcert|cert|crl|crldir)$/;
 
-/** The URL wins. A wrong one stays as it is, and the option refuses it. */
+/** The URL wins. A wrong one stays as it is, and the option refuses it. `used` names the added variables. */
 export function withVariables(
   url: string,
   variables: Readonly<Record<string, string>>,
   exists: (path: string) => boolean,
-): string {
+): { url: string; used: readonly string[] } {
+  const used: string[] = [];
   const plain = replaceReferences(
     url,
     ({ kind, name, fallback }) =>
       kind === "env" && variables[name] || fallback || "0",
   );
-  if (faultOf(parametersOf, plain)) return url;
+  if (faultOf(parametersOf, plain)) return { url, used };
   const all = new Map(
     parametersOf(plain).entries().map((each) => inLibpqWords(...each)),
   );
@@ -55,12 +56,13 @@ export function withVariables(
     const value = variables[variable];
     if (!value || all.has(name) || isUnused(name, value)) return [];
     all.set(name, value);
+    used.push(variable);
     // A reference is filled in without escapes.
     return name === "password" && !/[%&]|\s$/.test(value)
       ? `${name}=\${env:${variable}}`
       : `${name}=${encodeURIComponent(value).replaceAll("%2F", "/")}`;
   });
-  if (added.length === 0) return url;
+  if (added.length === 0) return { url, used };
   const hasQuery = partsOf(plain).query !== undefined;
-  return url + (hasQuery ? "&" : "?") + added.join("&");
+  return { url: url + (hasQuery ? "&" : "?") + added.join("&"), used };
 }

@@ -86,10 +86,11 @@ export async function planDrafts(
   sql: Sql,
   tables: readonly SinkOptions[],
 ): Promise<readonly PlannedDraft[]> {
-  return (await placesOf(sql, tables)).map(({ schema, name }, n) => {
+  return (await placesOf(sql, tables)).map(({ schema, name, found }, n) => {
     const bareName = newDraftName(name);
     return {
       name: `${identifier(schema!)}.${bareName}`,
+      wasMissing: !found,
       keepsEachRow: true,
       formerTypes: new FormerTypes(),
       options: tables[n]!,

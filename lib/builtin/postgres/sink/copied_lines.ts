@@ -84,6 +84,7 @@ export class LineCopy implements LineWriter<PostgresColumn> {
   #connectionsFor(lines: Lines<PostgresColumn>): number {
     const { options } = this;
     const isAlone = this.#aloneSteps-- > 0 || options.showsOrder ||
+      options.isOfView ||
       showsOrder(lines) ||
       !options.copied && !lines.columns.some(({ isKey }) => isKey);
     return isAlone ? 1 : connectionsOf(options);

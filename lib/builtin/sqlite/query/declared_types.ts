@@ -4,6 +4,7 @@
  *   NUMERIC(10,2) with 0.99 and 12     numeric(10,2)
  *   NUMERIC(10,2) with 0.999           numeric, and the run names the column
  *   NUMERIC(10,2) with 'n/a'           no type: the values decide, and the run names the column
+ *   no type, with 8080 and 'none'      no type in SQLite, and else the values decide
  *   DATETIME with '2026-01-31 13:45'   timestamp without time zone
  */
 import { decimalType, type TimeType } from "../../../table/data_type.ts";
@@ -15,6 +16,14 @@ import { affinityOf, type ColumnInfo } from "../table.ts";
 
 /** A type, and the condition for each of its values `v`. */
 type Candidate = readonly [type: string, fits: string];
+
+/** For a column without a type, the broken conditions show the classes of its values. */
+const classTests: readonly Candidate[] = [
+  ["", "typeof(v) <> 'text'"],
+  ["", "typeof(v) not in ('integer', 'real')"],
+  ["", "typeof(v) <> 'blob'"],
+];
+const textsAndNumbers = 0b011;
 
 /** It reads the table once. Each value has a bit for each condition that it breaks. */
 export function typesOf(
@@ -28,7 +37,7 @@ export function typesOf(
         [type + (collation ? ` COLLATE ${collation}` : ""), isKept(type)],
         ...candidatesFor(type, collation),
       ]
-      : []
+      : classTests
   );
   const faults = columns.map(({ name }, n) => {
     const bits = candidates[n]!.map(([, fits], k) =>
@@ -44,11 +53,18 @@ export function typesOf(
     `select ${columns.map((_, n) => `group_concat(distinct c${n}) as c${n}`)}
     from (select distinct ${faults} from main.${identifier(table)})`,
   );
-  return columns.map(({ type: shown }, n) => {
+  return columns.map(({ type: shown, collation }, n) => {
     const broken = (found![`c${n}`] ?? "").split(",").reduce(
       (all, it) => all | +it,
       0,
     );
+    if (candidates[n] === classTests) {
+      // With an empty `own`, the values would decide, and all would become text.
+      const own = broken === textsAndNumbers
+        ? ` COLLATE ${collation ?? "BINARY"}`
+        : undefined;
+      return { shown, own, type: undefined, isLoose: false };
+    }
     const [own, ...types] = candidates[n]!.map(([type], k) =>
       broken & 1 << k ? undefined : type
     );
@@ -71,7 +87,7 @@ function isKept(declared: string): string {
   const affinity = affinityOf(declared);
   return affinity === "blob" || affinity === "text"
     ? `typeof(v) = '${affinity}'`
-    : "typeof(v) <> 'blob' and v not in ('', 9e999, -9e999)";
+    : "typeof(v) <> 'blob' and v not in (9e999, -9e999)";
 }
 
 const uuidForm = [8, 4, 4, 4, 12].map((n) => "[0-9a-f]".repeat(n)).join("-");

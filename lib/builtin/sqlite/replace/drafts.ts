@@ -120,6 +120,7 @@ class SqliteDrafts implements OpenDrafts {
     return {
       name,
       formerTypes,
+      wasMissing: !entry,
       keepsEachRow: !resolvesConflicts(entry?.sql ?? ""),
     };
   }

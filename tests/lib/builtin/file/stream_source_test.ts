@@ -214,7 +214,7 @@ Deno.test("a download whose content does not fit its name or its type is refused
   for (const [path, type, body, reason] of refused) {
     server.files[path] = typed(type, body);
     const { message } = await assertRejects(
-      () => rowsAt(server.url(path)),
+      () => rowsAt(server.url(path), { target_columns: ["id"] }),
       Error,
     );
     assertMatch(message, reason);

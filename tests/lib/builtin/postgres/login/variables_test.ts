@@ -16,7 +16,7 @@ const exists = (path: string) => path !== "none";
 
 function loginAt(url: string): string {
   const { host, port, user, password, dbname, sslmode } =
-    loginPlanOf(withVariables(url, variables, exists)).known;
+    loginPlanOf(withVariables(url, variables, exists).url).known;
   return [host, port, user, password, dbname, sslmode].join();
 }
 
@@ -38,11 +38,11 @@ Deno.test("a password stays in its variable, and a service counts only without a
       PGPORT: "2",
       PGPASSWORD: "x",
       PGSERVICE: "s",
-    }, exists),
+    }, exists).url,
     "postgres://${env:DB}/shop?password=${env:PGPASSWORD}",
   );
   assertEquals(
-    withVariables("postgres://", { PGSERVICE: "s" }, exists),
+    withVariables("postgres://", { PGSERVICE: "s" }, exists).url,
     "postgres://?service=s",
   );
 });
@@ -55,7 +55,7 @@ Deno.test("a missing file of TLS is left out, unless the server must be verified
       PGSSLKEY: "k",
       PGSSLCRL: "none",
       ...more,
-    }, exists).slice("postgres://?".length);
+    }, exists).url.slice("postgres://?".length);
   assertEquals(added({}), "");
   assertEquals(
     added({ PGSSLMODE: "verify-ca" }),

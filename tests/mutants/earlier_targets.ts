@@ -1,0 +1,51 @@
+/** Bugs that break the commands of `copy` that an earlier release has run. */
+import type { Mutant } from "./mutant.ts";
+
+const job = "connectors/loads/earlier_targets";
+
+export const earlierTargetMutants: readonly Mutant[] = [{
+  name: "copy makes NULL of a text between SQLite files",
+  job,
+  filter: "a SQLite file",
+  edits: [{
+    file: "lib/command/copy/copy_pipeline.ts",
+    from: "  if (keepsLooseValues(from, to, given)) return true;\n",
+    to: "",
+  }],
+}, {
+  name: "copy abandons the table of an encoded name",
+  job,
+  filter: "encoded name",
+  edits: [{
+    file: "lib/command/copy/existing_target.ts",
+    from: "[withFormerName, ",
+    to: "[",
+  }],
+}, {
+  name: "copy abandons the table of a child",
+  job,
+  filter: "PostgreSQL keeps",
+  edits: [{
+    file: "lib/command/copy/existing_target.ts",
+    from: " withOwnTables,",
+    to: "",
+  }],
+}, {
+  name: "several connections mix the rows of a sorted view",
+  job,
+  filter: "PostgreSQL keeps",
+  edits: [{
+    file: "lib/builtin/postgres/sink/copied_lines.ts",
+    from: "options.isOfView ||",
+    to: "",
+  }],
+}, {
+  name: "an error in JSON replaces a list of orders",
+  job,
+  filter: "an error in JSON",
+  edits: [{
+    file: "lib/builtin/file/error_answers.ts",
+    from: "return !replacesRows;",
+    to: "return true;",
+  }],
+}];
