@@ -1,6 +1,6 @@
 /**
  * `s3://BUCKET/KEY` with the login, the region and the server that Amazon's own tools would use. Each becomes an
- * option, so the printed pipeline shows it.
+ * option, so the printed pipeline shows it. The order of the logins is botocore's, without the metadata service.
  */
 import { notAccepted } from "../../base/errors.ts";
 import type { Surroundings } from "../../connector/address.ts";
@@ -13,15 +13,16 @@ const loginSettings =
 const virtualHosts = /\.(aliyuncs|myqcloud)\.com\/?$/;
 /** An IP address has no names below it. */
 const numericHost = /\/\/(\[|[\d.]+([:/]|$))/;
+/** The agent of ECS. */
+const taskAgent = "http://169.254.170.2";
 
 /** `given` has the options of `--read` or `--write`, whose login wins. */
 export function bucketLogin(
-  { variables, awsProfiles = {} }: Surroundings,
+  { variables, awsProfiles = {}, fileAt }: Surroundings,
   given: Readonly<Record<string, unknown>>,
 ): object {
   const value = (...names: string[]) =>
     names.map((name) => variables[name]).find(Boolean);
-  const reference = (name: string) => `\${env:${name}}`;
   const named = given.profile?.toString() ??
     value("AWS_PROFILE", "AWS_DEFAULT_PROFILE");
   const name = named ?? "default", profile = awsProfiles[name] ?? {};
@@ -42,7 +43,8 @@ export function bucketLogin(
           reference("AWS_SESSION_TOKEN"),
       };
     }
-    if (role_arn && token_file) {
+    const assumesRole = profile.role_arn && !profile.web_identity_token_file;
+    if (role_arn && token_file && !assumesRole) {
       const sts_url = endpointOf("sts");
       return { web_identity: { role_arn, token_file, sts_url } };
     }
@@ -51,16 +53,45 @@ export function bucketLogin(
     }
     return Object.keys(profile).some((each) => loginSettings.test(each))
       ? { profile: name }
-      : { anonymous: true };
+      : containerLogin(variables) ?? { anonymous: true };
   };
   const endpoint = given.endpoint?.toString() ?? endpointOf("s3");
   const isVirtual = endpoint && (virtualHosts.test(endpoint) ||
     profile["s3.addressing_style"] === "virtual" &&
       !numericHost.test(endpoint));
+  const bundle = value("AWS_CA_BUNDLE") ?? profile.ca_bundle;
+  const ca = bundle && !endpoint?.startsWith("http://")
+    ? fileAt(bundle)
+    : undefined;
   return {
     endpoint,
+    ...ca?.kind === "file" && { tls: { ca: `\${file:${ca.real}}` } },
     virtual_host: isVirtual || undefined,
     region: value("AWS_REGION", "AWS_DEFAULT_REGION") ?? profile.region,
     ...login(),
+  };
+}
+
+function reference(variable: string): string {
+  return `\${env:${variable}}`;
+}
+
+/** Each task has another URL, so a printed pipeline refers to its variable. */
+function containerLogin(
+  variables: Surroundings["variables"],
+): object | undefined {
+  const ifSet = (name: string) => variables[name] ? reference(name) : undefined;
+  const path = ifSet("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+  const url = path
+    ? taskAgent + path
+    : ifSet("AWS_CONTAINER_CREDENTIALS_FULL_URI");
+  if (!url) return undefined;
+  const token_file = variables.AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE;
+  const token = ifSet("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+  return {
+    container_credentials: {
+      url,
+      ...token_file ? { token_file } : token && { token },
+    },
   };
 }

@@ -232,7 +232,11 @@ export class Bucket implements Disposable {
       return answer;
     }
     const wayOut = anonymous
-      ? 'the request had no login: set AWS_PROFILE or AWS_ACCESS_KEY_ID, or run "aws configure". The role of a machine needs "instance_role" or "container_credentials"'
+      ? 'the request had no login: set AWS_PROFILE or AWS_ACCESS_KEY_ID, or run "aws configure". The role of a machine needs "instance_role"'
+      : this.#options.container_credentials
+      ? `grant ${
+        rightFor(method, path, query)
+      } to the container's role, or set "anonymous" for a public bucket`
       : `grant ${rightFor(method, path, query)}`;
     return { ...answer, wayOut };
   }

@@ -70,10 +70,10 @@ export class AwsCredentials {
   }
 
   #newKeys(): Promise<DatedKeys> {
-    const { profile, instance_role, region } = this.#login;
+    const { profile, instance_role, region, tls } = this.#login;
     if (!profile && !instance_role) return roleKeys(this.#login, this.stage);
     const spentSecret = this.#keys?.secretAccessKey, { run } = this.stage;
-    if (run) return run.awsKeys({ profile, region, spentSecret });
+    if (run) return run.awsKeys({ profile, region, spentSecret, ca: tls?.ca });
     throw new ConveyorError(
       Code.FailedPrecondition,
       'only once, copy and peek use the logins of their user. On a router, set "access_key_id", "web_identity" or "container_credentials"',

@@ -71,6 +71,8 @@ export interface UserLogin {
   /** Undefined for the role of the EC2 instance. */
   readonly profile: string | undefined;
   readonly region: string;
+  /** Further authorities that verify STS and SSO, as PEM text. */
+  readonly ca?: string | undefined;
   /** The secret of the keys that the caller wants to replace. */
   readonly spentSecret: string | undefined;
 }

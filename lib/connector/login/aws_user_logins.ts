@@ -3,6 +3,7 @@
  * would ask the metadata service of any machine without keys. Only the main thread has the user's variables.
  */
 import process from "node:process";
+import { getCACertificates } from "node:tls";
 import { fromIni } from "@aws-sdk/credential-provider-ini";
 import { parseKnownFiles } from "@smithy/core/config";
 import { fromInstanceMetadataSource } from "@smithy/credential-provider-imds";
@@ -15,7 +16,7 @@ export function awsProfiles(): Promise<AwsProfiles> {
 }
 
 export async function userKeys(
-  { profile, region }: UserLogin,
+  { profile, region, ca }: UserLogin,
 ): Promise<DatedKeys> {
   // These providers do not look at the variable.
   const isOff = /^true$/i.test(process.env.AWS_EC2_METADATA_DISABLED ?? "");
@@ -35,6 +36,7 @@ export async function userKeys(
         requestHandler: {
           requestTimeout: awsRequestMs,
           throwOnRequestTimeout: true,
+          ...ca && { httpsAgent: { ca: [...getCACertificates(), ca] } },
         },
       },
       mfaCodeProvider() {

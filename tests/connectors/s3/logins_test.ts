@@ -98,6 +98,14 @@ class Cloud implements AsyncDisposable {
           Expiration,
         });
     }
+    if (pathname === "/task" && headers.get("authorization") === "identity") {
+      return Response.json({
+        AccessKeyId: "task",
+        SecretAccessKey: "s",
+        Token: "t",
+        Expiration,
+      });
+    }
     if (pathname === "/federation/credentials") {
       const isRight = headers.get("x-amz-sso_bearer_token") === "bearer" &&
         /account_id=123456789012/.test(search) &&
@@ -186,6 +194,20 @@ Deno.test("copy takes a web identity to the user's STS, and follows the bucket t
   await cloud.copies(`AWS_ROLE_ARN=${role} AWS_WEB_IDENTITY_TOKEN_FILE=token`);
 });
 
+Deno.test("copy takes the role of its container, and names the way to a public bucket", async () => {
+  await using cloud = new Cloud("");
+  const task =
+    `AWS_CONTAINER_CREDENTIALS_FULL_URI=${cloud.url}/task AWS_CONTAINER_AUTHORIZATION_TOKEN=identity`;
+  await cloud.sh(
+    `${task} conveyor peek s3://shop/a.csv`,
+    78,
+    /set "anonymous"/,
+  );
+  await cloud.copies(task, "--read 'anonymous: true'");
+  cloud.accepts = "task us-east-1 t";
+  await cloud.copies(task);
+});
+
 Deno.test("peek reads a public bucket without a login, and names the logins for another", async () => {
   await using cloud = new Cloud("[default]\nregion = eu-west-1");
   assertMatch(
@@ -230,7 +252,7 @@ testOrSkip(
       "unset AWS_EC2_METADATA_DISABLED; conveyor peek s3://shop/a.csv";
     cloud.accepts = "instance us-east-1 t";
     await cloud.sh(
-      `AWS_CONTAINER_CREDENTIALS_FULL_URI=${cloud.url}/latest/task; export AWS_CONTAINER_CREDENTIALS_FULL_URI; ${peek}`,
+      peek,
       78,
       /no login/,
     );

@@ -1,6 +1,10 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { addressOf } from "../../../lib/builtin/addresses.ts";
-import { bucketUrl, s3Source } from "../../../lib/builtin/s3/definition.ts";
+import {
+  bucketUrl,
+  loginWays,
+  s3Source,
+} from "../../../lib/builtin/s3/definition.ts";
 import { selectionOf } from "../../../lib/builtin/s3/key_selection.ts";
 import type { Surroundings } from "../../../lib/connector/address.ts";
 import { optionsOf } from "../../fixtures/drivers/direct_stage.ts";
@@ -84,6 +88,38 @@ Deno.test("a bucket gets the server of its profile, unless a variable names one"
     "http://127.0.0.1:1/shop",
   );
   assertThrows(() => url({ AWS_PROFILE: "none" }), Error, "no profile");
+});
+
+Deno.test("a bucket gets the login and the authorities that boto3 would take", () => {
+  const sourceOf = (variables: object, profile = {}) =>
+    Object(
+      addressOf(
+        "s3://shop",
+        around(["/ca.pem"], { variables, awsProfiles: { default: profile } }),
+      ).source,
+    );
+  const task = { AWS_CONTAINER_CREDENTIALS_FULL_URI: "http://127.0.0.1:1" };
+  const pod = { ...task, AWS_ROLE_ARN: "a", AWS_WEB_IDENTITY_TOKEN_FILE: "t" };
+  const role = { role_arn: "b", source_profile: "c" };
+  const keys = { aws_access_key_id: "k" };
+  const samples: [object, object, string][] = [
+    [{ ...pod, AWS_ACCESS_KEY_ID: "k" }, role, "access_key_id"],
+    [pod, role, "profile"],
+    [pod, keys, "web_identity"],
+    [task, keys, "profile"],
+    [task, {}, "container_credentials"],
+    [{}, {}, "anonymous"],
+  ];
+  for (const [variables, profile, way] of samples) {
+    const source = sourceOf(variables, profile);
+    assertEquals(loginWays.filter((each) => source[each]), [way]);
+  }
+  const bundle = { AWS_CA_BUNDLE: "/ca.pem" };
+  assertEquals(sourceOf(bundle).tls, { ca: "${file:/ca.pem}" });
+  assertEquals(
+    sourceOf(bundle, { endpoint_url: "http://127.0.0.1:1" }).tls,
+    undefined,
+  );
 });
 
 Deno.test("the disk decides what three slashes of SQLite mean, and a doubt gives a warning", () => {
