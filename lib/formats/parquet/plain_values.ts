@@ -15,7 +15,7 @@ import type { LeafType } from "./leaf_types.ts";
 
 /** How the values of records are read. */
 export interface Reading {
-  /** True if texts can become numbers, times and nulls of new columns. */
+  /** True if texts can become numbers, times and nulls of new columns, and if mixed scalars become text. */
   readonly infers: boolean;
   /** True if the user has chosen the schema. It then rounds floats, and reads numbers from texts. */
   readonly isGiven?: boolean;
@@ -32,14 +32,22 @@ export function fitsColumn(
   start: number,
   end: number,
   isCell: boolean,
-  { isStored, textTakesAll }: Reading,
+  reading: Reading,
 ): boolean {
-  return isStored && type.kind === "bytes" ||
-    textTakesAll && type.kind === "string" ||
+  return reading.isStored && type.kind === "bytes" ||
+    type.kind === "string" && textTakes(bytes[start]!, reading) ||
     fits(type, bytes, start, end, isCell) ||
     isCountedTime(type, bytes, start, end) ||
     type.kind === "time" && type.form === "clock" &&
       shortClock.test(textIn(bytes, start, end));
+}
+
+/** True if a column of text takes the value that begins with this byte, as its JSON. */
+export function textTakes(
+  first: number,
+  { infers, textTakesAll }: Reading,
+): boolean {
+  return textTakesAll || infers && first !== 0x5b && first !== 0x7b;
 }
 
 /** Such a text makes no new column a time, because it can also mean minutes and seconds. */

@@ -15,7 +15,7 @@ import { Misfit } from "../misfit.ts";
 import { scanObject } from "../row_writer.ts";
 import type { Field, ValueType } from "./column_types.ts";
 import { jsonType, stringType } from "./leaf_types.ts";
-import { type Reading, writePlain } from "./plain_values.ts";
+import { type Reading, textTakes, writePlain } from "./plain_values.ts";
 
 /**
  * `Plain` has a length of 4 bytes before its bytes, and `List` has a count of 4 bytes. Each member of an
@@ -201,7 +201,10 @@ export class RowEncoder {
       return this.#text(json, start + 1, end - 1, out);
     }
     const at = beginPart(out, Tag.Plain), reading = this.#reading;
-    if (leaf === jsonType || leaf === stringType && reading.textTakesAll) {
+    if (
+      leaf === jsonType ||
+      leaf === stringType && textTakes(json.bytes[start]!, reading)
+    ) {
       out.range(json.view, start, end);
     } else writePlain(leaf, json, start, end, isCell, reading, out);
     endPart(out, at, out.length - at);

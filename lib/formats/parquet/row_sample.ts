@@ -260,13 +260,20 @@ class RowSample {
     if (scalars instanceof TypeSample) {
       return this.#sampled(place.hint, scalars.type);
     }
-    if (scalars) return columnFor(scalars);
+    if (scalars) return this.#scalarColumn(scalars);
     if (column.kind !== "null") return column;
     return place.hasEmptyText ? textColumn : columnFor(certainPart(place.hint));
   }
 
+  /** In a column of JSON, a reader would find each text in quotes. */
+  #scalarColumn(type: DataType): DataType {
+    return type.kind === "mixed" && this.#reading.infers
+      ? textColumn
+      : columnFor(type);
+  }
+
   #sampled(hint: DataType, type: DataType): DataType {
-    if (type === hint || type.kind !== "time") return columnFor(type);
+    if (type === hint || type.kind !== "time") return this.#scalarColumn(type);
     if (!this.#reading.infers) return textColumn;
     // Microseconds are what most readers have, and leave room for later values.
     const digits = type.form === "date" ? 0 : Math.max(6, type.digits);

@@ -52,9 +52,10 @@ function randomValues(chance: Chance, depth = 0): () => string {
   };
 }
 
-/** A missing field counts as null. A number counts by its value, also in a column of text. */
+/** A missing field counts as null. A number or a boolean counts by its value, also in a column of text. */
 function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain);
+  if (typeof value === "boolean") return `${value}`;
   if (!isMembers(value)) {
     return value === "007" ? value : unscaledOf(value, 400) ?? value;
   }

@@ -68,6 +68,17 @@ const loads: Record<string, Load> = {
   },
   "a number, then a text": {
     nights: [["1"], ['"n/a"']],
+    type: "VARCHAR",
+    values: ["1", "n/a"],
+  },
+  "mixed scalars, then a number": {
+    nights: [['"01067"', "1.50", "true"], ["7"]],
+    type: "VARCHAR",
+    values: ["01067", "1.50", "true", "7"],
+  },
+  "mixed scalars without inference": {
+    nights: [["1"], ['"n/a"']],
+    options: { infer_types: false },
     type: "JSON",
     values: ["1", '"n/a"'],
   },
