@@ -1,5 +1,5 @@
 /**
- * Lists the members of a JSON document while its bytes pass. It does not look into the elements of arrays.
+ * Lists the members of a JSON document while its bytes pass. The elements of arrays are no members.
  *
  *   {"count": 2, "data": {"towns": [{"id": 1}, {"id": 2}], "tags": ["a"], "rivers": []}}
  *
@@ -17,8 +17,10 @@ export interface JsonMember {
   readonly names: readonly string[];
   /** With `rows`, it is an array that has an object. */
   kind: "rows" | "empty" | "value";
-  /** Of a string, a number, a boolean or null. */
-  readonly value?: unknown;
+  /** A string or an array that is too long has the empty text. */
+  value?: unknown;
+  /** How many elements of an array are objects. */
+  objects: number;
 }
 
 export class JsonOutline {
@@ -63,7 +65,7 @@ export class JsonOutline {
       if (this.#isInString) {
         this.#isInString = this.#isEscaped || char !== '"';
         this.#isEscaped = !this.#isEscaped && char === "\\";
-        if (this.#depth === 0) this.#keep(char);
+        this.#keep(char);
       } else if (char > " ") {
         this.#isInString = char === '"';
         if (this.#depth > 0) this.#addInArray(char);
@@ -77,8 +79,11 @@ export class JsonOutline {
     if (this.#depth === 1 && char !== "]" && array.kind !== "rows") {
       array.kind = char === "{" ? "rows" : "value";
     }
+    if (this.#depth === 1 && char === "{") array.objects++;
     if (char === "[" || char === "{") this.#depth++;
     else if (char === "]" || char === "}") this.#depth--;
+    this.#keep(char);
+    if (this.#depth === 0) array.value = this.#take();
   }
 
   #addInObject(char: string): void {
@@ -92,6 +97,7 @@ export class JsonOutline {
     } else if (char === ":") names[names.length - 1] = `${this.#take()}`;
     else if (char === "[") {
       this.#depth = 1;
+      this.#keep(char);
       this.#list("empty");
     } else if (char === "," || char === "}") {
       if (this.#token) this.#list("value", this.#take());
@@ -104,7 +110,13 @@ export class JsonOutline {
 
   #list(kind: JsonMember["kind"], value?: unknown): void {
     const names = [...this.#names];
-    this.members.push({ path: names.join("."), names, kind, value });
+    this.members.push({
+      path: names.join("."),
+      names,
+      kind,
+      value,
+      objects: 0,
+    });
   }
 
   #keep(char: string): void {

@@ -140,9 +140,35 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "lib/builtin/file/stream_source",
   filter: "reads its next pages",
   edits: [{
-    file: "lib/builtin/file/stream_source.ts",
-    from: "page.next ?? member?.target",
-    to: "member?.target",
+    file: "lib/builtin/file/download_pages.ts",
+    from: "page.next ?? nextAddress",
+    to: "nextAddress",
+  }],
+}, {
+  name: "mixed scalars get quotes in Parquet",
+  job: "connectors/formats/parquet_readers",
+  edits: [{
+    file: "lib/formats/parquet/row_sample.ts",
+    from: 'type.kind === "mixed" && this.#reading.infers',
+    to: "false",
+  }],
+}, {
+  name: "paging ignores a list of links",
+  job: "lib/builtin/file/stream_source",
+  filter: "beside its rows",
+  edits: [{
+    file: "lib/builtin/file/page_facts.ts",
+    from: 'typeof rel !== "string"',
+    to: "true",
+  }],
+}, {
+  name: "paging loses the rows behind one empty page",
+  job: "lib/builtin/file/stream_source",
+  filter: "empty pages",
+  edits: [{
+    file: "lib/builtin/file/download_pages.ts",
+    from: "this.#emptyPages >= downloadEmptyPagesMax",
+    to: "true",
   }],
 }, {
   name: "a download sends its login to the server of a redirect",

@@ -8,21 +8,30 @@ import { optionText } from "../../base/option_words.ts";
 import { inTime } from "../../base/pause.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { retryAfterMs } from "../../base/retry_after.ts";
-import { codeOfStatus } from "../../connector/http/http_answer.ts";
+import { isTemporary } from "../../connector/http/http_answer.ts";
 import { hostOf } from "../../connector/option.ts";
 import { CookieJar } from "./cookie_jar.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { nextLink } from "./download_pages.ts";
 import { downloadRedirectsMax, downloadSilenceMs } from "./limits.ts";
+import { headerFacts } from "./page_facts.ts";
 import type { Stream } from "./stream_bytes.ts";
 import { isUrl, streamName } from "./stream_path.ts";
 
 const redirects = new Set([301, 302, 303, 307, 308]);
+/** Servers answer so to a page behind their last one. */
+const outOfRange = new Set([400, 404, 416, 422]);
 
 /** The server asks to come back later. `afterMs` is 0 if it names no time. */
 export class Busy extends ConveyorError {
   afterMs = 0;
 }
+
+/** The connection has failed, was closed too early, or stays silent. */
+export class LostConnection extends Error {}
+
+/** The server has nothing at the address. */
+export class NoPage extends ConveyorError {}
 
 /** Rejects with Busy if the server asks to come back later. `signal` closes the connections. */
 export function download(
@@ -33,10 +42,12 @@ export function download(
   const answered = async <T>(work: Promise<T>, failure: string): Promise<T> => {
     const result = await inTime(silenceMs, work).catch((error) => {
       const reason = messageOf(Object(error).cause ?? error);
-      throw new Error(`${failure}: ${withoutRequest(reason)}`);
+      throw new LostConnection(`${failure}: ${withoutRequest(reason)}`);
     });
     if (result) return result;
-    throw new Error(`the server has sent nothing for ${silenceMs / 1000} s`);
+    throw new LostConnection(
+      `the server has sent nothing for ${silenceMs / 1000} s`,
+    );
   };
   const first = URL.parse(path), cookies = new CookieJar();
   if (!first) {
@@ -46,7 +57,7 @@ export function download(
   }
   const own = new Headers(loginOf(first));
   for (const [name, value] of given) own.set(name, value);
-  const get = async (url: URL, hops = 0): Promise<Stream> => {
+  const get = async (url: URL, isLater = true, hops = 0): Promise<Stream> => {
     if (!isUrl(url.href)) throw new Error(`it redirects to ${url.protocol}`);
     const forbidden = forbiddenAddress(hostOf(url.href));
     if (forbidden) throw new Error(forbidden);
@@ -61,43 +72,38 @@ export function download(
       `no connection to ${url.origin}`,
     );
     cookies.keep(url, headers.getSetCookie());
-    if (status === 200) {
-      const reader = decoded(body!, headers).getReader();
+    if (status === 200 || status === 204 && isLater) {
+      const reader = body && decoded(body, headers).getReader();
       const attached = /filename\*?=(?:[\w-]+'')?"?([^";]+)/i
         .exec(headers.get("content-disposition") ?? "")?.[1];
       return {
         names: [attached ?? "", url.pathname, first.pathname],
         mediaType: headers.get("content-type") ?? "",
-        page: { url, next: nextLink(headers.get("link") ?? ""), get },
+        page: {
+          url,
+          next: nextLink(headers.get("link") ?? ""),
+          facts: headerFacts(headers),
+          get,
+        },
         ...!headers.has("content-encoding") &&
           { size: Number(headers.get("content-length")) },
         read: async () =>
-          (await answered(reader.read(), "the download was cut")).value,
+          reader
+            ? (await answered(reader.read(), "the download was cut")).value
+            : undefined,
       };
     }
     await body?.cancel().catch(() => {});
     const next = redirects.has(status) && headers.has("location") &&
       URL.parse(headers.get("location")!, url);
     if (!next) {
-      const text = refusal(
-        status,
-        hops || !isOwn ? quote(name) : "the server",
-        isOwn,
-      );
-      if (codeOfStatus(status) !== Code.Unavailable) {
-        throw new ConveyorError(Code.FailedPrecondition, text);
-      }
-      const busy = new Busy(Code.Unavailable, text);
-      busy.afterMs = retryAfterMs(
-        headers.get("retry-after"),
-        systemClock.nowMs(),
-      );
-      throw busy;
+      const who = hops || !isOwn ? quote(name) : "the server";
+      throw refusal(status, headers, who, isOwn);
     }
-    if (hops < downloadRedirectsMax) return await get(next, hops + 1);
+    if (hops < downloadRedirectsMax) return await get(next, isLater, hops + 1);
     throw new Error(`it redirects more than ${downloadRedirectsMax} times`);
   };
-  return get(first);
+  return get(first, false);
 }
 
 function loginOf({ username, password }: URL): Record<string, string> {
@@ -106,7 +112,24 @@ function loginOf({ username, password }: URL): Record<string, string> {
   return { authorization: `Basic ${login.toString("base64")}` };
 }
 
-function refusal(status: number, who: string, isOwn: boolean): string {
+function refusal(
+  status: number,
+  headers: Headers,
+  who: string,
+  isOwn: boolean,
+): ConveyorError {
+  const text = `${who} answered ${status} ${STATUS_CODES[status] ?? ""}`;
+  const after = askedPause(headers);
+  const isLimited = status === 403 && after !== null;
+  if (isLimited || isTemporary(status)) {
+    const busy = new Busy(
+      Code.Unavailable,
+      isLimited ? `${text}, because of its rate limit` : text,
+    );
+    busy.afterMs = retryAfterMs(after, systemClock.nowMs());
+    return busy;
+  }
+  if (outOfRange.has(status)) return new NoPage(Code.FailedPrecondition, text);
   const advice = status !== 401 && status !== 403
     ? ""
     : isOwn
@@ -114,7 +137,14 @@ function refusal(status: number, who: string, isOwn: boolean): string {
       optionText("source", "headers")
     }`
     : ". It is another origin, which gets no login and no headers";
-  return `${who} answered ${status} ${STATUS_CODES[status] ?? ""}${advice}`;
+  return new ConveyorError(Code.FailedPrecondition, text + advice);
+}
+
+/** In the form of `Retry-After`. GitHub names the end of a used quota in other headers, as a Unix time. */
+function askedPause(headers: Headers): string | null {
+  const isUsedUp = headers.get("x-ratelimit-remaining") === "0";
+  const reset = new Date(Number(headers.get("x-ratelimit-reset")) * 1_000);
+  return headers.get("retry-after") ?? (isUsedUp ? reset.toUTCString() : null);
 }
 
 /** The first bytes show gzip and zstd, also where the header is wrong. */

@@ -6,60 +6,179 @@
  *   /towns?size=50      {"next": "/towns?page=2", "results": […]}   the same, with `records_at`
  *   /towns?page=7       Link: </towns?page=8>; rel="next"           a warning, because the user has chosen a page
  *   /towns              {"has_more": true, "data": […]}             a warning, because there is no address
+ *
+ * Some servers name a next page forever, so empty pages end a download. One is not enough, because a server that
+ * filters each page can have rows behind an empty one.
  */
-import type { JsonMember } from "../../formats/json_outline.ts";
-import { downloadEqualPagesMax, downloadPagesMax } from "./limits.ts";
+import type { Log } from "../../base/log.ts";
+import { guess, ofSource } from "../../base/problem.ts";
+import type { FileSourceOptions } from "./definition.ts";
+import {
+  downloadEmptyPagesMax,
+  downloadEmptyTokensMax,
+  downloadEqualPagesMax,
+  downloadPagesMax,
+} from "./limits.ts";
+import {
+  factsText,
+  hasTotal,
+  mayBeFullPage,
+  nextAddress,
+  type PageFact,
+  signsOfMore,
+} from "./page_facts.ts";
+import { streamName } from "./stream_path.ts";
 
 const link = /<([^>]*)>((?:[^,"]|"(?:[^"\\]|\\.)*")*)/g;
 const parameter = /;\s*([\w*-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^;\s]*))/g;
 
-/** The target of `rel="next"` in a header `Link`, by RFC 8288. */
+/** The target of `rel="next"` in a header `Link`, by RFC 8288. Sentry marks a link to no rows with `results="false"`. */
 export function nextLink(header: string): string | undefined {
   return header.matchAll(link).find(([, , parameters]) => {
-    const [, , quoted, plain] = parameters!.matchAll(parameter)
-      .find(([, name]) => name!.toLowerCase() === "rel") ?? [];
-    return /(^|\s)next(\s|$)/i.test(quoted ?? plain ?? "");
+    const valueOf = (wanted: string) => {
+      const [, , quoted, plain] = parameters!.matchAll(parameter)
+        .find(([, name]) => name!.toLowerCase() === wanted) ?? [];
+      return quoted ?? plain ?? "";
+    };
+    return /(^|\s)next(\s|$)/i.test(valueOf("rel")) &&
+      valueOf("results") !== "false";
   })?.[1];
 }
 
-const saysMore =
-  /(^|\.)(next(_?page)?(_?(url|uri|link|token|cursor)|RecordsUrl|\.href)?|has_?(more|next(_?page)?)|exceededTransferLimit)$/i;
-
-/** The member of a JSON document which says that there are more rows. One with an address comes first. */
-export function nextMember(
-  members: readonly JsonMember[],
-): { readonly path: string; readonly target?: string } | undefined {
-  const all = members.filter(({ path, value }) => value && saysMore.test(path));
-  const found = all.find(({ value }) => /^(https?:\/)?[/?]/.test(`${value}`));
-  return found ? { path: found.path, target: `${found.value}` } : all[0];
-}
-
 /** True if the next page has another value for a parameter of the user's URL. */
-export function choosesPage(given: URL, { searchParams: next }: URL): boolean {
+function choosesPage(given: URL, { searchParams: next }: URL): boolean {
   return given.searchParams.keys().some((name) =>
     next.has(name) && next.get(name) !== given.searchParams.get(name)
   );
 }
 
-/** Ends pages that would never end. */
+/** True if two addresses differ in more than their numbers. */
+function hasNewToken(page: URL, next: URL): boolean {
+  return page.href.replace(/\d+/g, "") !== next.href.replace(/\d+/g, "");
+}
+
+function withoutFragment({ origin, pathname, search }: URL): string {
+  return origin + pathname + search;
+}
+
+export interface ReadPage {
+  readonly url: URL;
+  /** From the header `Link`. */
+  readonly next: string | undefined;
+  readonly facts: readonly PageFact[];
+  /** In a set of tables, those of the longest one, because a short table must not end the pages. */
+  readonly rows: number;
+  readonly checksum: number;
+}
+
+type PageOptions = Pick<FileSourceOptions, "path" | "pages">;
+
+const onePage = ofSource("If one page is enough, set", "pages", "first");
+
+/** Follows the pages of one download, and tells the user if rows may be missing. */
 export class PageTrail {
+  readonly #options: PageOptions;
+  readonly #log: Log;
+  readonly #file: string;
   readonly #seen = new Set<string>();
+  readonly #counts = { pages: 0, rows: 0 };
   #checksum: number | undefined;
   #equalPages = 0;
+  #emptyPages = 0;
 
-  /** Takes a page that was read, with the checksum of its content. Throws if `next` must not be read. */
-  pass(page: URL, checksum: number, next: URL): void {
-    this.#seen.add(page.origin + page.pathname + page.search);
+  constructor(options: PageOptions, log: Log) {
+    this.#options = options;
+    this.#log = log;
+    this.#file = streamName(options.path);
+  }
+
+  /** Takes a page that was read, and returns the next one. Throws if the pages would never end. */
+  after(page: ReadPage): URL | undefined {
+    if (this.#options.pages === "first") return;
+    this.#count(page);
+    const target = page.next ?? nextAddress(page.facts);
+    if (!target) return void this.end(page);
+    const next = URL.parse(target, page.url);
+    if (!next) throw new Error("the address of its next page is no valid URL");
+    if (page.rows === 0 && this.#isPastLastRow(page, next)) {
+      return void this.end(page);
+    }
+    if (this.#emptyPages >= downloadEmptyTokensMax) {
+      return void this.#warnOfMore(
+        `a next page after ${this.#emptyPages} empty ones`,
+      );
+    }
+    if (this.#counts.pages === 1 && !this.#leavesFirstPage(next)) return;
+    this.#requireProgress(page, next);
+    return next;
+  }
+
+  /** Says what stands beside the rows of the last page, if the server may have more. */
+  end({ facts, rows }: ReadPage): void {
+    const signs = signsOfMore(facts, this.#counts, rows === 0);
+    if (signs.length > 0) return this.#warnOfMore(factsText(signs));
+    const others = facts.filter(({ value }) => value);
+    if (others.length === 0 || !mayBeFullPage(facts, this.#counts)) return;
+    this.#log.info(
+      `One page was read. Beside its ${this.#counts.rows} rows, it has ${
+        factsText(others)
+      }`,
+      { file: this.#file },
+      guess(onePage),
+    );
+  }
+
+  #count({ url, rows, checksum }: ReadPage): void {
+    this.#seen.add(withoutFragment(url));
+    this.#counts.pages++;
+    this.#counts.rows += rows;
+    this.#emptyPages = rows === 0 ? this.#emptyPages + 1 : 0;
     this.#equalPages = checksum === this.#checksum ? this.#equalPages + 1 : 1;
     this.#checksum = checksum;
-    if (this.#seen.has(next.origin + next.pathname + next.search)) {
+  }
+
+  #isPastLastRow({ url, facts }: ReadPage, next: URL): boolean {
+    return hasTotal(facts, this.#counts.rows) ||
+      this.#seen.has(withoutFragment(next)) ||
+      this.#emptyPages >= downloadEmptyPagesMax && !hasNewToken(url, next);
+  }
+
+  /** Says what happens, unless the user has decided it. */
+  #leavesFirstPage(next: URL): boolean {
+    const { path, pages } = this.#options;
+    const file = this.#file;
+    if (pages) return true;
+    if (!choosesPage(new URL(path), next)) {
+      const advice = ofSource("For one page, set", "pages", "first");
+      this.#log.info("The next pages are read too", { file }, guess(advice));
+      return true;
+    }
+    this.#log.warn(
+      "The next page is not read, because the URL chooses a page",
+      { file },
+      guess(ofSource("Set", "pages", "all"), ofSource("or", "pages", "first")),
+    );
+    return false;
+  }
+
+  #requireProgress({ rows }: ReadPage, next: URL): void {
+    if (this.#seen.has(withoutFragment(next))) {
       throw new Error("its next page was read already, so the pages loop");
     }
-    if (this.#equalPages >= downloadEqualPagesMax) {
+    if (rows > 0 && this.#equalPages >= downloadEqualPagesMax) {
       throw new Error(`${this.#equalPages} pages in a row are the same`);
     }
-    if (this.#seen.size >= downloadPagesMax) {
+    if (this.#counts.pages >= downloadPagesMax) {
       throw new Error(`there are more than ${downloadPagesMax} pages`);
     }
+  }
+
+  #warnOfMore(signs: string): void {
+    const { pages, rows } = this.#counts;
+    this.#log.warn(
+      `The server may have more rows than these ${rows}, because its answer has ${signs}. Copy each further page by its own URL`,
+      { file: this.#file },
+      pages === 1 ? guess(onePage) : guess(),
+    );
   }
 }

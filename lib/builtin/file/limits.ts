@@ -80,10 +80,22 @@ export const downloadSilenceMs = 60_000;
 export const downloadRedirectsMax = 20;
 /** Pages that a download follows. With more, the run fails. */
 export const downloadPagesMax = 100_000;
-/** Requests for a later page while its server is busy. Then the run fails. */
+/** Requests for a later page after temporary failures. Then the run fails. */
 export const downloadPageAttempts = 8;
 /** The first pause between them, if the server names none. Each further one is twice as long. */
 export const downloadPagePauseMs = 1_000;
+/** Longest such pause that gets no warning. */
+export const downloadQuietPauseMs = 5_000;
+/** Longest `Retry-After` that the first page waits for. With a longer one, its server counts as away. */
+export const downloadFirstPauseMsMax = 60_000;
+/** Bytes of a later page that arrive before its first row goes on. If it is cut after them, the run fails. */
+export const downloadHeldPageBytes = 16 * 1024 * 1024;
+/** Empty pages in a row that end a download, if only a number changes in their addresses. */
+export const downloadEmptyPagesMax = 5;
+/** The same if each address has a new token. The run then warns. */
+export const downloadEmptyTokensMax = 100;
+/** Members beside the rows that a message names. It counts the others. */
+export const downloadShownFactsMax = 10;
 /** Pages in a row with the same content, at which a download fails. */
 export const downloadEqualPagesMax = 10;
 /** Cookies that a download keeps. A further one drops the oldest. */

@@ -16,6 +16,7 @@ import {
   emptyPipePauseMs,
   streamPackingsMax,
 } from "./limits.ts";
+import type { PageFact } from "./page_facts.ts";
 import type { Labels } from "./stream_format.ts";
 import { isStandardInput } from "./stream_path.ts";
 
@@ -28,6 +29,7 @@ export interface Stream extends Labels {
   readonly page?: {
     readonly url: URL;
     readonly next: string | undefined;
+    readonly facts: readonly PageFact[];
     get(url: URL): Promise<Stream>;
   };
 }

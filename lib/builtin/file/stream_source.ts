@@ -4,7 +4,7 @@
  */
 import { crc32 } from "node:zlib";
 import { Code, ConveyorError, hasCode, messageOf } from "../../base/errors.ts";
-import { inTime, pause } from "../../base/pause.ts";
+import { inTime } from "../../base/pause.ts";
 import { guess, ofSource } from "../../base/problem.ts";
 import { binaryNameOf, binaryReader } from "../../formats/binary_format.ts";
 import { magicBytes } from "../../formats/compression.ts";
@@ -25,17 +25,15 @@ import {
 } from "../../connector/files/file_records.ts";
 import { wantsBlocks } from "../../connector/source/blocks.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
-import { Busy, download } from "./download.ts";
-import { choosesPage, nextMember, PageTrail } from "./download_pages.ts";
 import type { TakesError } from "./download_check.ts";
 import { fitsTarget } from "./error_answers.ts";
+import { download, NoPage } from "./download.ts";
+import { PageTrail } from "./download_pages.ts";
 import { firstBookmark } from "./file_cursor.ts";
-import {
-  downloadPageAttempts,
-  downloadPagePauseMs,
-  streamLingerMs,
-} from "./limits.ts";
+import { streamLingerMs } from "./limits.ts";
 import { LogEvents } from "./log_events.ts";
+import { longestTable, memberFacts } from "./page_facts.ts";
+import { firstPage, laterPage } from "./page_request.ts";
 import { openPipe, type Stream, StreamBytes } from "./stream_bytes.ts";
 import { streamFormat } from "./stream_format.ts";
 import { isUrl, streamName } from "./stream_path.ts";
@@ -105,7 +103,9 @@ export class StreamReader implements Reader {
     signal: AbortSignal,
   ): AsyncGenerator<SourceEvent> {
     const { encoding, records_at } = this.#options, name = this.#name;
-    const { id, input } = this.#stage.run!, trail = new PageTrail();
+    const { id, input } = this.#stage.run!;
+    const { log, table } = this.#stage;
+    const trail = new PageTrail(this.#options, log);
     for (let number = 1;; number++) {
       const { page, read } = stream, outline = new JsonOutline(encoding);
       let checksum = 0;
@@ -119,75 +119,32 @@ export class StreamReader implements Reader {
       }
       // Another run can have other rows at the same positions, and a sink must not take them for repeats.
       const keys = { name: number > 1 ? `${id}.${number}` : id };
-      yield* this.#records(stream, bytes, keys);
-      const next = page && this.#nextPage(page, outline, number);
+      const own = yield* this.#records(stream, bytes, keys);
+      if (!page) return;
+      const rows = table ? Math.max(own, longestTable(outline.tables)) : own;
+      const facts = [
+        ...memberFacts(outline.members, records_at),
+        ...page.facts,
+      ];
+      const last = { ...page, facts, rows, checksum };
+      const next = trail.after(last);
       if (!next) return;
-      trail.pass(page.url, checksum, next);
       this.#name = `${name} (page ${number + 1})`;
-      stream = await this.#patiently(() => page.get(next), signal);
-    }
-  }
-
-  /** The stage can repeat only the request for the first page, which comes before any row. */
-  async #patiently(
-    get: () => Promise<Stream>,
-    signal: AbortSignal,
-  ): Promise<Stream> {
-    for (let attempt = 1;; attempt++) {
       try {
-        return await get();
+        stream = await laterPage(() => page.get(next), log, signal);
       } catch (error) {
-        if (!(error instanceof Busy) || attempt >= downloadPageAttempts) {
-          throw error;
-        }
-        const ms = error.afterMs || downloadPagePauseMs * 2 ** (attempt - 1);
-        this.#stage.log.warn("The next page must wait", {
-          reason: error.message,
-          seconds: Math.ceil(ms / 1_000),
-        });
-        await pause(ms, signal);
-        signal.throwIfAborted();
+        if (rows === 0 && error instanceof NoPage) return trail.end(last);
+        throw error;
       }
     }
   }
 
-  /** Warns of a next page that is not read. */
-  #nextPage(
-    page: NonNullable<Stream["page"]>,
-    { members }: JsonOutline,
-    number: number,
-  ): URL | undefined {
-    const { path, pages } = this.#options, { log } = this.#stage;
-    const member = nextMember(members), target = page.next ?? member?.target;
-    if (pages === "first" || !target && !member) return;
-    const file = this.#name;
-    if (!target) {
-      return void log.warn(
-        "The server has more rows, but gives no address for them. Copy each further page by its own URL",
-        { file, field: member!.path },
-        guess(ofSource("If one page is enough, set", "pages", "first")),
-      );
-    }
-    const next = URL.parse(target, page.url);
-    if (!next) throw new Error("the address of its next page is no valid URL");
-    if (number > 1 || pages) return next;
-    if (!choosesPage(new URL(path), next)) {
-      const advice = ofSource("For one page, set", "pages", "first");
-      log.info("The next pages are read too", { file }, guess(advice));
-      return next;
-    }
-    log.warn(
-      "The next page is not read, because the URL chooses a page",
-      { file },
-      guess(ofSource("Set", "pages", "all"), ofSource("or", "pages", "first")),
-    );
-  }
-
+  /** Returns the number of readable rows. */
   async *#records(
     stream: Stream,
     bytes: StreamBytes,
     keys: RowKeys,
-  ): AsyncGenerator<SourceEvent> {
+  ): AsyncGenerator<SourceEvent, number> {
     using stack = new DisposableStack();
     const stage = this.#stage, name = this.#name;
     let options = this.#options;
@@ -203,7 +160,7 @@ export class StreamReader implements Reader {
     // The pieces in which the bytes arrive must not change what is guessed from the first ones.
     const guesses = !events && !/^(jsonl|text)$/.test(options.format!);
     const start = await bytes.start(guesses ? readChunkBytes : magicBytes);
-    if (start.length === 0) return;
+    if (start.length === 0) return 0;
     const binary = binaryNameOf(start, name, options);
     if (!binary && !options.encoding) {
       const encoding = await bytes.encodingBy(stream.mediaType);
@@ -241,6 +198,7 @@ export class StreamReader implements Reader {
       yield* take();
       throw error;
     }
+    return records.readableRows;
   }
 
   /** An error is never data in place of a later page, which has another name. */
@@ -272,7 +230,9 @@ export function openStream(
   signal: AbortSignal,
 ): Promise<Stream> {
   const { path } = options;
-  return isUrl(path) ? download(options, signal) : openPipe(path, signal);
+  return isUrl(path)
+    ? firstPage(() => download(options, signal), signal)
+    : openPipe(path, signal);
 }
 
 /** A reader goes back to a stray quote. In a stream, it must do so while those bytes are still in memory. */

@@ -147,6 +147,10 @@ export class FileRecords implements PartOutput {
     return this.#rows.isFull;
   }
 
+  get readableRows(): number {
+    return this.#rows.total - this.#faults;
+  }
+
   /** The last row so far. */
   get last(): RowMark | undefined {
     return this.#rows.last;

@@ -276,6 +276,83 @@ Deno.test("a download reads its next pages, or names them", async () => {
   assertMatch(`${later.logged}`, /more rows.*has_more/);
 });
 
+Deno.test("a download follows a link beside its rows, or shows what suggests more", async () => {
+  await using server = new DownloadServer();
+  const data = Array.from({ length: 10 }, (_, id) => ({ id }));
+  const next = { rel: "next", href: "/b" };
+  const followed = /^[^,]*read too. For one page, set pages: first/;
+  const samples: [object, RegExp, Download["headers"]?][] = [
+    [{ links: [null, { rel: "self", href: "/a" }, next] }, followed],
+    [{ link: [{ relation: "next", url: "/b" }] }, followed],
+    [{ paging: { next: { after: "7", link: "/b" } } }, followed],
+    [{ "@odata.nextLink": "/b" }, followed],
+    [{ links: [{ ...next, method: "POST" }] }, /more rows.*links.next/],
+    [{ numberMatched: 25 }, /more rows than these 10.*numberMatched: 25/],
+    [{ gesamt: 25, status: 200 }, /more rows.*has gesamt: 25\./],
+    [{ meta: { totalPages: 3 } }, /more rows.*totalPages: 3/],
+    [{ offset: "secret", count: 10 }, /more rows.*has offset\./],
+    [{ isLast: false }, /more rows.*isLast: false/],
+    [{}, /more rows.*x-total-count: 25/, { "x-total-count": 25 }],
+    [{}, /more rows.*total: 25/, { "content-range": "0-9/25" }],
+    [{ weiter: "abc" }, /Beside its 10 rows, it has weiter/],
+    [{ total: 10, cursor: "abc" }, /^$/],
+    [{ has_more: false, next_cursor: "abc" }, /^$/],
+    [{ next: null, next_update: "2026-01-31", elevation: 38 }, /^$/],
+    [{}, /^$/, { link: '</b>; rel="next"; results="false"' }],
+  ];
+  server.files["/b"] = { body: '{"data":[{"id":10}],"total":11}' };
+  for (const [beside, said, headers = {}] of samples) {
+    const body = JSON.stringify({ data, ...beside });
+    server.files["/a"] = { headers, body };
+    const quiet = runOf();
+    const stage = { ...quiet, log: { ...quiet.log, info: quiet.log.warn } };
+    const found = await rowsAt(server.url("/a"), { records_at: "data" }, stage);
+    assertEquals(found.length, said === followed ? 11 : 10, body);
+    assertMatch(`${stage.logged}`, said);
+  }
+});
+
+Deno.test("empty pages end a download, but rows behind a few of them arrive", async () => {
+  await using server = new DownloadServer();
+  const page = (next: string, data = "", more = "") => ({
+    body: `{"data":[${data}],"next":"${next}"${more}}`,
+  });
+  const empty = (length: number, token = "") =>
+    Array.from({ length }, (_, n) => page(`?p=${n}${token.repeat(n)}`));
+  const endings: [Download[], boolean][] = [
+    [[page("?p=0", "", ',"total":2')], false],
+    [[page("?p=0", "", ',"total":3'), { status: 404 }], true],
+    [[page("/end")], false],
+    [[{ status: 204 }], false],
+    [empty(5), false],
+    [empty(100, "x"), true],
+  ];
+  for (const [ending, warns] of endings) {
+    server.files["/a"] = [...empty(4), page("/b", rows[0])];
+    server.files["/b"] = [...empty(12, "x"), page("/end", rows[1])];
+    server.files["/end"] = ending;
+    const stage = runOf();
+    assertEquals(
+      await rowsAt(server.url("/a"), { records_at: "data" }, stage),
+      rows,
+    );
+    assertEquals([ending, /more rows/.test(`${stage.logged}`)], [[], warns]);
+  }
+});
+
+Deno.test("a download waits for a rate limit, and repeats no row of a page that was cut", async () => {
+  await using server = new DownloadServer();
+  const limit = { status: 403, headers: { "retry-after": "0.001" } };
+  const cut = { headers: { "content-length": 99 }, body: `${rows[1]}\n` };
+  server.files["/a"] = [limit, linked("/b", rows[0])];
+  server.files["/b"] = [cut, limit, { ...limit, status: 500 }, {
+    body: cut.body,
+  }];
+  assertEquals(await rowsAt(server.url("/a"), { format: "jsonl" }), rows);
+  server.files["/a"] = { status: 403, headers: { "x-ratelimit-remaining": 0 } };
+  await assertRejects(() => rowsAt(server.url("/a")), Error, "its rate limit");
+});
+
 Deno.test("a download tries a busy page again, and fails if a page fails, loops or never changes", async () => {
   await using server = new DownloadServer();
   server.files["/a.csv"] = linked("/b");
