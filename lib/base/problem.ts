@@ -13,6 +13,7 @@ import { optionText, yamlOf } from "./option_words.ts";
 export interface Problem {
   /** What has happened. The manual of `once` explains the kinds. */
   readonly kind?:
+    | "became_text"
     | "certificate"
     | "changed_values"
     | "dead_letter"
@@ -25,7 +26,8 @@ export interface Problem {
     | "new_columns"
     | "not_loaded"
     | "plaintext"
-    | "unreadable";
+    | "unreadable"
+    | "widened";
   /** The id of the stage. */
   readonly stage?: string;
   /** The message without its advice, and without the name of its stage or call. */
@@ -73,6 +75,14 @@ export function changed(...advice: Advice[]): Problem {
 
 /** A copy lacks a part of its source, such as a view or an index, or has it in another form. */
 export const leftOut: Problem = { kind: "left_out" };
+
+/** For a column that gets the wider type `kind`, and keeps the spelling of its values. In JSON, texts get quotes. */
+export function widenedTo(kind: string): Problem | undefined {
+  if (kind === "json" || kind === "mixed") return undefined;
+  return {
+    kind: kind === "string" || kind === "text" ? "became_text" : "widened",
+  };
+}
 
 /** For a target with rows, if a run must not add to them unasked. */
 export const hasRows: Problem = {

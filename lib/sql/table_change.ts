@@ -1,6 +1,6 @@
 /** The changes that a sink makes to its table, and what a database must do for them. */
 import type { Log } from "../base/log.ts";
-import { changed } from "../base/problem.ts";
+import { changed, widenedTo } from "../base/problem.ts";
 import { type DataType, isFloat, isSameType } from "../table/data_type.ts";
 import { staysText } from "../table/usual_type.ts";
 import type { NameRules } from "./column_names.ts";
@@ -148,12 +148,14 @@ export function reportChange(
     }
     if (from.type.kind === "null") {
       // In a draft, each column gets its type in each run.
-      log[formerTypes ? "debug" : "info"]("Column got its type", details);
+      log[formerTypes ? "debug" : "info"]("Column got its type", details, {
+        kind: "new_columns",
+      });
     } else if (!formerTypes?.get(column) || respells(from.type, type)) {
       log.warn(wideningWarning(from.type, type), {
         ...details,
         was: typeName(from.type),
-      });
+      }, respells(from.type, type) ? undefined : widenedTo(type.kind));
     }
   }
   const versions = [...added, ...widened].find(({ name }) => name === version);

@@ -41,7 +41,7 @@ export async function runCopy<Result>(
   if (copy.sink.options.keep_types) {
     pipeline = await loadGiven(formOf(await withTargetTypes(target, from)));
   } else if (copy !== plan.copy) pipeline = await loadGiven(formOf(copy));
-  const notes = new CopyNotes();
+  const notes = new CopyNotes(!given.append && !given.key);
   const stop = onLine((line) => {
     const note = notes.noteOf(line);
     if (note) tell(note);
@@ -93,7 +93,8 @@ async function columnsOf(
   // With definitions, the sink names the types of all tables.
   if (copy.source.options.definitions) return columns;
   const declared = await sourceType(target, from, atSource, columns);
-  for (const text of typeNotes(declared, columns, kindOf(to, given))) {
+  const others = columns.filter(({ column }) => !notes.hasDoubted(column));
+  for (const text of typeNotes(declared, others, kindOf(to, given))) {
     notes.last.push([text, "Note"]);
   }
   return columns;

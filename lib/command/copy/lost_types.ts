@@ -1,14 +1,13 @@
 /**
  * Names the columns whose types the target does not keep. For a file, `copy` reads the start of its own output for that:
  *
- *   declared              read back   so the note advises
- *   zip text              bigint      zip: text
- *   total numeric(9,2)    numeric     total: "decimal(9,2)"
- *   n smallint            bigint      nothing, because each query gives the same answer
+ *   declared             read back   for Parquet   for CSV or JSON
+ *   zip text             bigint      a note        a note, because a reader would change the values
+ *   total numeric(9,2)   text        a note        nothing, because everybody knows that they lack this type
+ *   n smallint           bigint      nothing, because each query gives the same answer
  */
 import { quote } from "../../base/errors.ts";
 import { advised, ofSource } from "../../base/problem.ts";
-import { givenName } from "../../formats/cells/given_types.ts";
 import { type DataType, isNumeric, typeAt } from "../../table/data_type.ts";
 import { nameOfType, typeNamed } from "../../table/postgres_types.ts";
 import type { TargetKind } from "./copy_pipeline.ts";
@@ -21,6 +20,7 @@ export function typeNotes(
   found: Columns,
   target: TargetKind,
 ): string[] {
+  if (target === "text") return misreadTexts(declared, found);
   const isFile = target !== "database";
   const namesOf = (became: RegExp, fits: (was: DataType) => boolean) =>
     found.filter(({ column, type }) =>
@@ -49,36 +49,32 @@ export function typeNotes(
     `The times of ${times} are texts such as "2026-01-31T13:45:00", so a comparison needs the T`,
     doubles &&
     `The decimals of ${doubles} have become doubles, so round their sums`,
-    isFile && fileNote(declared, found, target),
+    isFile && fileNote(declared, found),
   ].filter((note) => !!note) as string[];
 }
 
-function fileNote(
-  declared: DataType,
-  found: Columns,
-  target: TargetKind,
-): string | undefined {
-  const lost = found.flatMap(({ column, type }) => {
+function fileNote(declared: DataType, found: Columns): string | undefined {
+  const names = found.filter(({ column, type }) => {
     const was = typeAt(declared, [column]);
-    return isKept(was, type) || sortsAsText(was) && type === "text"
-      ? []
-      : [[column, givenName(was)] as const];
-  });
-  if (lost.length === 0) return undefined;
-  if (target !== "text") {
-    const names = lost.map(([it]) => quote(it)).join(", ");
-    return `The file does not keep the types of ${names}`;
-  }
-  const rules = lost.filter(([, name]) => name);
-  const others = lost.filter(([, name]) => !name).map(([it]) => quote(it));
-  return advised(
-    `The file does not keep ${
-      others.length > 0 ? `the types of ${others.join(", ")}` : "all types"
-    }, as Parquet would`,
-    rules.length > 0
-      ? [ofSource("To read it back, use", "types", Object.fromEntries(rules))]
-      : [],
+    return !isKept(was, type) && !(sortsAsText(was) && type === "text");
+  }).map(({ column }) => quote(column)).join(", ");
+  return names && `The file does not keep the types of ${names}`;
+}
+
+function misreadTexts(declared: DataType, found: Columns): string[] {
+  const rules = found.filter(({ column, type }) =>
+    typeAt(declared, [column]).kind === "string" &&
+    (type === "boolean" || isNumeric(typeNamed(type)))
+  ).map(({ column }) => [column, "text"]);
+  if (rules.length === 0) return [];
+  const advice = ofSource(
+    "To read them back, use",
+    "types",
+    Object.fromEntries(rules),
   );
+  return [
+    advised("Some texts in the file look like numbers or booleans", [advice]),
+  ];
 }
 
 function isKept(was: DataType, found: string): boolean {

@@ -1,7 +1,7 @@
 /** Tells the user of a run that a JSON document has become one record, although it has arrays of objects. */
 import { quote } from "../../base/errors.ts";
 import { guess, ofSource } from "../../base/problem.ts";
-import type { JsonOutline } from "../../formats/json_outline.ts";
+import type { JsonMember, JsonOutline } from "../../formats/json_outline.ts";
 import type { StageContext } from "../contract.ts";
 
 /** An order with its items has such a field. The answer of an API has only a count, or the like. */
@@ -17,6 +17,7 @@ export function noteDocument(
 ): void {
   const [first, second] = tables;
   if (!first || told.has(stage)) return;
+  if (areInParts(tables, members)) return;
   told.add(stage);
   const isWrapper = !second && !members.some(({ path }) => ofThing.test(path));
   const paths = tables.slice(0, 5).map(({ path }) => quote(path)).join(", ");
@@ -30,4 +31,19 @@ export function noteDocument(
         : [],
     ),
   );
+}
+
+/** True if the document is one thing, and each array belongs to a thing within it, as in TopoJSON. */
+function areInParts(
+  tables: readonly JsonMember[],
+  members: readonly JsonMember[],
+): boolean {
+  const ownerOf = ({ names }: JsonMember) => names.slice(0, -1).join(".");
+  const things = new Set(
+    members.filter(({ names }) => /^(id|type|name)$/i.test(names.at(-1)!)).map(
+      ownerOf,
+    ),
+  );
+  return things.has("") &&
+    tables.map(ownerOf).every((owner) => owner && things.has(owner));
 }

@@ -97,7 +97,7 @@ export class FolderRewrite {
       files: narrow.length,
       bytes,
       columns: [...columns].join(", "),
-    });
+    }, { kind: "new_columns" });
     return await this.#rewrite(narrow, [...columns], signal);
   }
 

@@ -2,6 +2,7 @@
  * The schema of a sink's Parquet files. It begins as the schema of the files that are there, and grows with
  * the records. The cluster has a copy, from which the other routers learn of a wider schema.
  */
+import { widenedTo } from "../../base/problem.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { PageCompression } from "../../formats/format.ts";
 import {
@@ -197,10 +198,12 @@ export class FolderSchema {
     if (this.grow(type)) {
       for (const change of changedColumns(before, this.type)) {
         if (!change.from) continue;
-        const mayRespell = change.to === "text" && this.rewrites;
+        const mayRespell = change.to === "text" && this.rewrites &&
+          !/^(u?int|date)/.test(change.from);
         // The end of the run says what has changed since the former file.
         if (!mayRespell && this.#settings.former?.has(change.column)) continue;
-        this.#stage.log.warn(mayRespell ? respelled : widened, { ...change });
+        if (mayRespell) this.#stage.log.warn(respelled, { ...change });
+        else this.#stage.log.warn(widened, { ...change }, widenedTo(change.to));
       }
     }
     if (isGiven) {

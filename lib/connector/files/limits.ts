@@ -64,3 +64,5 @@ export const blockBytesMin = 128 * 1024;
 /** If fewer plain rows come between two doubtful rows, the next rows go as records without a try. */
 export const runRowsMin = 10;
 export const runPauseRows = 100;
+/** Columns that a message about their reading names. It counts the others. */
+export const namedColumnsMax = 12;

@@ -11,6 +11,7 @@ import {
 } from "../../formats/cells/given_types.ts";
 import type { Habit, Reading } from "../../formats/cells/readings.ts";
 import { typedColumnsMax, unaskedSampleBytes } from "../../formats/limits.ts";
+import { namedColumnsMax } from "./limits.ts";
 
 type Place = { readonly [name: string]: string };
 type Readings = ReadonlyMap<string, Reading>;
@@ -50,7 +51,8 @@ export class ReadingLog {
 
   /** For columns that follow their readings. */
   followed(readings: Readings, place: Place): void {
-    const assumed = this.#assumed(readings);
+    const open = readings.entries().filter(([, each]) => !isEvident(each));
+    const assumed = this.#assumed(new Map(open));
     if (assumed) this.#log.info(`Assumed that ${assumed}`, place);
     this.#noteRemarks(readings, place);
     this.#warnOfDoubts(readings, "stays text", place);
@@ -150,8 +152,16 @@ export class ReadingLog {
   }
 }
 
+/** True for times that nobody could read in another way, such as `2024/01/31` or `Feb 3 2024`. */
+function isEvident({ assumed }: Reading): boolean {
+  const { format, utc, nulls } = assumed ?? {};
+  return !!format && /^%[YHI]|%[bB]/.test(format) && !utc && !nulls;
+}
+
 function subject([first, ...others]: string[], noun = "Column"): string {
-  const like = others.map(quote).join(", ");
+  const named = others.slice(0, namedColumnsMax - 1);
+  const rest = others.length - named.length;
+  const like = named.map(quote).join(", ") + (rest ? ` and ${rest} more` : "");
   return `${noun} ${quote(first)}${like && `, like ${like},`}`;
 }
 

@@ -1,11 +1,6 @@
 /** What the option `types` says about the columns of an input. */
-import {
-  type DataType,
-  decimalType,
-  isInteger,
-} from "../../table/data_type.ts";
+import { type DataType, decimalType } from "../../table/data_type.ts";
 import { inferredDigitsMax } from "../../table/limits.ts";
-import { nameOfType } from "../../table/postgres_types.ts";
 
 export interface ColumnRule extends Spelling {
   /** Undefined for `infer` and `auto`. */
@@ -60,16 +55,4 @@ export function givenType(name: string): DataType | undefined {
   return precision! <= inferredDigitsMax && scale! <= precision!
     ? decimalType(precision!, scale!)
     : named.get(name);
-}
-
-/** The name of the nearest type in the option. Undefined if it has none, as for bytes. */
-export function givenName(type: DataType): string | undefined {
-  if (type.kind === "decimal") {
-    const name = `decimal(${type.digits + type.scale},${type.scale})`;
-    return givenType(name) ? name : "decimal";
-  }
-  if (isInteger(type)) return "integer";
-  return named.entries().find(([, each]) =>
-    nameOfType(each) === nameOfType(type)
-  )?.[0];
 }

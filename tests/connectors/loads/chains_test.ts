@@ -25,6 +25,8 @@ const chains = Number(Deno.args[0] ?? 3),
   firstSeed = (testSeed - 1) * chains + 1;
 const files = ["csv", "jsonl", "parquet"] as const;
 const stations = [...engines, ...files, "bucket"] as const;
+/** A run does not say that CSV and JSON lack these types. */
+const lostInText = /^c_(money|wide|moment|clock|doc|bytes)_$/;
 const addresses = {
   postgres: '"$PG_URL"',
   mysql: '"$MYSQL_URL"',
@@ -135,6 +137,8 @@ async function followChain(
     if (first === last) continue;
     changed++;
     if (said.includes(column.name)) continue;
+    const hasText = places.some(({ to }) => /\.(csv|jsonl)$/.test(to));
+    if (hasText && lostInText.test(column.name)) continue;
     silent.push(
       `seed ${seed}, ${home} via ${
         places.slice(1, -1).map(({ to }) => to)

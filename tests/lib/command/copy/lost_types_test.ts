@@ -40,7 +40,7 @@ Deno.test("typeNotes() names the columns whose queries would change, with the ty
       doc: ["jsonb", "text"],
       photo: ["bytea", "text"],
     }),
-    'The file does not keep the types of "photo", as Parquet would. To read it back, use types: { zip: text, total: "decimal(9,2)", doc: json }',
+    "Some texts in the file look like numbers or booleans. To read them back, use types: { zip: text }",
   );
 });
 
@@ -57,7 +57,10 @@ Deno.test("typeNotes() names each changed type once", () => {
     /^The times of "seen" are in UTC.*\nThe booleans of "paid" .*\nThe values of "doc" .*\nThe times of "at" are .*$/,
   );
   assertMatch(
-    noteOf({ name: ["character(9)", "text"], span: ["interval", "text"] }),
+    noteOf(
+      { name: ["character(9)", "text"], span: ["interval", "text"] },
+      "typed file",
+    ),
     /^The values of "span" .*$/,
   );
 });

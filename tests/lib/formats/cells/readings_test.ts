@@ -58,7 +58,9 @@ Deno.test("auto reads a column that has one reading, and says what it has assume
     assertEquals([values, warnings], [expected, []], cells);
     assertMatch(
       notes.join(),
-      /^Assumed that column "c"(, like "d",)? has /,
+      /Feb|^\d:05/.test(cells!)
+        ? /^$/
+        : /^Assumed that column "c"(, like "d",)? has /,
       cells,
     );
     // Without the option, the cells stay, and the warning offers it.
@@ -267,7 +269,7 @@ Deno.test("auto judges the values of JSON, in its sample and after it", async ()
     ["true", '"-"', "null", "note"],
     ['"2024-01-31"', '""', "null", "note"],
     ['"31/01/2024"', '"01/02/2024"', '"2024-02-01"', "note"],
-    ["null", '"Jan 3, 2024"', '"2024-01-03"', "note"],
+    ["null", '"Jan 3, 2024"', '"2024-01-03"', ""],
     ['"1565"', '"1,570"', '"1,570"', "note"],
     ["9.9", '"55.9"', '"55.9"', "warning"],
     ["9.9", '"pending"', '"pending"', "warning"],
