@@ -1,7 +1,8 @@
 /**
- * Goal: a pipeline gives the results that it gave with the last release, unless the list of changes says otherwise.
- * Method: both versions run the same cases, and the targets are read after each run. The argument `long` also runs
- * the fourth release, to show that the comparison finds what the fifth has changed.
+ * Goal: a pipeline gives the results that it gave with the last release, unless those were wrong.
+ * Method: both versions run the same cases, and the targets are read after each run. Then the sources migrate, and each
+ * command runs again. The argument `long` also gives the first night to the fourth release,
+ * to show that the comparison finds what the fifth has changed.
  */
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
@@ -27,20 +28,25 @@ import {
   type Results,
 } from "./results/differences.ts";
 import { resultsOf } from "./results/results.ts";
+import { bothNights, firstNight } from "./results/steps.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const manual = Deno.readTextFileSync(`${root}docs/reference/changes.md`);
 const missing = postgresMissing ?? await releaseMissing(lastRelease);
 
 /** The results of the releases in the cases of a level, and last those of this version. */
-async function run(level: number, ...releases: string[]): Promise<Results[]> {
+async function run(
+  level: number,
+  stepsOf: typeof firstNight,
+  ...releases: string[]
+): Promise<Results[]> {
   await using server = await PostgresServer.start();
-  const known = cases.filter(({ since = 4 }) => since <= level);
+  const known = cases.filter(({ since = 4 }) => since <= level).map(stepsOf);
   const homes = [...await Promise.all(releases.map(packageOf)), root];
   return await Promise.all(homes.map((home) => resultsOf(home, known, server)));
 }
 
-function assertNoted(release: string, old: Results, own: Results): void {
+function assertCorrected(release: string, old: Results, own: Results): void {
   const faults = faultsOf(
     old,
     own,
@@ -51,16 +57,16 @@ function assertNoted(release: string, old: Results, own: Results): void {
     faults.length === 0,
     `${
       faults.join("\n")
-    }\nMend the change, or write a note in docs/reference/changes.md and name it in tests/releases/results/allowed.ts`,
+    }\nMend the change. Only if the old result was wrong, say why in tests/releases/results/allowed.ts, and write a note in docs/reference/changes.md`,
   );
 }
 
 testOrSkip(
   missing,
-  `each result that differs from ${lastRelease} has a note`,
+  `each result that differs from ${lastRelease} corrects a wrong one`,
   async () => {
-    const [old, own] = await run(lastLevel, lastRelease);
-    assertNoted(lastRelease, old!, own!);
+    const [old, own] = await run(lastLevel, bothNights, lastRelease);
+    assertCorrected(lastRelease, old!, own!);
   },
 );
 
@@ -69,7 +75,12 @@ if (Deno.args.includes("long")) {
     missing,
     `the comparison finds what ${fifthRelease} has changed`,
     async () => {
-      const [fourth, fifth, own] = await run(4, fourthRelease, fifthRelease);
+      const [fourth, fifth, own] = await run(
+        4,
+        firstNight,
+        fourthRelease,
+        fifthRelease,
+      );
       assertEquals(
         new Set(
           differing(fourth!, fifth!).map((name) => name.replace(/ \d+:.*/, "")),
@@ -83,13 +94,13 @@ if (Deno.args.includes("long")) {
           "register",
         ]),
       );
-      assertNoted(fourthRelease, fourth!, own!);
-      assertNoted(fifthRelease, fifth!, own!);
+      assertCorrected(fourthRelease, fourth!, own!);
+      assertCorrected(fifthRelease, fifth!, own!);
     },
   );
 }
 
-Deno.test("an allowance needs its difference, its new result and its note", () => {
+Deno.test("an allowance needs its difference, its new result, its reason and its note", () => {
   const old = new Map([["a", "1"], ["b", "1"]]), own = new Map([["a", "2"]]);
   const notes =
     "\n## After 2 (new)\nNow it\nis 2.\n## After 1 (old)\nOther words";
@@ -97,16 +108,22 @@ Deno.test("an allowance needs its difference, its new result and its note", () =
     faultsOf(old, own, [{
       release: "new",
       note: "it is 2",
+      wasWrong: "The source has 2.",
       now: { a: "2", b: null },
       ...change,
     }], notes)
       .map((fault) => fault.split("\n")[0]);
   assertEquals(faults({}), []);
   assertEquals(faults({ now: { a: "3", c: "1" } }), [
-    'No note allows "a": "2"',
-    'No note allows "b": null',
+    'No reason allows "a": "2"',
+    'No reason allows "b": null',
     '"c" is allowed to differ, but does not',
   ]);
+  for (const wasWrong of [" ", "it is 2"]) {
+    assertEquals(faults({ wasWrong }), [
+      '"it is 2" needs the reason why the old result was wrong',
+    ]);
+  }
   assertEquals(faults({ note: "Other words" }), [
     'The section on new lacks "Other words"',
   ]);

@@ -1,13 +1,30 @@
-/** The results that differ from those of a release on purpose, each with its note in docs/reference/changes.md. */
+/** The wrong results of a release that were corrected, each with its reason and its note in docs/reference/changes.md. */
 import {
   fifthRelease,
   fourthRelease,
+  sixthRelease,
 } from "../../fixtures/releases/released_source.ts";
 import type { Allowance } from "./differences.ts";
 
 export const allowed: readonly Allowance[] = [{
+  release: sixthRelease,
+  note: "values arrive as they are",
+  wasWrong:
+    "A backup lost texts and respelled dates that its target could hold.",
+  now: {
+    "backup of sqlite 1: sqlite settings types": "name TEXT key, value ",
+    "backup of sqlite 1: sqlite settings":
+      "'port',8080\n'proxy','none'\n'retries',3",
+    "backup of sqlite 1 again: sqlite settings types":
+      "name TEXT key, value , since TEXT",
+    "backup of sqlite 1 again: sqlite settings":
+      "'port',8080,NULL\n'proxy','none',NULL\n'retries',3,NULL\n'separator','-','31/01/2026'",
+  },
+}, {
   release: fifthRelease,
   note: "Under `replace`, a column [keeps its type]",
+  wasWrong:
+    "A night with only whole prices made the column an integer, so the users' divisions lost their fractions.",
   now: {
     "prices 2: postgres prices types": null,
     "prices 2: sqlite prices types": null,
@@ -16,22 +33,29 @@ export const allowed: readonly Allowance[] = [{
 }, {
   release: fifthRelease,
   note: "A zip's `license.txt` is read",
+  wasWrong:
+    "The only member with data was skipped for its name, so its rows were lost.",
   now: { "register 1: out/rows.jsonl": '{"no":"17","holder":"Ann Lee"}\n' },
 }, {
   release: fourthRelease,
   note: "CSV output keeps the digits",
+  wasWrong: "Nested numbers lost digits that the source had: 2.50 became 2.5.",
   now: {
     "digits 1: out/n.csv": "n,cost.net,all\n1.50,2.50,[1.10]\n1e400,1e3,[]\n",
   },
 }, {
   release: fourthRelease,
   note: "CSV output has no `'` before a signed amount",
+  wasWrong:
+    "An amount got an apostrophe that the source did not have, although it is no formula.",
   now: {
     "refunds 1: out/refunds.csv": "amount\n-$5.50\n-5\n'=1+1\n'+49 30 1234\n",
   },
 }, {
   release: fourthRelease,
   note: "A stray comma can shift such a row",
+  wasWrong:
+    "A header may leave its last column without a name, but each row with a value there was refused.",
   now: {
     "stray comma 1: exit code": "0",
     "stray comma 1: dead letters": null,
@@ -41,6 +65,8 @@ export const allowed: readonly Allowance[] = [{
 }, {
   release: fourthRelease,
   note: "years below a merged name are a part of the header",
+  wasWrong:
+    "The second line of the header arrived as a row, so a sum of the sales included the years.",
   now: {
     "merged years 1: out/rows.jsonl":
       '{"Region":"North","Sales 2024":10,"Sales 2025":20}\n',

@@ -2,10 +2,13 @@
 import { gzipSync } from "node:zlib";
 import { rowsXml, workbookOf, zipOf } from "../../fixtures/formats/zips.ts";
 
-/** The files to write, by their paths, and the words of `conveyor`, by default `once p.yaml`. */
-type Run = { readonly command?: string } & Record<string, string | Uint8Array>;
+/** The files to write, by their paths. `$PG_URL` and a `.db` file get statements instead. */
+export type Sources = Record<string, string | Uint8Array>;
 
-/** Its runs share a folder and a database. Files and SQLite are compared below `out/`. */
+/** The sources, and the words of `conveyor`, by default `once p.yaml`. */
+type Run = { readonly command?: string } & Sources;
+
+/** Its runs share a folder and a database. Files and SQLite are compared below `out/`. migrations.ts needs its name. */
 export interface Case {
   readonly name: string;
   /** The command level of the first release that can run it. @default 4 */
@@ -44,6 +47,9 @@ const events =
 {"id":2,"user":{"id":8,"name":null},"tags":[],"score":2,"extra":true}
 {"id":3,"user":
 `;
+const items = `create schema app;
+  create table app.items (id int primary key, code text not null, price numeric(5, 2));
+  insert into app.items values (1, 'a', 1.5)`;
 const nightly = "once p.yaml --data-dir state";
 
 export const cases: readonly Case[] = [{
@@ -236,4 +242,26 @@ edges:
       command: "copy $PG_URL out/users.csv --table users --replace",
     },
   ],
+}, {
+  name: "backup of sqlite",
+  since: 5,
+  runs: [{
+    "app.db": `create table settings (name text primary key, value);
+      insert into settings values ('port', 8080), ('retries', 3), ('proxy', 'none')`,
+    command: "copy app.db out/app.db --tables * --replace",
+  }],
+}, {
+  name: "dropped column",
+  since: 5,
+  runs: [{
+    $PG_URL: items,
+    command: "copy $PG_URL $PG_URL --table app.items --into items --replace",
+  }],
+}, {
+  name: "more decimals",
+  since: 5,
+  runs: [{
+    $PG_URL: items,
+    command: "copy $PG_URL $PG_URL --table app.items --into items --key id",
+  }],
 }];

@@ -1,4 +1,4 @@
-/** Compares the results of two versions, and ties each difference to a note in the list of changes. */
+/** Compares the results of two versions. A difference needs the reason why the old result was wrong, and a note for users. */
 
 /** What each run has changed, under names such as "prices 2: postgres prices types". */
 export type Results = ReadonlyMap<string, string>;
@@ -8,6 +8,8 @@ export interface Allowance {
   readonly release: string;
   /** Words of the note. */
   readonly note: string;
+  /** What the old result has lost, changed or refused. If it was right too, keep it, and add an option. */
+  readonly wasWrong: string;
   /** The new results. Null if the run no longer changes that target. */
   readonly now: Readonly<Record<string, string | null>>;
 }
@@ -17,7 +19,7 @@ export function differing(old: Results, own: Results): string[] {
     .filter((name) => old.get(name) !== own.get(name));
 }
 
-/** Names each difference without an allowance, each allowance without its difference, and each missing note. */
+/** Names each difference without an allowance, each allowance without its difference, and each missing reason or note. */
 export function faultsOf(
   old: Results,
   own: Results,
@@ -30,12 +32,16 @@ export function faultsOf(
   return [
     ...names.filter((name) => wanted.get(name) !== (own.get(name) ?? null))
       .map((name) =>
-        `No note allows "${name}": ${show(own.get(name))}\n  It was ${
+        `No reason allows "${name}": ${show(own.get(name))}\n  It was ${
           show(old.get(name))
         }`
       ),
     ...wanted.keys().filter((name) => !names.includes(name))
       .map((name) => `"${name}" is allowed to differ, but does not`),
+    ...allowed.filter(({ wasWrong, note }) => note.includes(wasWrong.trim()))
+      .map(({ note }) =>
+        `"${note}" needs the reason why the old result was wrong`
+      ),
     ...allowed.filter(({ release, note }) =>
       !sectionOf(manual, release).includes(note)
     )

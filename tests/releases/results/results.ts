@@ -1,6 +1,7 @@
 /** Runs the cases with one version. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import type { PostgresServer } from "../../connectors/servers/postgres.ts";
@@ -13,13 +14,14 @@ import {
   postgresTables,
   type Readings,
 } from "./arrivals.ts";
-import type { Case } from "./cases.ts";
+import type { Sources } from "./cases.ts";
 import { differing, type Results } from "./differences.ts";
+import type { Step } from "./steps.ts";
 
 /** `home` is the folder of the version. Throws if a run could not start, because it would compare nothing. */
 export async function resultsOf(
   home: string,
-  cases: readonly Case[],
+  cases: readonly (readonly Step[])[],
   server: PostgresServer,
 ): Promise<Results> {
   const database = `d${crypto.randomUUID().slice(0, 8)}`;
@@ -31,17 +33,12 @@ export async function resultsOf(
     home,
     server.url.replace(/postgres$/, database),
   );
-  for (const { name, runs } of cases) {
+  for (const steps of cases) {
     await inFolder(async (cwd) => {
       mkdirSync(`${cwd}/out`);
       let before: Results = new Map();
-      for (
-        const [at, { command = "once p.yaml", ...files }] of runs.entries()
-      ) {
-        for (const [path, content] of Object.entries(files)) {
-          mkdirSync(dirname(`${cwd}/${path}`), { recursive: true });
-          writeFileSync(`${cwd}/${path}`, content!);
-        }
+      for (const { label, command, sources } of steps) {
+        await write(sources, cwd, sql);
         const ended = [
           ...await conveyor.run(cwd, command),
           ...deadLettersIn(cwd),
@@ -54,16 +51,32 @@ export async function resultsOf(
           [it, targets.get(it) ?? "(gone)"] as const
         );
         for (const [target, text] of [...ended, ...changed]) {
-          results.set(`${name} ${at + 1}: ${target}`, text);
+          results.set(`${label}: ${target}`, text);
         }
         before = targets;
       }
     });
     await sql.unsafe(
-      "set client_min_messages = warning; drop schema public cascade; create schema public",
+      "set client_min_messages = warning; drop schema if exists public, app cascade; create schema public",
     );
   }
   return results;
+}
+
+async function write(
+  sources: Sources,
+  cwd: string,
+  sql: PostgresServer["sql"],
+): Promise<void> {
+  for (const [name, content] of Object.entries(sources)) {
+    const path = `${cwd}/${name}`;
+    mkdirSync(dirname(path), { recursive: true });
+    if (name === "$PG_URL") await sql.unsafe(`${content}`);
+    else if (name.endsWith(".db")) {
+      using database = new DatabaseSync(path);
+      database.exec(`${content}`);
+    } else writeFileSync(path, content);
+  }
 }
 
 /** The process of commands.ts. */
@@ -97,7 +110,7 @@ class Commands implements AsyncDisposable {
 
   /** The words have no spaces. `$PG_URL` is the database. */
   async run(cwd: string, command: string): Promise<Readings> {
-    const words = command.replace("$PG_URL", this.url).split(" ");
+    const words = command.replaceAll("$PG_URL", this.url).split(" ");
     await this.#input.write(
       new TextEncoder().encode(`${JSON.stringify([cwd, ...words])}\n`),
     );

@@ -1,0 +1,35 @@
+/** The order of a case's commands: its runs, a migration of its source, and each command again. */
+import { assert } from "@std/assert";
+import type { Case, Sources } from "./cases.ts";
+import { migrations } from "./migrations.ts";
+
+export interface Step {
+  /** Such as "prices 1", or "prices 1 again". */
+  readonly label: string;
+  readonly command: string;
+  readonly sources: Sources;
+}
+
+export function firstNight({ name, runs }: Case): Step[] {
+  return runs.map(({ command = "once p.yaml", ...sources }, at) => (
+    { label: `${name} ${at + 1}`, command, sources }
+  ));
+}
+
+/** Runs with the same words and the same pipeline are one command. */
+export function bothNights(given: Case): Step[] {
+  const migration = migrations[given.name];
+  assert(migration, `The case "${given.name}" needs an entry in migrations.ts`);
+  const first = firstNight(given);
+  const second = new Map<string, Step>();
+  let pipeline: Sources[string] = "";
+  for (const { label, command, sources } of first) {
+    pipeline = sources["p.yaml"] ?? pipeline;
+    second.getOrInsert(`${command} ${pipeline}`, {
+      label: `${label} again`,
+      command,
+      sources: { ...second.size === 0 && migration, "p.yaml": pipeline },
+    });
+  }
+  return [...first, ...second.values()];
+}
