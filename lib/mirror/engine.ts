@@ -200,6 +200,9 @@ export class MirrorEngine {
       }
       const step = op === "truncate" ? writer.truncate() : writer.add(op);
       if (step) await step;
+      if (writer.reader.lacksInput) {
+        this.session.warnOfFields(table, writer.reader);
+      }
       if (
         wanted && changes.index === count - 1 &&
         changes.position === wanted.position &&

@@ -2,8 +2,10 @@
 import { Pulse } from "../connector/connection/pulse.ts";
 import type { StageContext } from "../connector/contract.ts";
 import type { SourceTable } from "../data/table_change.ts";
+import type { RowReader } from "./changes/rows.ts";
 import { History } from "./history.ts";
 import type { MirrorOptions } from "./options.ts";
+import { fullIdentityAdvice, tableLabel } from "./stops.ts";
 import { TargetLead } from "./target_lead.ts";
 import { Waits } from "./waits.ts";
 
@@ -19,6 +21,8 @@ export class MirrorSession {
   inTurnUntilMs = 0;
   /** One step can contain another. */
   #longSteps = 0;
+  /** The tables that `warnOfFields` has named. */
+  readonly #warned = new Set<string>();
 
   constructor(
     { replace_rows }: MirrorOptions,
@@ -34,6 +38,19 @@ export class MirrorSession {
   /** Asks the source for all rows of the table. Resolves when the request is durable. */
   async requestCopy({ id, schema, name }: SourceTable): Promise<void> {
     await this.stage.feed?.recopy({ tables: [], table: { id, schema, name } });
+  }
+
+  /** Only the author of a function knows which values a field depends on. Warns once for each table. */
+  warnOfFields(table: SourceTable, { names, firstField }: RowReader): void {
+    const label = tableLabel(table);
+    if (this.#warned.has(label)) return;
+    this.#warned.add(label);
+    const fields = names.slice(firstField).join(", ");
+    this.stage.log.warn(
+      `An update of table ${label} omits an unchanged large value, so no function could use it for: ${fields}. ` +
+        "A field that the function has not set keeps its old value, and a field that it has set is written. " +
+        `To give functions whole rows, run ${fullIdentityAdvice(table)}`,
+    );
   }
 
   /**

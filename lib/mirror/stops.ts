@@ -70,6 +70,13 @@ export function recopyCommand(pipelineId: string, table: TableName): string {
   }`;
 }
 
+/** Follows the word "run". After that statement, the updates of a PostgreSQL table omit no value. */
+export function fullIdentityAdvice({ schema, name }: TableName): string {
+  const sqlName = [schema, name].map((it) => `"${it.replaceAll('"', '""')}"`)
+    .join(".");
+  return `at the source, also for each partition: alter table ${sqlName} replica identity full`;
+}
+
 export function tableLabel({ schema, name }: TableName): string {
   return JSON.stringify(`${schema}.${name}`);
 }

@@ -96,3 +96,6 @@ export const kafkaThrottleWarningMs = 1_000;
 export const kafkaEpochEndsMax = 20_000;
 /** Age of a topic's `cleanup.policy` as a sink knows it. Then the next write asks again. */
 export const kafkaPolicyAgeMs = 600_000;
+
+/** The names of a topic's computed fields that a mirror remembers. Further fields are written, but not remembered. */
+export const kafkaMirrorFieldsBytesMax = 16 * 1024;

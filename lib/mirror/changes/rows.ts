@@ -17,7 +17,7 @@ import { typeNamed } from "../../table/postgres_types.ts";
  */
 export type Cells = Int32Array;
 export const sqlNull = 0;
-/** An update did not change this large value, and left it out. */
+/** An update has left out this large value, which it did not change, or a field that may be computed from one. */
 export const omitted = -1;
 
 export type RowOperation = "insert" | "update" | "delete";
@@ -53,6 +53,8 @@ export class RowReader {
   /** True if `before` has the old row of an update, or a part of it. */
   hasBefore = false;
   hasOmitted = false;
+  /** True if a function adds fields to this table, and has got the update without a large value. */
+  lacksInput = false;
   hasNewKey = false;
   /** A field of the new row that is no column. A function has added it. */
   unknownField: string | undefined;
@@ -61,9 +63,11 @@ export class RowReader {
   /** The start of a payload up to its new row, which was its last member. Most payloads of an operation start alike. */
   readonly #heads: { [op in "insert" | "update"]?: DataView } = {};
 
+  /** The columns from `firstField` on are fields that a function adds. */
   constructor(
     batch: BatchView,
     { columns, key }: Pick<SourceTable, "columns" | "key">,
+    readonly firstField: number = columns.length,
   ) {
     this.#batch = batch;
     this.names = columns.map(([name]) => name);
@@ -79,6 +83,7 @@ export class RowReader {
     const { payloads } = this.#batch, { insert, update } = this.#heads;
     const start = payloads.starts[i]!, end = payloads.ends[i]!;
     this.hasBefore = this.hasOmitted = this.hasNewKey = false;
+    this.lacksInput = false;
     this.unknownField = undefined;
     if (insert && this.#readAfter(insert, start, end)) return "insert";
     if (update && this.#readAfter(update, start, end)) return "update";
@@ -132,11 +137,9 @@ export class RowReader {
     if (!this.#readMember(afterAt, after)) {
       throw new MalformedChange('its "after" must be an object');
     }
-    for (const n of this.#columnsAt(unchangedAt)) {
-      if (after[2 * n + 1] !== 0) continue;
-      after[2 * n] = omitted;
-      this.hasOmitted = true;
-    }
+    const unchanged = this.#columnsAt(unchangedAt);
+    for (const n of unchanged) this.#omitIfMissing(n);
+    if (unchanged.length > 0) this.#keepFields();
     for (const n of this.#columnsAt(nullsAt)) {
       const nullEnd = after[2 * n + 1]!;
       if (after[2 * n] !== sqlNull || nullEnd === 0) continue;
@@ -157,6 +160,20 @@ export class RowReader {
       );
     }
     return op;
+  }
+
+  /** A function cannot compute a field from a value that it has not got, so a missing field is not NULL. */
+  #keepFields(): void {
+    for (let n = this.firstField; n < this.names.length; n++) {
+      this.#omitIfMissing(n);
+      this.lacksInput = true;
+    }
+  }
+
+  #omitIfMissing(n: number): void {
+    if (this.after[2 * n + 1] !== 0) return;
+    this.after[2 * n] = omitted;
+    this.hasOmitted = true;
   }
 
   #readMember(at: number, cells: Cells): boolean {

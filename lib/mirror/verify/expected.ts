@@ -31,7 +31,7 @@ export class ExpectedRows {
       if (reader.unknownField === undefined) continue;
       // All rows are read again, with one more column.
       table = withFields(table, [reader.unknownField]);
-      reader = new RowReader(batch, table);
+      reader = new RowReader(batch, table, reader.firstField);
       cells = new Int32Array(2 * batch.count * table.columns.length);
       i = -1;
     }

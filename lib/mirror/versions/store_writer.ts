@@ -26,7 +26,7 @@ export class StoreWriter implements TableWriter {
     this.#target = target;
     this.#copy = copy;
     this.#changes = changes;
-    this.reader = new RowReader(changes.batch, copy.source);
+    this.reader = this.#newReader();
   }
 
   add(op: RowOperation): undefined {
@@ -69,7 +69,7 @@ export class StoreWriter implements TableWriter {
   async addField(name: string): Promise<void> {
     await this.flush();
     await this.#copy.addField(this.#changes.table, name);
-    this.reader = new RowReader(this.#changes.batch, this.#copy.source);
+    this.reader = this.#newReader();
   }
 
   async flush(): Promise<void> {
@@ -95,6 +95,11 @@ export class StoreWriter implements TableWriter {
       }
       at += count;
     }
+  }
+
+  #newReader(): RowReader {
+    const { batch, table } = this.#changes;
+    return new RowReader(batch, this.#copy.source, table.columns.length);
   }
 
   async #write(rows: readonly NewRow[]): Promise<void> {

@@ -32,6 +32,7 @@ import { createEveryType, insertEveryValue } from "./all_types.ts";
 import { compacted, messagesOf } from "./kafka.ts";
 import { topicSituations } from "./kafka_topics.ts";
 import { compact, ids, type Situations, Trial } from "./kafka_trial.ts";
+import { Memory } from "./memory.ts";
 
 const situations: Situations = {
   "creates a compacted topic, with tombstones for deletes and old keys": async (
@@ -262,6 +263,22 @@ const situations: Situations = {
       assertStringIncludes(trial.stage.logged[0]!, "replica identity full");
     }
   },
+
+  "keeps a computed field, but no unknown column, if an update omits a value":
+    async (server) => {
+      const trial = new Trial(server, "computed");
+      const { changes } = trial;
+      Object.assign(trial.stage, { memory: new Memory() });
+      await trial.write([
+        ...changes.start(),
+        changes.copied({ id: 2, email: "secret", big: "" }),
+        changes.copied({ id: 1, email: "secret", big: "a b", words: 2 }),
+      ]);
+      const columns = changes.table.columns.filter(([it]) => it !== "email");
+      changes.table = { ...changes.table, columns };
+      await trial.write([changes.move(1, 3), changes.move(2, 4)]);
+      assertEquals(await trial.rows(), [[3, "a b", 2], [4, "", null]]);
+    },
 
   ...topicSituations,
 

@@ -66,6 +66,20 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
     }
   });
 
+  await t.step(
+    "keeps a computed field if an update omits a value",
+    async () => {
+      const c = new Changes("computed");
+      await using sink = await open("computed");
+      await sink.write([
+        ...c.start(),
+        ...[1, 2].map((id) => c.put({ id, big: "a b", words: 2 })),
+      ]);
+      await sink.write([c.move(1, 3), c.put({ id: 2, big: null })]);
+      assertEquals(await rows("computed", ["id", "words"]), ["2,", "3,2"]);
+    },
+  );
+
   await t.step("decimals compare, and widen without a loss", async () => {
     const c = new Changes("prices");
     const columns = [["id", "numeric(20,2)"], ["n", "numeric"]] as const;

@@ -65,8 +65,9 @@ export class TableMessages {
     batch: BatchView,
     table: SourceTable,
     { envelope, pipelineId, topic, avro }: MessageSettings,
+    firstField?: number,
   ) {
-    const { key } = this.reader = new RowReader(batch, table);
+    const { key } = this.reader = new RowReader(batch, table, firstField);
     this.#batch = batch;
     this.#table = table;
     this.#labels = table.columns.map(([name]) =>
@@ -169,16 +170,19 @@ export class TableMessages {
     return this.#valueHead.byteLength > 0 ? out.text("}") : out;
   }
 
-  /** Undefined unless the message has each value that the last change omits. */
+  /** Undefined unless the message has each column that the last change omits. It may lack a field. */
   storedRow({ value, exact }: StoredMessage): StoredRow | undefined {
     const payload = value && this.#payloadOf(value);
     const row = payload && this.#debezium
       ? membersOf(payload)?.get("after")
       : payload;
-    const values = row && membersOf(row), { names, after } = this.reader;
+    const values = row && membersOf(row),
+      { names, after, firstField } = this.reader;
     if (
       !values ||
-      names.some((name, n) => after[2 * n] === omitted && !values.has(name))
+      names.some((name, n) =>
+        n < firstField && after[2 * n] === omitted && !values.has(name)
+      )
     ) return undefined;
     return {
       values,
@@ -201,7 +205,7 @@ export class TableMessages {
       append(out.byte(n === 0 ? 0x7b : 0x2c), labels[n]!);
       if (start === sqlNull) out.text("null");
       else if (start === omitted) {
-        out.raw(stored!.values.get(names[n]!)!);
+        out.raw(stored!.values.get(names[n]!) ?? nullJson);
         const exact = stored!.exact.get(names[n]!);
         if (exact !== undefined) this.inexact.set(names[n]!, exact);
       } else if (this.#converts) {

@@ -116,6 +116,7 @@ export class TableWrite implements TableWriter {
   async addField(name: string): Promise<void> {
     const { sweeps } = this.#target;
     if (sweeps.has(this.#topic.name)) await sweeps.run();
+    await this.#target.fields.add(this.#topic.name, name);
     this.#table = withFields(this.#table, [name]);
     this.#messages = this.#newMessages();
     this.#encoders = undefined;
@@ -210,7 +211,13 @@ export class TableWrite implements TableWriter {
   #newMessages(): TableMessages {
     const { options: { envelope }, stage: { pipelineId }, avro } = this.#target;
     const settings = { envelope, avro, pipelineId, topic: this.#topic.name };
-    return new TableMessages(this.#changes.batch, this.#table, settings);
+    const { batch, table } = this.#changes;
+    return new TableMessages(
+      batch,
+      this.#table,
+      settings,
+      table.columns.length,
+    );
   }
 
   #put(op: DebeziumOp, stored?: StoredRow): void {
@@ -255,12 +262,25 @@ export class TableWrite implements TableWriter {
         ? { ...message, value: await avro.decoded(message.value) }
         : message;
       const stored = isEarlier ? messages.storedRow(json!) : undefined;
-      if (stored) this.#put(hasNewKey ? "c" : "u", stored);
+      if (stored) {
+        await this.#takeFields(stored);
+        this.#put(hasNewKey ? "c" : "u", stored);
+      }
     }
     if (!hasNewKey) return;
     // The old key has the only copy of these values, until the new key is stored.
     await this.#target.producer.flush();
     this.#delete(before);
+  }
+
+  /** The earlier message can have fields that no record of this batch has had. */
+  async #takeFields({ values }: StoredRow): Promise<void> {
+    const fields = (await this.#target.fields.of(this.#topic.name))
+      .filter((name) => values.has(name) && !this.reader.names.includes(name));
+    if (fields.length === 0) return;
+    for (const name of fields) await this.addField(name);
+    if (this.#target.avro) await this.#register();
+    this.#changes.operation(this.reader);
   }
 
   async #lastMessage(row: Cells): Promise<StoredMessage | undefined> {

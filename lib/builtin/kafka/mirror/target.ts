@@ -43,6 +43,7 @@ import {
   FencedProducer,
   RefusedMessage,
 } from "./fenced_producer.ts";
+import { FunctionFields } from "./function_fields.ts";
 import { outdatesMessages } from "./migration.ts";
 import { MirrorClient } from "./mirror_client.ts";
 import { checksumOf } from "./stamp.ts";
@@ -76,6 +77,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
   readonly options: SinkOptions;
   readonly stage: StageName;
   readonly client: MirrorClient;
+  readonly fields: FunctionFields;
   /** Set during a write. It counts its messages for the partitions of `topics`. */
   producer!: FencedProducer;
   readonly topics: Map<string, MirrorTopic> = new Map();
@@ -93,6 +95,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
     this.serverName = `Kafka at ${options.brokers.join(", ")}`;
     this.options = withTemplate(options);
     this.stage = session.stage;
+    this.fields = new FunctionFields(session.stage.memory);
     this.client = new MirrorClient(this.options);
   }
 
@@ -154,6 +157,7 @@ export class KafkaTarget implements MirrorTarget, Mirror {
     const { options } = this, nowMs = systemClock.monotonicMs();
     if (nowMs >= this.#renewalMs) {
       this.topics.clear();
+      this.fields.forget();
       this.#renewalMs = nowMs + kafkaMirrorProducerAgeMs;
       this.producer = await FencedProducer.start(this);
     }

@@ -3,7 +3,11 @@ import { systemClock } from "../../../base/clock.ts";
 import { quote } from "../../../base/errors.ts";
 import { pause } from "../../../base/pause.ts";
 import { targetName } from "../../../mirror/options.ts";
-import { mirrorStop, tableLabel } from "../../../mirror/stops.ts";
+import {
+  fullIdentityAdvice,
+  mirrorStop,
+  tableLabel,
+} from "../../../mirror/stops.ts";
 import type { StageName, TableName } from "../../../connector/contract.ts";
 import { wordsOf } from "../broker_errors.ts";
 import type { SinkOptions } from "../definition.ts";
@@ -158,11 +162,8 @@ export async function requestTopic(
 }
 
 export function fullIdentity(table: TableName): string {
-  const sqlName = [table.schema, table.name].map((name) =>
-    `"${name.replaceAll('"', '""')}"`
-  ).join(".");
   return `Updates of table ${
     tableLabel(table)
   } can omit large values. The mirror then reads them from the topic, which is slow. ` +
-    `Run at the source, also for each partition: alter table ${sqlName} replica identity full`;
+    `Run ${fullIdentityAdvice(table)}`;
 }

@@ -127,7 +127,8 @@ class CheckedReader extends RowReader {
     readonly conversions: TablePair["conversions"],
     readonly refuse: Refuse,
   ) {
-    super(batch, { ...table, columns: [...table.columns, ...fields] });
+    const columns = [...table.columns, ...fields];
+    super(batch, { ...table, columns }, table.columns.length);
     this.#checked = conversions.flatMap((it, n) => it ? n : []);
   }
 

@@ -114,17 +114,26 @@ async function compare(
   const all = [...rows.isAbsent.keys()], { names, isJson } = rows.reader;
   const arrays: Uint8Array[] = [];
   const texts: string[] = [], keys: string[] = [];
+  const select = (n: number, isJson: boolean): void => {
+    const out = new ByteWriter();
+    writeArray(out, batch, rows, all, n, isJson);
+    texts.push(`unnest($${arrays.push(out.written)}::text[]) as c${n}`);
+  };
   const checks = rows.table.columns.map((source, n) => {
     // A function's field keeps its name.
     const column = columnOf(target, usableName(source[0], options)) ??
       columnOf(target, source[0]);
     if (!column) return `${n}`;
+    const own = identifier(column.name);
+    if (n >= rows.reader.firstField) {
+      select(n, typeNamed(column.plainType).kind === "json");
+      const isSame = sameField(`v.c${n}`, column, `t.${own}`);
+      return `case when not (${isSame}) then ${n} end`;
+    }
     const isKey = rows.reader.key.includes(n);
     const conversion = conversionOf(source, column, isKey, options);
     const misfits = conversion ? rows.withhold(n, conversion.takes) : [];
-    const out = new ByteWriter(), own = identifier(column.name);
-    writeArray(out, batch, rows, all, n, isJson[n]!);
-    texts.push(`unnest($${arrays.push(out.written)}::text[]) as c${n}`);
+    select(n, isJson[n]!);
     const value = valueSql(`v.c${n}`, column, conversion);
     if (isKey) keys.push(`${value} as ${own}`);
     // The type `json` has no operator.
@@ -159,6 +168,20 @@ async function compare(
     { version, columns: columns.map((n: number) => names[n]!) },
   ]));
   return all.flatMap((i) => rows.differences(i, byIndex.get(i)));
+}
+
+/** A function's field has no type at the source. So the column's type reads its `text`, as it does in a write. */
+function sameField(
+  text: string,
+  { baseType, plainType }: TargetColumn,
+  value: string,
+): string {
+  // A cast to a length would cut a value that a write refuses.
+  if (/^(character|bit)\(/.test(baseType)) {
+    return `${value}::${plainType} is not distinct from ${text}::${plainType}`;
+  }
+  const type = baseType.includes(" varying(") ? plainType : baseType;
+  return `format('%L', ${value}) collate "C" = format('%L', ${text}::${type})`;
 }
 
 /** The condition that the target's `value` is what the source's `text` stands for. */
