@@ -129,6 +129,8 @@ export interface SourceTables {
     readonly mayOmit?: boolean;
     /** The names of the checks that rows of the table break. */
     readonly brokenChecks?: readonly string[];
+    /** For each trigger of the table, by its name: whether it fires on a replica. */
+    readonly triggers?: { readonly [name: string]: boolean };
   })[];
   /** The source also reads each new table that matches one of `patterns` and none of `excluded`. */
   readonly patterns: readonly string[];

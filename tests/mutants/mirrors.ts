@@ -10,6 +10,23 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name:
+    "mirror in kafka loses a computed field if an update omits a long value",
+  job: "connectors/mirror/kafka_mirror",
+  edits: [{
+    file: "lib/builtin/kafka/mirror/table_write.ts",
+    from: "await this.#takeFields(stored);",
+    to: "",
+  }],
+}, {
+  name: "mirror erases a computed column if an update omits a long value",
+  job: "connectors/mirror/own_objects",
+  edits: [{
+    file: "lib/mirror/changes/rows.ts",
+    from: "if (unchanged.length > 0) this.#keepFields();",
+    to: "",
+  }],
+}, {
   name: "mirror from postgres takes a rewritten table for empty",
   job: "connectors/postgres/copy_rules",
   edits: [{

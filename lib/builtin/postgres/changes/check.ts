@@ -120,7 +120,11 @@ export function mirroredTables(
         select from pg_class part
         where (part.oid = c.oid or part.oid in (select relid from pg_partition_tree(c.oid)))
           and part.relreplident <> 'f' and pg_relation_size(part.reltoastrelid) > 0
-      ) as "mayOmit"
+      ) as "mayOmit", (
+        select coalesce(json_object_agg(tgname, tgenabled in ('A', 'R')), '{}') from pg_trigger
+        where tgrelid = any(array(select c.oid union select relid::oid from pg_partition_tree(c.oid)))
+          and not tgisinternal
+      ) as triggers
       from json_array_elements_text(${
       jsonParameter(sql, plan.tables ?? [])
     }::json) published

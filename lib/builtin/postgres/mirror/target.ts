@@ -29,6 +29,7 @@ import { claimOf, Ledger, mayBeReplica, takeClaim } from "./ledger.ts";
 import { hasLedger, hasTable, requireLedgerRights } from "./ledger_tables.ts";
 import { canLift, liftKeys } from "./lifted_keys.ts";
 import { isWriting } from "./activity.ts";
+import { triggerWarnings } from "./own_triggers.ts";
 import { isClaimedBy, type Place, readPlaces } from "./place.ts";
 import { awaitRebuild } from "./rebuild.ts";
 import type { Refusals } from "./refusals.ts";
@@ -121,7 +122,7 @@ export class PostgresTarget implements MirrorTarget {
     return `the target ${sqlNameOf(this.nameOf(table))}`;
   }
 
-  async check(source: SourceTables | undefined): Promise<void> {
+  async check(source: SourceTables | undefined): Promise<string[]> {
     const sql = this.#client;
     this.#hasLedger = await hasLedger(sql);
     if (!this.#hasLedger) await requireLedgerRights(sql);
@@ -129,14 +130,15 @@ export class PostgresTarget implements MirrorTarget {
       await requireSameFitting(sql, this.session.name, this.options);
     }
     await requireZone(sql, this.options);
-    if (!source) return;
+    if (!source) return [];
     this.#source = source;
     this.isReplica = await mayBeReplica(sql);
-    if (source.database !== await databaseIdOf(sql)) return;
-    for (const table of source.tables) {
+    const isSameDatabase = source.database === await databaseIdOf(sql);
+    for (const table of isSameDatabase ? source.tables : []) {
       const target = this.nameOf(table);
       if (wouldRead(source, target)) throw loopStop(table, target);
     }
+    return triggerWarnings(sql, source.tables, this.nameOf, this.isReplica);
   }
 
   find(source: TableName, notice?: Notice): Promise<TableCopy> {
