@@ -252,6 +252,23 @@ const situations: Record<string, Situation> = {
     await place.run("alter role reader reset all");
   },
 
+  async "a copy from a standby names the unlogged tables"(server, place) {
+    await place.run(
+      `create schema s; create table s.kept as select 1 as id; create unlogged table s.cache (id int);
+      create table s.parted (id int) partition by list (id); create unlogged table s.part partition of s.parted default`,
+    );
+    await using standby = await server.startStandby();
+    using folder = new OnceFolder();
+    const line = `copy ${standby.url} out.db --tables s.*`;
+    const refused = await folder.run(line);
+    assertMatch(refused.stderr, /cache"? \(unlogged.*parted"? \(unlogged/);
+    const { code, stderr } = await folder.run(
+      `${line} --exclude s.cache --exclude s.parted`,
+    );
+    assertEquals(code, 0, stderr);
+    await place.run("drop schema s cascade");
+  },
+
   async "a standby waits for the primary's writers, and goes on after a conflict with recovery"(
     server,
     place,

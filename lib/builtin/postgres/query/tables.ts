@@ -37,6 +37,9 @@ export const tablesSql = `with recursive lineage (child, parent) as (
       when not has_schema_privilege(s.oid, 'usage') then 'no USAGE privilege on its schema'
       when not has_table_privilege(c.oid, 'select') then 'no SELECT privilege'
       when ${columnCount("c.oid")} = 0 then 'no columns'
+      when pg_is_in_recovery() and (relpersistence = 'u' or c.oid in (
+        select parent from lineage join pg_class as heir on heir.oid = lineage.child where heir.relpersistence = 'u'))
+        then 'unlogged, so only the primary has its rows'
       when row_security_active(c.oid) then 'row security hides rows' end,
     'parents', ${namesOf("select unnest(ids)")},
     'addsColumns', exists (
