@@ -11,6 +11,22 @@ export const cutoverMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "cutover hides a column that the mirror has added",
+  job: "connectors/cutover/lacks",
+  edits: [{
+    file: "lib/builtin/postgres/mirror/table_state.ts",
+    from: "if (!state.isAdopted) return state;",
+    to: "if (name) return state;",
+  }],
+}, {
+  name: "cutover leaves an extension behind that a function calls",
+  job: "connectors/cutover/lacks",
+  edits: [{
+    file: "lib/cutover/postgres/selection.ts",
+    from: "this.#requireExtensions(objects.filter(({ key }) => moves(key)));",
+    to: "",
+  }],
+}, {
   name: "cutover fills a materialized view in another time zone",
   job: "connectors/cutover/settings",
   filter: "settings",

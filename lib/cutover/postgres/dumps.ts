@@ -4,7 +4,13 @@ import type { MoveSettings, Obstacle } from "../move.ts";
 import { mayBeReplica } from "../../builtin/postgres/mirror/ledger.ts";
 import { readCatalog } from "./catalog.ts";
 import { DatabaseObjects } from "./database_objects.ts";
-import { extensionWarnings, mayCreateExtension } from "./extensions.ts";
+import type { ExtensionMember } from "./extension_uses.ts";
+import {
+  extensionMembers,
+  extensionWarnings,
+  mayCreateExtension,
+  withTargetSchemas,
+} from "./extensions.ts";
 import { obstaclesOf } from "./obstacles.ts";
 import { dumpSchema, requireDumper } from "./pg_dump.ts";
 import { compareRoles, publicWarnings, settingWarnings } from "./roles.ts";
@@ -159,7 +165,16 @@ export class Dumps {
       target: objectsOf(target),
       tables: new Set(tables.map(tableKey)),
       refused,
+      members: await this.#members(source),
     });
+  }
+
+  async #members({ entries }: Side): Promise<ExtensionMember[]> {
+    if (!entries.some(({ kind }) => kind === "EXTENSION")) return [];
+    const from = this.#source;
+    const to = this.#target;
+    const members = await from.answer(extensionMembers(from.sql));
+    return await to.answer(withTargetSchemas(to.sql, members));
   }
 
   #sumOf({ entries }: Side): string {

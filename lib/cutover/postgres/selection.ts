@@ -9,8 +9,13 @@ import {
   labelOf,
   publicSchema,
 } from "./database_objects.ts";
+import {
+  type ExtensionMember,
+  extensionObstacle,
+  ExtensionUses,
+} from "./extension_uses.ts";
 import { withMembers } from "./roles.ts";
-import { namePattern, plainName } from "./schema/sql_text.ts";
+import { lastName, namePattern, plainName } from "./schema/sql_text.ts";
 import { databaseOwner, type SchemaObject } from "./schema/types.ts";
 
 export interface Choices extends MoveSettings {
@@ -20,6 +25,7 @@ export interface Choices extends MoveSettings {
   readonly tables: ReadonlySet<string>;
   /** The keys of the extensions that the target lacks, and that its user cannot create. */
   readonly refused: ReadonlySet<string>;
+  readonly members: readonly ExtensionMember[];
 }
 
 const settingOfRole = new RegExp(`^ALTER ROLE (${namePattern})`);
@@ -36,6 +42,7 @@ export class Selection {
   /** The roles with a right on a table of the pipeline. */
   readonly #holders: ReadonlySet<string>;
   readonly #schemas: ReadonlySet<string>;
+  readonly #uses: ExtensionUses;
 
   constructor(readonly choices: Choices) {
     const { source, target, tables } = choices;
@@ -51,7 +58,10 @@ export class Selection {
     for (const object of objects) {
       if (this.#staysBehind(object.key)) this.leftOut.set(object.key, object);
     }
+    const moves = (key: string) => !this.leftOut.has(key);
+    this.#uses = new ExtensionUses(choices.members, objects, moves);
     this.#takeNeeds(objects);
+    this.#requireExtensions(objects.filter(({ key }) => moves(key)));
     this.roles = this.#rolesOf(objects.filter((it) => this.#asksForRoles(it)));
     for (const object of objects) {
       if (this.#isOfOtherRole(object)) this.leftOut.set(object.key, object);
@@ -126,7 +136,7 @@ export class Selection {
 
   /** Takes what builds on the application's objects, and what they need. A table has rows, so it is only named. */
   #takeNeeds(objects: readonly SchemaObject[]): void {
-    const { source, target } = this.choices, { leftOut } = this;
+    const { source, target, refused } = this.choices, { leftOut } = this;
     const partsOf = Map.groupBy(objects, ({ key }) => source.wholeOf(key));
     const byName = Map.groupBy(
       leftOut.values().filter(({ key }) => partsOf.has(key)),
@@ -146,7 +156,12 @@ export class Selection {
     leftOut.values().filter(({ kind, needs }) =>
       !/^(PUBLICATION|ACL|OWNER)/.test(kind) && needs.some(isOwn)
     ).toArray().forEach(({ key }) => take(key));
-    for (const { key, kind, create, needs } of taken) {
+    for (const object of taken) {
+      const { key, kind, create, needs } = object;
+      for (const { extension } of this.#uses.missedBy(object)) {
+        const canCreate = !refused.has(extension) && !target.all.has(extension);
+        if (canCreate && this.#isUsed(key, taken)) take(extension);
+      }
       // No dump knows what the body of a function needs, or what needs a table that it has skipped.
       const names = kind === "COMMENT" ? "" : create.replaceAll('"', "");
       const named = (names.match(/\b\w+\.\w+/g) ?? [])
@@ -171,6 +186,34 @@ export class Selection {
         }
       }
     }
+  }
+
+  /** The server creates a routine without a look at its body, so only the application's call would fail. */
+  #requireExtensions(moved: readonly SchemaObject[]): void {
+    const { source, target } = this.choices;
+    for (const routine of moved) {
+      for (const member of this.#uses.missedBy(routine)) {
+        const { extension } = member;
+        if (this.isWaived(extension) || !this.#isUsed(routine.key, moved)) {
+          this.warnings.push(
+            `The ${routine.key} may not work. It needs the ${extension}, which is left out`,
+          );
+        } else if (!this.obstacles.some((it) => it.object === extension)) {
+          this.obstacles.push(
+            extensionObstacle(routine.key, member, source, target),
+          );
+        }
+      }
+    }
+  }
+
+  /** False for a routine of another role that moves only because it lies in a schema of the application. */
+  #isUsed(routine: string, moved: readonly SchemaObject[]): boolean {
+    const { source } = this.choices;
+    const isOurs = (key: string) => this.#isOurs(source.ownerOf(key));
+    const call = `${lastName(source.all.get(routine)!.name.split("(")[0]!)}(`;
+    return isOurs(routine) ||
+      moved.some(({ key, create }) => create.includes(call) && isOurs(key));
   }
 
   /** Providers give their roles rights on "public" and on the server's objects. Such a right asks for no role. */
@@ -208,6 +251,8 @@ export class Selection {
       (name) =>
         isLeftOut(leaveOut, name)
           ? "Left out by --leave-out"
+          : this.choices.refused.has(name)
+          ? "Left out, because the target's user cannot create them. A query that uses them will fail"
           : "Left out, because they seem to be a provider's",
     );
     for (const [start, names] of groups) {

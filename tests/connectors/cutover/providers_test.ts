@@ -86,8 +86,6 @@ for (const [from, to] of versions) {
         "default acl public.DEFAULT PRIVILEGES FOR TABLES of branch_admin",
         "default acl public.DEFAULT PRIVILEGES FOR TABLES of host_admin",
         "event trigger host_watch",
-        "extension pageinspect",
-        "extension pgstattuple",
         "function addons.on_ddl()",
         "grants on function pg_catalog.pg_replication_origin_create(text)",
         "grants on function pg_catalog.pg_stat_reset()",
@@ -114,6 +112,7 @@ for (const [from, to] of versions) {
         ),
         [
           "The function public.secret_count() may not work. It needs the table vault.secrets, which is left out",
+          "Left out, because the target's user cannot create them. A query that uses them will fail: extension pageinspect, extension pgstattuple",
           "Left out: role cloud_group of mover, role river_group of mover, role cloud_group of web, setting default_transaction_read_only of role web",
           "The extension citext has the owner host_admin at the source, and mover at the target",
           "The extension pg_trgm has the version 1.5 at the source, and 1.6 at the target",

@@ -12,7 +12,11 @@ import { awaitRebuild } from "./rebuild.ts";
 import { relax, writeRelaxed } from "./rules.ts";
 import { literal, stemOf } from "./sql_names.ts";
 import { columnSql, isChosen, rowsSql } from "./table_plan.ts";
-import { including, withColumnRenamed } from "./table_state.ts";
+import {
+  including,
+  withColumnAdded,
+  withColumnRenamed,
+} from "./table_state.ts";
 import {
   alone,
   columnOf,
@@ -178,6 +182,7 @@ async function addColumn(
   { column: [name], value }: Step<"add column">,
 ): Promise<Outcome> {
   if (columnOf(table, name)) return "copy";
+  alteration.state = withColumnAdded(alteration.state, name);
   const column = createdColumns(source.columns, notice, options)
     .find(([it]) => it === name)!;
   const alter = `alter table ${table.sqlName}`;

@@ -26,7 +26,7 @@ import {
   tableCreation,
   withTypes,
 } from "./table_plan.ts";
-import type { TableState } from "./table_state.ts";
+import { type TableState, withColumnAdded } from "./table_state.ts";
 import type { PostgresTarget } from "./target.ts";
 import {
   keyIndexOf,
@@ -249,6 +249,7 @@ async function alter(
     if (!added.some(([name]) => name === column[0])) continue;
     const text = columnSql(column, notice.serials ?? []);
     await alteration.run(`alter table ${sqlName} add ${text}`);
+    alteration.state = withColumnAdded(alteration.state, column[0]);
   }
   for (const clause of freed) {
     await alteration.run(`alter table ${sqlName} ${clause}`);

@@ -19,6 +19,8 @@ export interface TableState {
   readonly isAdopted: boolean;
   /** True if the mirror took the table after the release 7948727. In other tables a cutover changes no type. */
   readonly isRecent?: boolean;
+  /** The columns that the mirror has added to an adopted table. Releases up to 4a8bf918 have noted none. */
+  readonly added?: readonly string[];
   /** The columns that a function fills. */
   readonly fields: readonly string[];
   /** The earlier names of columns, each with the present one. */
@@ -85,6 +87,11 @@ export async function saveState(
     on conflict (id) do update set state = excluded.state`;
 }
 
+export function withColumnAdded(state: TableState, name: string): TableState {
+  if (!state.isAdopted) return state;
+  return { ...state, added: including(state.added ?? [], name) };
+}
+
 export function withColumnRenamed(
   state: TableState,
   from: string,
@@ -96,6 +103,7 @@ export function withColumnRenamed(
     ...state,
     required: state.required.map(follow),
     retyped: state.retyped.map(follow),
+    ...state.added && { added: including([], ...state.added.map(follow)) },
     types: state.types?.filter(([name]) => name !== to)
       .map(([name, ...types]) => [follow(name), ...types] as const) ?? null,
     // A function still writes its field under the old name.

@@ -9,6 +9,7 @@ import type { Fitness, MoveSettings, Obstacle } from "../../move.ts";
 import type { TargetSide, Transaction } from "../target_side.ts";
 import { cutoverGiftsMax } from "../limits.ts";
 import { failures } from "../trials.ts";
+import { additionWarnings } from "./additions.ts";
 import { nameFindings } from "./names.ts";
 import { accessOf, ownerWarning } from "./rights.ts";
 import {
@@ -42,23 +43,25 @@ interface Ledger {
   readonly isOwnerShut: boolean;
   readonly user: string;
   readonly adopted: readonly string[];
+  readonly added: Scene["added"];
   readonly others: readonly string[];
 }
 
 /** A provider's administrator may create roles. The tables of other mirrors, and those set aside, are not the application's. */
 const ledgerSql = `
   with claims as (
-    select target, mirror, state ->> 'isAdopted' = 'true' as adopted
+    select target, mirror, state ->> 'isAdopted' = 'true' as adopted, state -> 'added' as added
     from conveyor.mirror_tables left join conveyor.table_states using (id)
-    union all select name, '', false from conveyor.set_aside where kind = 'table'
+    union all select name, '', false, null from conveyor.set_aside where kind = 'table'
   ), keys as (
-    select c.oid as id, format('table %s.%s', nspname, relname) as key, mirror = $1 as own, adopted
+    select c.oid as id, format('table %s.%s', nspname, relname) as key, mirror = $1 as own, adopted, added
     from claims join pg_class c on c.oid = to_regclass(target) join pg_namespace n on n.oid = relnamespace
   )
   select (${serverPathSql}), current_user as user, rolname as owner,
     rolcanlogin and not rolsuper and not rolcreaterole as "isOwnerUsual",
     exists(select from keys where own and not has_table_privilege(datdba, id, 'insert')) as "isOwnerShut",
     to_json(array(select key from keys where own and adopted)) as adopted,
+    (select coalesce(json_object_agg(key, added), '{}') from keys where own and added is not null) as added,
     to_json(array(select key from keys where not own)) as others
   from pg_database join pg_roles r on r.oid = datdba where datname = current_database()`;
 
@@ -124,6 +127,7 @@ export class Application {
           filled.map((it) => [`table ${it.schema}.${it.name}`, it]),
         ),
         adopted: new Set(adopted),
+        added: ledger!.added,
         set: new Set(sequences.map(({ name }) => name)),
       };
       const logins = roles.flatMap((role) =>
@@ -137,7 +141,11 @@ export class Application {
       this.fitness = {
         roles: logins.map(({ name }) => name),
         gifts,
-        warnings: [...doubts, ...findings.flatMap(({ warnings }) => warnings)],
+        warnings: [
+          ...doubts,
+          ...findings.flatMap(({ warnings }) => warnings),
+          ...additionWarnings(scene),
+        ],
       };
       return [
         ...appRoles.filter((it) => !this.fitness.roles.includes(it)).map(

@@ -83,6 +83,8 @@ export interface Scene {
   readonly filled: ReadonlyMap<string, Filled>;
   /** The keys of the filled tables that the application has made. */
   readonly adopted: ReadonlySet<string>;
+  /** By the keys of those tables, the columns that the mirror has added. */
+  readonly added: Readonly<Record<string, readonly string[]>>;
   /** The `sql` of the sequences that the switch sets. */
   readonly set: ReadonlySet<string>;
   /** True if the user has named the roles. */

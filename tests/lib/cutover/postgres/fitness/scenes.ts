@@ -51,6 +51,7 @@ export function scene(
       columns: ["id"],
       key: ["id"],
     }]]),
+    added: {},
     ...{ mirror: "'p/copy'", adopted: new Set(), set: new Set() },
     ...{ isNamed: false, hasOwners: true, leaveOut: [], ...more },
   };
