@@ -1,4 +1,3 @@
-// Pure
 /** Finds the extensions that a routine would miss at the target. */
 import { leaveOutFlags } from "../leave_out.ts";
 import type { Obstacle } from "../move.ts";

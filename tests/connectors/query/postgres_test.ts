@@ -257,13 +257,20 @@ const situations: Record<string, Situation> = {
       `create schema s; create table s.kept as select 1 as id; create unlogged table s.cache (id int);
       create table s.parted (id int) partition by list (id); create unlogged table s.part partition of s.parted default`,
     );
+    await using cleanup = new AsyncDisposableStack();
+    cleanup.defer(async () => {
+      const dropSlot = () =>
+        server.sql`
+        select pg_drop_replication_slot(slot_name) from pg_replication_slots where not active`;
+      await until(async () => (await dropSlot()).length > 0);
+    });
     await using standby = await server.startStandby();
     using folder = new OnceFolder();
-    const line = `copy ${standby.url} out.db --tables s.*`;
-    const refused = await folder.run(line);
+    const line = `copy ${standby.url} out.db --tables 's.*'`;
+    const refused = await folder.shell(line);
     assertMatch(refused.stderr, /cache"? \(unlogged.*parted"? \(unlogged/);
-    const { code, stderr } = await folder.run(
-      `${line} --exclude s.cache --exclude s.parted`,
+    const { code, stderr } = await folder.shell(
+      `${line} --read 'exclude: [s.cache, s.parted]'`,
     );
     assertEquals(code, 0, stderr);
     await place.run("drop schema s cascade");
