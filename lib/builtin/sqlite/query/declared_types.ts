@@ -61,7 +61,7 @@ export function typesOf(
     if (candidates[n] === classTests) {
       // With an empty `own`, the values would decide, and all would become text.
       const own = broken === textsAndNumbers
-        ? ` COLLATE ${collation ?? "BINARY"}`
+        ? `COLLATE ${collation ?? "BINARY"}`
         : undefined;
       return { shown, own, type: undefined, isLoose: false };
     }
