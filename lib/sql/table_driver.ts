@@ -43,13 +43,19 @@ export function tableDriver<Options extends ReplaceOptions>(
     const open = (each: readonly TargetSetup<Options>[]) =>
       openTargetSet(own.share(options, stage), each);
     const tables = setups.map((it) => it.options);
-    const completed = (set: TargetSet) =>
-      withCompletion(set, tables, openBuilder, stage);
+    const completed = (openSet: () => Promise<TargetSet>) =>
+      withCompletion(
+        openSet,
+        tables,
+        !!draftOption(options),
+        openBuilder,
+        stage,
+      );
     if (draftOption(options)) {
       await checkDrafts(drafts, tables, stage);
-      return completed(await openDrafts(drafts, setups, open));
+      return await completed(() => openDrafts(drafts, setups, open));
     }
-    const set = completed(await open(setups));
+    const set = await completed(() => open(setups));
     if (options.on_conflict !== "error") return set;
     // Before the run, `once` could ask only about a table without placeholders.
     const full = options.require_empty === undefined &&

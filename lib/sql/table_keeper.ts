@@ -359,15 +359,17 @@ export class TableKeeper<C extends StoredColumn> {
         return { name, field: names.get(name)!, ...type };
       });
     const change = { ...key && { key }, isTyped, added, widened: [] };
-    if (key && isTyped && options.copied) {
-      await this.#createCopy(change, options.copied);
+    if (isTyped && options.copied) {
+      // Only a new table counts as created.
+      const copied = key ? options.copied : { ...options.copied };
+      await this.#addCopied(change, copied);
     } else await this.#change(change);
   }
 
   /** If the server refuses the declared types, as for a row that is too wide, the values decide. */
-  async #createCopy(change: TableChange, copied: CopiedTable): Promise<void> {
+  async #addCopied(change: TableChange, copied: CopiedTable): Promise<void> {
     const store = this.#store;
-    const types = await store.declare(copied, change.key!);
+    const types = await store.declare(copied, change.key ?? []);
     const create = (isRefused: boolean) =>
       this.#change({
         ...change,

@@ -444,6 +444,24 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "rows < 0 ?",
   }],
 }, {
+  name: "an update rounds the values of a column that has grown at the source",
+  job: "connectors/upkeep/nights",
+  filter: "postgres",
+  edits: [{
+    file: "lib/sql/upkeep/steps.ts",
+    from: ': wanted.mode === "replace" && types.swapsTypes',
+    to: ": types.swapsTypes",
+  }],
+}, {
+  name: "a later copy drops the user's index",
+  job: "connectors/upkeep/nights",
+  filter: "sqlite",
+  edits: [{
+    file: "lib/sql/upkeep/steps.ts",
+    from: "if (!isOwn) {",
+    to: "if (!isOwn && !hasInventory) {",
+  }],
+}, {
   name: "a replace rounds the values of a column that has grown at the source",
   job: "connectors/query/snapshot",
   edits: [{

@@ -86,3 +86,5 @@ export const mysqlBrokenRowsMax = 10;
 export const mysqlBlockRowsMin = 500;
 /** The time for which the binlog is read to count the changes that an edit skips. */
 export const mysqlUnreadMs = 2_500;
+/** Length of the comment of a table. If the inventory of a copied table does not fit, the table gets none. */
+export const mysqlTableCommentChars = 2_048;

@@ -7,7 +7,7 @@ import { messageOf } from "../../base/errors.ts";
 import type { StageContext } from "../../connector/contract.ts";
 import type { DefinedColumn } from "../../connector/table_definition.ts";
 import { identifier } from "../../sql/clauses.ts";
-import type { Builder } from "../../sql/definitions/completion.ts";
+import type { Builder, Target } from "../../sql/definitions/completion.ts";
 import {
   indexSql,
   keyMark,
@@ -19,6 +19,8 @@ import {
 import { sqliteFamily } from "./column_types.ts";
 import { type Database, isFailedExpression, rowFault } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
+import { tableEditor } from "./editor.ts";
+import { recreate } from "./recreate.ts";
 import { partsOf } from "./replace/draft_sql.ts";
 import { connect } from "./sink.ts";
 import { readLayout, type SqliteColumn, tableSqlOf } from "./table.ts";
@@ -36,6 +38,7 @@ export function openBuilder(
   let names: Set<string> | undefined;
   return Promise.resolve({
     family: sqliteFamily,
+    editor: tableEditor(database),
     sharesNames: "index",
     namesBeside: () =>
       database.read(() =>
@@ -45,8 +48,10 @@ export function openBuilder(
           ) => name.toLowerCase()),
         )
       ).catch(fail),
-    add: ({ current }, rules) =>
-      database.write(() => void add(database, current, rules)).catch((error) =>
+    add: (target, rules) =>
+      database[target.source.created ? "write" : "rebuild"](() =>
+        void add(database, target, rules)
+      ).catch((error) =>
         error instanceof Refusal || rowFault(error) || isFailedExpression(error)
           ? messageOf(error)
           : fail(error)
@@ -55,9 +60,19 @@ export function openBuilder(
   });
 }
 
-function add(database: Database, table: string, rules: readonly Rule[]): void {
+function add(
+  database: Database,
+  { current: table, source }: Target,
+  rules: readonly Rule[],
+): void {
+  const hasNull = (column: string): boolean =>
+    database.all(
+      `select 1 from ${identifier(table)} where ${
+        identifier(column)
+      } is null limit 1`,
+    ).length > 0;
   const { name, columns } = readLayout(database, table)!;
-  const { definitions, end } = partsOf(tableSqlOf(database, table));
+  const { head, definitions, end } = partsOf(tableSqlOf(database, table));
   const before = `${definitions}`;
   for (const rule of rules) {
     const sql = identifier(rule.name);
@@ -82,25 +97,31 @@ function add(database: Database, table: string, rules: readonly Rule[]): void {
         throw new Refusal("only a primary key of one integer can count");
       }
       if (!rule.column.skipsOldIds) continue;
-      definitions.push(definitions.pop()!.replace(/\)$/, " autoincrement)"));
+      const key = definitions.findIndex((it) => it.startsWith(" primary key"));
+      if (key < 0) throw new Refusal("the primary key is not a copied one");
+      definitions[key] = definitions[key]!.replace(/\)$/, " autoincrement)");
       // Only a new table of this kind makes `sqlite_sequence`.
       database.exec(
         `create table ${trial} (id integer primary key autoincrement); drop table ${trial}`,
       );
+      database.all("delete from sqlite_sequence where name = ?", table);
       database.all(
         "insert into sqlite_sequence values (?, ? - 1)",
         table,
         BigInt(rule.column.next!),
       );
     } else if (!columns[n]!.isNotNull) {
-      if (
-        database.all(`select 1 from ${name} where ${sql} is null limit 1`)[0]
-      ) throw new Refusal("a row has NULL");
+      if (hasNull(rule.name)) throw new Refusal("a row has NULL");
       definitions[n] += " not null";
     }
   }
   if (`${definitions}` === before) return;
-  database.redefine(table, `CREATE TABLE ${name} (${definitions})${end}`);
+  const creation = `${head}(${definitions})${end}`;
+  // A row that is older than a column stores no value for it, and would show the default.
+  const mustMove = !source.created &&
+    rules.some((it) => it.kind === "default" && hasNull(it.name));
+  if (mustMove) recreate(database, table, creation, new Map());
+  else database.redefine(table, creation);
 }
 
 function checkKey(

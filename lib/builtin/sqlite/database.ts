@@ -142,6 +142,13 @@ export class Database {
 
   /** Gives a table another CREATE statement. SQLite allows that for a change that leaves the stored rows as they are. */
   redefine(table: string, sql: string): void {
+    this.redefineAll([[table, sql]]);
+  }
+
+  /** SQLite then reads its schema once for all tables. */
+  redefineAll(
+    tables: readonly (readonly [table: string, sql: string])[],
+  ): void {
     const connection = this.#connection as DatabaseSync & {
       enableDefensive(on: boolean): void;
     };
@@ -149,16 +156,19 @@ export class Database {
     connection.enableDefensive(false);
     try {
       this.exec("pragma writable_schema = on");
-      connection.prepare(
+      const update = connection.prepare(
         "update sqlite_schema set sql = ? where type = 'table' and name = ? collate nocase",
-      ).run(sql, table);
+      );
+      for (const [table, sql] of tables) update.run(sql, table);
       this.exec(`pragma schema_version = ${row!.schema_version + 1n}`);
     } finally {
       this.exec("pragma writable_schema = reset");
       connection.enableDefensive(true);
     }
     // A statement that SQLite cannot read fails here, before the commit.
-    this.all("select 1 from pragma_table_info(?)", table);
+    for (const [table] of tables) {
+      this.all("select 1 from pragma_table_info(?)", table);
+    }
   }
 
   /** Gives the connection an SQL function with one argument, whose result depends on nothing else. */

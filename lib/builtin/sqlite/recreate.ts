@@ -1,6 +1,7 @@
 /** SQLite cannot change the type of a column, so the rows move to a new table with the same indexes and triggers. */
 import { identifier, namesOf } from "../../sql/clauses.ts";
 import type { Database } from "./database.ts";
+import { masked } from "./replace/draft_sql.ts";
 import { readCatalog } from "./table.ts";
 
 const narrowTable = "_conveyor_narrow";
@@ -23,12 +24,18 @@ export function recreate(
   const values = columns.map((column) =>
     conversions.get(column.name) ?? identifier(column.name)
   );
+  const keepsCounter = /\bautoincrement\b/i.test(masked(creation));
+  const counterSql = [
+    `update sqlite_sequence set seq = max(seq, coalesce((select seq from sqlite_sequence where name = '${narrowTable}'), 0))
+      where name = '${table.replaceAll("'", "''")}' collate nocase`,
+  ];
   for (
     const statement of [
       `alter table ${name} rename to ${narrowTable}`,
       creation,
       `insert into ${name} (${[...rowId, ...namesOf(columns)]})
         select ${[...rowId, ...values]} from ${narrowTable}`,
+      ...keepsCounter ? counterSql : [],
       `drop table ${narrowTable}`,
       ...dependents.map(({ sql }) => sql),
     ]

@@ -1,6 +1,6 @@
 /**
  * Gives the tables that a run has created the rules of their sources, after the rows. A draft gets them before
- * the swap, so a killed run leaves no table without its rules.
+ * the swap, so a killed run leaves no table without its rules. `Upkeep` does the same for the tables of earlier runs.
  *
  *   source:  lines (id: counter, price: not null, order_id: refers to orders, check "positive")
  *   1. the draft of lines gets NOT NULL and its counter, and all drafts get their indexes
@@ -16,6 +16,8 @@ import { nameKey } from "../../connector/names/table_patterns.ts";
 import type { TargetSet } from "../../connector/names/target_set.ts";
 import type { LeftOutKind } from "../../connector/table_definition.ts";
 import type { TableOptions } from "../options.ts";
+import type { TableEditor } from "../upkeep/editor.ts";
+import { Upkeep } from "../upkeep/upkeep.ts";
 import type { CopiedTable } from "./copied_table.ts";
 import {
   columnsOf,
@@ -29,6 +31,7 @@ import {
 export interface Builder extends AsyncDisposable {
   /** As in a definition. */
   readonly family: string;
+  readonly editor: TableEditor;
   /** The kind of rule whose name must differ from those of other tables' rules. */
   readonly sharesNames: "index" | "foreign key";
   /** The names in use beside a table, in lower case. The tables of one schema get the same set. */
@@ -68,14 +71,40 @@ const leftOutTexts: Record<LeftOutKind, string> = {
     "Columns do not get the time of an update, as ON UPDATE is left out",
 };
 
-export function withCompletion<Options extends TableOptions>(
-  set: TargetSet,
+/** `openSet` opens the writers, after the tables have become loose enough for their rows. */
+export async function withCompletion<Options extends TableOptions>(
+  openSet: () => Promise<TargetSet>,
   tables: readonly Options[],
-  open: OpenBuilder<Options>,
+  hasDrafts: boolean,
+  openBuilder: OpenBuilder<Options>,
+  stage: StageContext,
+): Promise<TargetSet> {
+  if (!tables.every(({ copied }) => copied)) return await openSet();
+  const open = () => openBuilder(tables[0]!, stage);
+  const upkeep = new Upkeep(
+    tables,
+    targetsOf(tables, []),
+    hasDrafts,
+    open,
+    stage.log,
+  );
+  await using opened = new AsyncDisposableStack();
+  opened.defer(() => upkeep.close());
+  await upkeep.loosen();
+  const set = opened.adopt(await openSet(), async (it) => await it.close?.());
+  const resources = opened.move();
+  return {
+    ...completed(set, new Completion(tables, open, upkeep), stage),
+    writes: set.writes.map((write, n) => upkeep.guarded(write, n)),
+    close: () => resources.disposeAsync(),
+  };
+}
+
+function completed(
+  set: TargetSet,
+  completion: Completion,
   stage: StageContext,
 ): TargetSet {
-  if (!tables.every(({ copied }) => copied)) return set;
-  const completion = new Completion(tables, () => open(tables[0]!, stage));
   const { draft, swap, finish } = set;
   if (!draft || !swap) {
     return {
@@ -112,6 +141,7 @@ export function withCompletion<Options extends TableOptions>(
 class Completion {
   readonly #tables: readonly TableOptions[];
   readonly #open: () => Promise<Builder>;
+  readonly #upkeep: Upkeep;
   /** The place of each table of the source in `#tables`. */
   readonly #order: ReadonlyMap<string, number>;
   /** The names for each warning. */
@@ -119,7 +149,12 @@ class Completion {
   #drafts: readonly string[] = [];
   #family = "";
 
-  constructor(tables: readonly TableOptions[], open: () => Promise<Builder>) {
+  constructor(
+    tables: readonly TableOptions[],
+    open: () => Promise<Builder>,
+    upkeep: Upkeep,
+  ) {
+    this.#upkeep = upkeep;
     this.#tables = tables;
     this.#open = open;
     this.#order = new Map(tables.map((it, n) => [nameKey(it.copied!), n]));
@@ -127,7 +162,7 @@ class Completion {
 
   /** `drafts` is empty if the rows are in the tables themselves. */
   async buildNew(drafts: readonly string[]): Promise<void> {
-    const all = this.#targets(this.#drafts = drafts),
+    const all = targetsOf(this.#tables, this.#drafts = drafts),
       created = all.filter(isCreated);
     if (created.length === 0) return;
     await using builder = await this.#open();
@@ -142,14 +177,19 @@ class Completion {
   }
 
   async end(log: Log): Promise<void> {
-    const all = this.#targets([]), created = all.filter(isCreated);
+    const all = targetsOf(this.#tables, []), created = all.filter(isCreated);
+    await using builder = await this.#open();
     if (created.length < all.length) {
-      await using builder = await this.#open();
+      await this.#upkeep.tighten(
+        builder,
+        (...rest) => this.#add(builder, ...rest),
+      );
       for (const target of created) {
         await this.#add(builder, target, this.#keysOf(target, all, false));
       }
       await this.#raise(builder, all.filter((it) => !isCreated(it)));
     }
+    await this.#upkeep.record(builder);
     for (const { source: { name, definition, created: made } } of created) {
       this.#note(
         "Columns have another type than at the source",
@@ -173,17 +213,6 @@ class Completion {
         }, leftOut);
       }
     }
-  }
-
-  #targets(drafts: readonly string[]): readonly Target[] {
-    return this.#tables.map(({ table, copied }, n) => (
-      {
-        table,
-        current: drafts[n] ?? table,
-        source: copied!,
-        bareName: bareNameOf(table),
-      }
-    ));
   }
 
   /** The foreign keys whose parent is new too, or the others. */
@@ -211,8 +240,13 @@ class Completion {
     });
   }
 
-  /** The server reads the table once for all rules. If it refuses them, each is tried alone. */
-  async #add(builder: Builder, target: Target, rules: readonly Rule[]) {
+  /** The server reads the table once for all rules. If it refuses them, each is tried alone. A refusal of one in `known` is no news. */
+  async #add(
+    builder: Builder,
+    target: Target,
+    rules: readonly Rule[],
+    known?: ReadonlySet<Rule>,
+  ) {
     const { source } = target;
     const shares = ({ kind }: Rule) => kind === builder.sharesNames;
     const taken = rules.some(shares)
@@ -225,9 +259,9 @@ class Completion {
       }
     );
     if (named.length > 1 && !await builder.add(target, named)) return;
-    for (const rule of named) {
+    for (const [n, rule] of named.entries()) {
       const reason = await builder.add(target, [rule]);
-      if (!reason) continue;
+      if (!reason || known?.has(rules[n]!)) continue;
       const columns = columnsOf(rule);
       const kind = "isUnique" in rule && rule.isUnique
         ? "unique index"
@@ -277,6 +311,18 @@ class Completion {
 
 const refusedText =
   "The target has refused these, so the rows stay without them";
+
+function targetsOf(
+  tables: readonly TableOptions[],
+  drafts: readonly string[],
+): readonly Target[] {
+  return tables.map(({ table, copied }, n) => ({
+    table,
+    current: drafts[n] ?? table,
+    source: copied!,
+    bareName: bareNameOf(table),
+  }));
+}
 
 function bareNameOf(table: string): string {
   return table.split(".").at(-1)!.replace(/["`]/g, "");

@@ -109,7 +109,7 @@ for (const flavor of flavors) {
           `show create table ${database}.users; select * from ${database}.users`,
         ))
           .replace(
-            / (CHARACTER SET|DEFAULT CHARSET|COLLATE)[ =]\w+| COMMENT 'Conveyor copied.*?'/g,
+            / (CHARACTER SET|DEFAULT CHARSET|COLLATE)[ =]\w+| COMMENT[ =]'Conveyor copied.*?'/g,
             "",
           );
       assertEquals(await shapeOf("d"), await shapeOf("app"));

@@ -16,9 +16,24 @@ export const allowed: readonly Allowance[] = [{
     "backup of sqlite 1: sqlite settings":
       "'port',8080\n'proxy','none'\n'retries',3",
     "backup of sqlite 1 again: sqlite settings types":
-      "name TEXT key, value , since TEXT",
+      "name TEXT key, value , since date",
     "backup of sqlite 1 again: sqlite settings":
       "'port',8080,NULL\n'proxy','none',NULL\n'retries',3,NULL\n'separator','-','31/01/2026'",
+  },
+}, {
+  release: sixthRelease,
+  note: "follows the definition of its source",
+  wasWrong:
+    "A copied rule outlived its source: a dropped column refused each row, and an old type rounded 1.125.",
+  now: {
+    "dropped column 1 again: exit code": "0",
+    "dropped column 1 again: dead letters": null,
+    "dropped column 1 again: postgres items types":
+      "id integer, price numeric(5,2)",
+    "dropped column 1 again: postgres items": "(1,1.50)\n(2,3.00)",
+    "more decimals 1 again: postgres items types":
+      "id integer, code text, price numeric(9,3)",
+    "more decimals 1 again: postgres items": "(1,a,1.125)",
   },
 }, {
   release: fifthRelease,

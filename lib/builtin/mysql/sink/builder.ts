@@ -21,6 +21,7 @@ import {
 import { mysqlKeyChars, mysqlSetupTimeoutMs } from "../limits.ts";
 import { strictSettings } from "../pool.ts";
 import { mysqlFamily } from "../type_names.ts";
+import { MySqlEditor } from "./editor.ts";
 import { definitionIn, type MySqlColumn, readCatalog } from "./table.ts";
 import { partsOf } from "./table_names.ts";
 
@@ -38,6 +39,7 @@ export async function openBuilder(options: SinkOptions): Promise<Builder> {
   const names = new Map<string | undefined, Set<string>>();
   return {
     family: mysqlFamily,
+    editor: new MySqlEditor(connection, options),
     sharesNames: "foreign key",
     async namesBeside(table) {
       const database = partsOf(table).at(-2);

@@ -51,7 +51,7 @@ export async function declaredTypes(
   });
 }
 
-const typeAtStart =
+export const typeAtStart =
   /^\w+(\(('[^']*'|[^)'])*\))?( unsigned)?( zerofill)?( CHARACTER SET \w+)?( COLLATE \w+)?/;
 
 /** Gives a new draft the types that its source has now. A column keeps its NOT NULL, its default and its counter. */

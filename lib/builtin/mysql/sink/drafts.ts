@@ -24,6 +24,7 @@ import { reportEmptied, watchValues } from "../../../sql/replace/swap.ts";
 import { notEmpty } from "../../../sql/replace/swap_steps.ts";
 import { tableMisfit } from "../../../sql/table.ts";
 import { textType } from "../../../sql/table_change.ts";
+import { isOwnTable } from "../../../sql/upkeep/pairing.ts";
 import { Connection, quoted, withConnection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
 import {
@@ -34,23 +35,23 @@ import {
   wordsOf,
 } from "../faults.ts";
 import { mysqlDraftBeatMs, mysqlDraftIdleMs } from "../limits.ts";
-import { loginPlanOf } from "../login_plan.ts";
 import { strictSettings } from "../pool.ts";
 import { CreatedTable } from "./created_table.ts";
 import { followSource } from "./declared_types.ts";
-import { checkForeignKeys } from "./foreign_keys.ts";
+import { MySqlEditor } from "./editor.ts";
+import { checkChildren, checkForeignKeys } from "./foreign_keys.ts";
 import { stringOf } from "./literals.ts";
 import {
   dropOrRestore,
   hasPrivilege,
-  referringTable,
+  placeOf,
+  referringTables,
   renameObstacle,
   restoreBlank,
   type TablePlace,
   untype,
 } from "./renames.ts";
 import { definitionIn, nameOf, readCatalog } from "./table.ts";
-import { partsOf } from "./table_names.ts";
 
 export const drafts: Drafts<SinkOptions> = {
   withRows: (tables) =>
@@ -111,33 +112,29 @@ async function checkDraft(
   all: readonly SinkOptions[],
 ): Promise<void> {
   const trial = `create table ${
-    quoted(databaseOf(options), newDraftName(""))
+    quoted(placeOf(options).database, newDraftName(""))
   } (n int)`;
   await connection.query(`prepare trial from ${stringOf(trial)}`);
   const catalog = await readCatalog(connection, options);
   if (!catalog || !options.replace) return;
   await connection.query(`delete from ${catalog.name} where false`);
-  const other = await referringTable(
+  const others = await referringTables(
     connection,
     placeOf(options),
     all.length > 1 || options.copied ? all.map(placeOf) : [],
   );
-  if (!other) return;
-  throw tableMisfit(
-    options,
-    `"replace" needs a table that no foreign key refers to, and ${other} does`,
-  );
-}
-
-function databaseOf({ url, table }: SinkOptions): string {
-  return partsOf(table).at(-2) ?? loginPlanOf(url).database ?? "";
-}
-
-function placeOf(options: SinkOptions): TablePlace {
-  return {
-    database: databaseOf(options),
-    name: partsOf(options.table).at(-1)!,
-  };
+  const editor = new MySqlEditor(connection, options);
+  for (const { database, name } of others) {
+    // The key of a copied table is lifted, or checked in the swap.
+    const child = await editor.find(quoted(database, name));
+    if (child && isOwnTable(child)) continue;
+    throw tableMisfit(
+      options,
+      `"replace" needs a table that no foreign key refers to, and ${
+        quoted(name)
+      } does`,
+    );
+  }
 }
 
 class MySqlDrafts implements OpenDrafts {
@@ -229,6 +226,12 @@ class MySqlDrafts implements OpenDrafts {
       for (const { unchecked } of swaps) {
         if (unchecked) await checkForeignKeys(connection, unchecked);
       }
+      await checkChildren(
+        connection,
+        all.filter((it) => !it.isNew).map(({ table }) =>
+          placeOf({ ...this.options, table })
+        ),
+      );
     } catch (error) {
       await connection.query("rollback").catch(() => {});
       if ([1205, 1213].includes(Object(error).errno)) return false;
@@ -297,9 +300,13 @@ class MySqlDrafts implements OpenDrafts {
       throw lostDraft(`the table ${target} or its draft is gone`);
     }
     if (isNew && await hasRows(connection, options)) throw notEmpty(target);
-    const added = after.columns.filter(({ name }) =>
-      create && !before.names.includes(name)
-    )
+    const { copied = [], others = [] } = Object.groupBy(
+      after.columns.filter(({ name }) =>
+        create && !before.names.includes(name)
+      ),
+      ({ comment }) => comment.startsWith(copiedMark) ? "copied" : "others",
+    );
+    const added = others
       .map(({ name, chosen, type }) => ({
         ...{ name, field: name },
         ...chosen ??
@@ -356,6 +363,7 @@ class MySqlDrafts implements OpenDrafts {
       };
     }
     for (const column of followed) {
+      // If the old rows refuse the type, the column gets it after the swap.
       await connection.query(
         `alter table ${target} modify ${quoted(column)} ${
           definitionIn(after, column)
@@ -363,11 +371,13 @@ class MySqlDrafts implements OpenDrafts {
       )
         .catch((error) => {
           if (!isServerError(error) || isTemporary(error)) throw error;
-          this.log.warn(
-            "Column keeps its old type after all. Remove the cause, or drop the table",
-            { table: place.name, column, reason: wordsOf(error) },
-          );
         });
+    }
+    if (copied.length > 0) {
+      const clauses = copied.map(({ name }) =>
+        `add ${quoted(name)} ${definitionIn(after, name)}`
+      );
+      await connection.query(`alter table ${target} ${clauses}`);
     }
     if (added.length + widened.length > 0) {
       await store.change({ isTyped: before.isTyped, added, widened });

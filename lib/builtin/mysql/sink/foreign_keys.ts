@@ -1,7 +1,19 @@
 /** Checks foreign keys after the last row. The server checks each row at once, so tables could not refer to each other. */
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { type Connection, quoted } from "../connection.ts";
-import type { TablePlace } from "./renames.ts";
+import { referringTables, type TablePlace } from "./renames.ts";
+
+/** Checks the other tables that refer to these. */
+export async function checkChildren(
+  connection: Connection,
+  parents: readonly TablePlace[],
+): Promise<void> {
+  for (const parent of parents) {
+    for (const child of await referringTables(connection, parent, parents)) {
+      await checkForeignKeys(connection, child);
+    }
+  }
+}
 
 /** Throws Aborted if a row of the table refers to a missing row. */
 export async function checkForeignKeys(

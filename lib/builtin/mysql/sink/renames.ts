@@ -9,12 +9,20 @@ import type { Catalog, StoredColumn } from "../../../sql/table.ts";
 import { FixedColumn, type Widening } from "../../../sql/table_change.ts";
 import { type Connection, quoted } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
+import { loginPlanOf } from "../login_plan.ts";
 import { CreatedTable } from "./created_table.ts";
 import { definitionIn } from "./table.ts";
+import { partsOf } from "./table_names.ts";
 
 export interface TablePlace {
   readonly database: string;
   readonly name: string;
+}
+
+export function placeOf({ url, table }: SinkOptions): TablePlace {
+  const parts = partsOf(table);
+  const database = parts.at(-2) ?? loginPlanOf(url).database ?? "";
+  return { database, name: parts.at(-1)! };
 }
 
 /** Takes the types from the sink's columns in a new draft, or notes why they stay. Returns `madeFrom`. */
@@ -119,27 +127,26 @@ export async function renameObstacle(
       where event_object_schema = ? and event_object_table = ?`,
     [table.database, table.name],
   );
-  const other = await referringTable(connection, table);
+  const [other] = await referringTables(connection, table);
   return trigger
     ? `the table has the trigger ${quoted(trigger[0])}`
-    : other && `a foreign key of ${other} refers to the table`;
+    : other && `a foreign key of ${quoted(other.name)} refers to the table`;
 }
 
 /** The server shows only the foreign keys of tables on which the user has a privilege. */
-export async function referringTable(
+export async function referringTables(
   connection: Connection,
   { database, name }: TablePlace,
   except: readonly TablePlace[] = [],
-): Promise<string | undefined> {
+): Promise<readonly TablePlace[]> {
   const others = await connection.lists<[string, string]>(
-    `select constraint_schema, table_name from information_schema.referential_constraints
+    `select distinct constraint_schema, table_name from information_schema.referential_constraints
       where unique_constraint_schema = ? and referenced_table_name = ?`,
     [database, name],
   );
-  const other = others.find(([database, name]) =>
+  return others.filter(([database, name]) =>
     !except.some((each) => each.database === database && each.name === name)
-  );
-  return other && quoted(other[1]);
+  ).map(([database, name]) => ({ database, name }));
 }
 
 /** A hidden foreign key follows the old table, and shows only by refusing its drop. That table then takes its name back. */

@@ -40,6 +40,14 @@ const columnsSql =
   `pg_attribute left join pg_attrdef on adrelid = attrelid and adnum = attnum
   where attrelid = c.oid and attnum > 0 and not attisdropped`;
 
+/** The members of a `ForeignKey` besides its parent, from the constraint `k`. */
+export const keyFieldsSql = `'name', conname, 'columns', ${
+  namesSql("conrelid", "conkey")
+}, 'referenced', ${namesSql("confrelid", "confkey")},
+        'actions', coalesce(substring(pg_get_constraintdef(k.oid)
+          from '[)] ((?:(?:MATCH FULL|ON (?:UPDATE|DELETE) (?:CASCADE|RESTRICT|SET NULL|SET DEFAULT)) ?)+)'), ''),
+        'deferral', case when condeferred then 'DEFERRED' when condeferrable then 'IMMEDIATE' end`;
+
 const definitionsSql = `select obj_description(c.oid, 'pg_class') as comment,
     to_json(array(
       select json_build_object('name', attname, 'type', atttypid::bigint, 'modifier', atttypmod,
@@ -62,13 +70,8 @@ const definitionsSql = `select obj_description(c.oid, 'pg_class') as comment,
           from generate_series(0, indnkeyatts - 1) n join pg_attribute on attrelid = c.oid and attnum = indkey[n] order by n))
       from ${indexesSql} and ${isPlainIndex} order by i.oid)) as indexes,
     to_json(array(
-      select json_build_object('name', conname, 'parent', json_build_object('schema', nspname, 'name', p.relname),
-        'columns', ${namesSql("conrelid", "conkey")}, 'referenced', ${
-  namesSql("confrelid", "confkey")
-},
-        'actions', coalesce(substring(pg_get_constraintdef(k.oid)
-          from '[)] ((?:(?:MATCH FULL|ON (?:UPDATE|DELETE) (?:CASCADE|RESTRICT|SET NULL|SET DEFAULT)) ?)+)'), ''),
-        'deferral', case when condeferred then 'DEFERRED' when condeferrable then 'IMMEDIATE' end)
+      select json_build_object('parent', json_build_object('schema', nspname, 'name', p.relname),
+        ${keyFieldsSql})
       from pg_constraint k join pg_class p on p.oid = confrelid join pg_namespace s on s.oid = p.relnamespace
       where conrelid = c.oid and contype = 'f'
         and not exists (select from pg_constraint where oid = k.conparentid and conrelid = c.oid)

@@ -8,6 +8,7 @@ import {
   partSql,
   type Rule,
 } from "../../../sql/definitions/rules.ts";
+import type { TableEditor } from "../../../sql/upkeep/editor.ts";
 import { sequencesOf } from "../counters.ts";
 import {
   connect,
@@ -24,6 +25,7 @@ import { postgresSetupTimeoutMs } from "../limits.ts";
 import { literal } from "../mirror/sql_names.ts";
 import { locate } from "../replace/catalog.ts";
 import { counterSql, indexStatement } from "../rule_sql.ts";
+import { tableEditor } from "./editor.ts";
 
 const settingsSql = `set local lock_timeout = ${postgresSetupTimeoutMs};
   select set_config(name, '0', true) from pg_settings where name in ('statement_timeout', 'transaction_timeout')`;
@@ -35,6 +37,7 @@ export function openBuilder(options: SinkOptions): Promise<Builder> {
 class PostgresBuilder implements Builder {
   readonly family = postgresFamily;
   readonly sharesNames = "index";
+  readonly editor: TableEditor;
   readonly #options: SinkOptions;
   readonly #sql: Sql;
   readonly #schemas = new Map<string, string>();
@@ -45,6 +48,11 @@ class PostgresBuilder implements Builder {
   constructor(options: SinkOptions) {
     this.#options = options;
     this.#sql = connect(options);
+    this.editor = tableEditor(
+      this.#sql,
+      (statements) => this.#attempt(() => this.#run(statements)),
+      (error) => Promise.reject(serverFault(options, error)),
+    );
   }
 
   async namesBeside(table: string): Promise<Set<string>> {

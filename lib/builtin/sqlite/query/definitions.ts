@@ -102,7 +102,7 @@ function indexesOf(database: Database, table: string): readonly Index[] {
 }
 
 /** A key can spell the names of its parent in another case, and refers to the primary key if it names no columns. */
-function keysOf(
+export function keysOf(
   database: Database,
   table: string,
   isDeferred: boolean,

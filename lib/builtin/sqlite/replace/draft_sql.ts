@@ -69,10 +69,10 @@ export function resolvesConflicts(tableSql: string): boolean {
   return /\bon\s+conflict\b/i.test(masked(tableSql));
 }
 
-/** `end` follows the bracket after the definitions. */
+/** `head` and `end` stand outside of the brackets around the definitions. */
 export function partsOf(
   tableSql: string,
-): { definitions: string[]; end: string } {
+): { head: string; definitions: string[]; end: string } {
   const definitions: string[] = [];
   let depth = 0, start = 0;
   for (const { 0: sign, index } of masked(tableSql).matchAll(/[(),]/g)) {
@@ -82,7 +82,8 @@ export function partsOf(
     if (depth === (sign === "(" ? 0 : 1)) start = index + 1;
     depth += sign === "(" ? 1 : sign === ")" ? -1 : 0;
   }
-  return { definitions, end: tableSql.slice(start) };
+  const head = tableSql.slice(0, masked(tableSql).indexOf("("));
+  return { head, definitions, end: tableSql.slice(start) };
 }
 
 /** The same text with spaces for each comment, and with quotes for each quoted name or text. */
@@ -94,7 +95,7 @@ export function masked(sql: string): string {
 }
 
 /** Replaces only what is outside of quotes and comments. */
-function replaced(sql: string, pattern: RegExp, text: string): string {
+export function replaced(sql: string, pattern: RegExp, text: string): string {
   return [...masked(sql).matchAll(pattern)].reduceRight(
     (sql, { 0: found, index }) =>
       sql.slice(0, index) + text + sql.slice(index + found.length),

@@ -1,0 +1,50 @@
+// Pure: no I/O, no clock, no randomness.
+/** Finds a type of PostgreSQL or MySQL for a column that has rows from before and after a migration. */
+
+const integerDigits: Readonly<Record<string, number>> = {
+  tinyint: 3,
+  smallint: 5,
+  mediumint: 8,
+  int: 10,
+  integer: 10,
+  bigint: 20,
+};
+
+/** The type that holds the values of both. Undefined if only the values can show that. */
+export function commonType(found: string, wanted: string): string | undefined {
+  const old = partsOf(found);
+  const now = partsOf(wanted);
+  if (found === "json" && wanted === "jsonb") return found;
+  if (old.rest !== now.rest) return undefined;
+  if (old.name in integerDigits && now.name in integerDigits) {
+    return old.digits > now.digits ? found : wanted;
+  }
+  if (old.isNumber && now.isNumber) {
+    if (now.digits >= old.digits && now.scale >= old.scale && now.isDecimal) {
+      return wanted;
+    }
+    if (old.digits >= now.digits && old.scale >= now.scale && old.isDecimal) {
+      return found;
+    }
+    const scale = Math.max(old.scale, now.scale);
+    const size = Math.max(old.digits, now.digits) + scale;
+    return `${(now.isDecimal ? now : old).name}(${size},${scale})${now.rest}`;
+  }
+  if (old.name === now.name && isFinite(old.size + now.size)) {
+    return old.size > now.size ? found : wanted;
+  }
+  return undefined;
+}
+
+function partsOf(type: string) {
+  const [, name = "", sizeText, scaleText, rest] =
+    /^(\w+(?: varying)?)(?:\((\d+)(?:,(\d+))?\))?(.*)$/s
+      .exec(type.toLowerCase().replace(/ character set \w+/, "")) ?? [];
+  const size = Number(sizeText ?? Infinity);
+  const isDecimal = name === "numeric" || name === "decimal";
+  const isUnbound = isDecimal && !sizeText;
+  const scale = isUnbound ? Infinity : Number(scaleText ?? 0);
+  const digits = integerDigits[name] ?? (isUnbound ? size : size - scale);
+  const isNumber = isDecimal || name in integerDigits;
+  return { name, size, scale, digits, isDecimal, isNumber, rest };
+}

@@ -1,0 +1,39 @@
+/**
+ * The list of what copies have made of a table. All else is the user's. An entry has two short digests: of a part
+ * as the target shows it, and of what the source had then. Tables store the text, so its form never changes.
+ */
+import { digest } from "../../connector/digest.ts";
+
+export type Inventory = ReadonlyMap<string, string>;
+
+const idChars = 6;
+const originChars = 4;
+const stored = /Conveyor copied these parts: \[([\w-]*)\]/;
+
+export function entryId(...words: readonly string[]): string {
+  return Uint8Array.fromHex(digest(words)).toBase64({ alphabet: "base64url" })
+    .slice(0, idChars);
+}
+
+export function originOf(...facts: readonly unknown[]): string {
+  return entryId(JSON.stringify(facts)).slice(0, originChars);
+}
+
+/** Undefined for a table of release 6, or of a first run that was stopped. */
+export function inventoryIn(comment: string): Inventory | undefined {
+  const text = stored.exec(comment)?.[1];
+  if (text === undefined) return undefined;
+  const entries = text.match(new RegExp(`.{${idChars + originChars}}`, "g"));
+  return new Map(
+    entries?.map((it) => [it.slice(0, idChars), it.slice(idChars)]),
+  );
+}
+
+export function inventoryText(inventory: Inventory): string {
+  const entries = Array.from(inventory, ([id, origin]) => id + origin);
+  return `Conveyor copied these parts: [${entries.sort().join("")}]`;
+}
+
+export function withoutInventory(comment: string): string {
+  return comment.replace(new RegExp(` ?${stored.source}`), "");
+}

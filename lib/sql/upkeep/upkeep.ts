@@ -1,0 +1,358 @@
+/** Carries out `steps.ts` for the tables of a run, and tells the user what has changed. */
+import type { Log } from "../../base/log.ts";
+import { leftOut } from "../../base/problem.ts";
+import type { Writer } from "../../connector/contract.ts";
+import type { Builder, Target } from "../definitions/completion.ts";
+import { copiedComment, reportFollowed } from "../definitions/copied_table.ts";
+import type { Rule } from "../definitions/rules.ts";
+import type { TableOptions } from "../options.ts";
+import {
+  type FoundTable,
+  partKinds,
+  type TableEditor,
+  type TablePart,
+} from "./editor.ts";
+import { copiedKeysOf, isOwnTable, nextInventory, placeOf } from "./pairing.ts";
+import {
+  type LiftStep,
+  stepsAfter,
+  stepsBefore,
+  type UpkeepStep,
+} from "./steps.ts";
+import { type WantedTable, wantedTable } from "./wanted_table.ts";
+
+/** Names the rules, and adds them. The user hears of a refusal, unless the rule is in `known`. */
+export type AddRules = (
+  target: Target,
+  rules: readonly Rule[],
+  known: ReadonlySet<Rule>,
+) => Promise<void>;
+
+interface OwnTable {
+  readonly target: Target;
+  readonly found: FoundTable;
+  readonly wanted: WantedTable;
+}
+
+type Task<Step = UpkeepStep> = Step & { readonly target: Target };
+
+const texts = {
+  dropped:
+    "These are dropped, because the source no longer has them in this form",
+  broken: "Copied rules are dropped, because the rows no longer allow them",
+  stuck: "The source no longer has these, but the target cannot drop them",
+  type:
+    "Columns keep their old type, although that of their source has changed",
+  key: "Tables lack the primary key of their source",
+  "keep unknown":
+    "The source lacks these rules. They stay, because they may be yours. If they refuse rows, drop them",
+  "keep key":
+    "The source has another primary key now, so the old key can merge rows. Replace the table once",
+};
+
+export class Upkeep {
+  readonly #tables: readonly TableOptions[];
+  readonly #targets: readonly Target[];
+  readonly #mode: WantedTable["mode"];
+  readonly #open: () => Promise<Builder>;
+  readonly #log: Log;
+  readonly #notes = new Map<string, string[]>();
+  readonly #waiting: Task<LiftStep>[] = [];
+  readonly #lifted = new Set<Task<LiftStep>>();
+
+  constructor(
+    tables: readonly TableOptions[],
+    targets: readonly Target[],
+    hasDrafts: boolean,
+    open: () => Promise<Builder>,
+    log: Log,
+  ) {
+    const isUpdate = tables[0]!.on_conflict === "update";
+    this.#tables = tables;
+    this.#targets = targets;
+    this.#mode = hasDrafts ? "replace" : isUpdate ? "update" : "append";
+    this.#open = open;
+    this.#log = log;
+  }
+
+  /** Before the rows. */
+  async loosen(): Promise<void> {
+    await using builder = await this.#open();
+    const { editor } = builder;
+    const tables = await this.#read(editor);
+    await save(editor, tables, "during");
+    const tasks = tables.flatMap(({ target, wanted, found }) =>
+      stepsBefore(wanted, found, editor).map((step) => ({ ...step, target }))
+    );
+    tasks.push(...await this.#inboundLifts(editor, tables, tasks));
+    for (const task of tasks.sort((a, b) => rankOf(a) - rankOf(b))) {
+      if (task.kind === "lift" && task.waits) this.#waiting.push(task);
+      else await this.#perform(editor, task);
+    }
+    this.#report();
+  }
+
+  /** If table `n` refuses a row, its waiting rules are lifted, and the batch is written again. */
+  guarded(write: Writer["write"], n: number): Writer["write"] {
+    const tasks = this.#waiting.filter((it) => it.target === this.#targets[n]);
+    if (tasks.length === 0) return write;
+    let lifting: Promise<void> | undefined;
+    let isLifted = false;
+    const lift = async () => {
+      await using builder = await this.#open();
+      for (const task of tasks) await this.#perform(builder.editor, task);
+      isLifted = true;
+    };
+    return async (batch, call) => {
+      if (isLifted) return await write(batch, call);
+      const failures = await write(batch, call);
+      if (failures.length === 0) return failures;
+      if (!isLifted) {
+        await (lifting ??= lift().finally(() => lifting = undefined));
+      }
+      return await write(batch, call);
+    };
+  }
+
+  /** After the rows. Foreign keys come last, because they need the indexes of their parents. */
+  async tighten(builder: Builder, add: AddRules): Promise<void> {
+    const { editor } = builder;
+    const tables = (await this.#read(editor)).filter(({ target }) =>
+      !target.source.created
+    );
+    await save(editor, tables, "during");
+    const tasks = tables.flatMap(({ target, wanted, found }) =>
+      stepsAfter(wanted, found).map((step) => ({ ...step, target }))
+    ).filter((task) => task.kind !== "add" || !this.#isLifted(task));
+    for (const task of tasks) await this.#perform(editor, task);
+    const adds = tasks.filter((it) => it.kind === "add");
+    const known = new Set(
+      adds.flatMap((it) => it.wasRefused && it.part.rule || []),
+    );
+    for (const ofKeys of [false, true]) {
+      const isDue = ({ part }: { part: TablePart }) =>
+        (part.kind === "foreign key") === ofKeys;
+      await this.#restore(builder, [...this.#lifted].filter(isDue));
+      for (
+        const [target, own] of Map.groupBy(
+          adds.filter(isDue),
+          (it) => it.target,
+        )
+      ) {
+        await add(target, own.flatMap(({ part }) => part.rule ?? []), known);
+      }
+    }
+    this.#report();
+  }
+
+  /** The last step of a run, also for the tables that it has created. */
+  async record({ editor }: Builder): Promise<void> {
+    await save(editor, await this.#read(editor), "end");
+  }
+
+  /** Gives back what a failed run has lifted. If that fails too, the next run of these tables does it. */
+  async close(): Promise<void> {
+    if (this.#lifted.size === 0) return;
+    try {
+      await using builder = await this.#open();
+      await this.#restore(builder, [...this.#lifted].reverse());
+    } catch {
+      const names = Array.from(this.#lifted, labelOf).join("; ");
+      this.#log.warn("Copied rules are missing until a later run adds them", {
+        names,
+      }, leftOut);
+    }
+    this.#report();
+  }
+
+  async #read(editor: TableEditor): Promise<readonly OwnTable[]> {
+    const { create, infer_types } = this.#tables[0]!;
+    if (!create || !infer_types) return [];
+    const all = (await editor.read(this.#targets)).map((found, n) => (
+      { found, target: this.#targets[n]!, options: this.#tables[n]! }
+    ));
+    const tables: OwnTable[] = [];
+    for (const table of all) {
+      const { found, target } = table;
+      const { created } = target.source;
+      if (!found || !created && !isOwnTable(found)) continue;
+      const declared = created ? [] : await editor.declare(target, found);
+      const wanted = wantedTable(
+        table,
+        all,
+        this.#mode,
+        declared,
+        editor.choose,
+      );
+      tables.push({ target, found, wanted });
+    }
+    return tables;
+  }
+
+  /** A copied foreign key gives way if its parent's key changes, or if the parent is replaced without the child. */
+  async #inboundLifts(
+    editor: TableEditor,
+    tables: readonly OwnTable[],
+    tasks: readonly Task[],
+  ): Promise<readonly Task<LiftStep>[]> {
+    const byName = new Map(tables.map((it) => [it.found.name, it]));
+    const isReplaced = this.#mode === "replace";
+    const changes = Map.groupBy(
+      tasks.filter((it) => it.kind === "drop" || it.kind === "retype"),
+      (it) => it.target,
+    );
+    const names = tables.flatMap(({ target, found }) =>
+      found.children.filter((name) =>
+        changes.has(target) || isReplaced && !byName.has(name)
+      )
+    );
+    const targets = Array.from(
+      new Set(names),
+      (name) => byName.get(name)?.target ?? outsideTarget(name),
+    );
+    return (await editor.read(targets)).flatMap((child, n) =>
+      (child ? copiedKeysOf(child) : []).flatMap((part) => {
+        const rule = part.key!;
+        const parent = byName.get(rule.parent.table);
+        if (!parent) return [];
+        const isDue = isReplaced && !byName.has(child!.name) ||
+          changes.get(parent.target)?.some((it) =>
+            rule.referenced.includes(
+              it.kind === "drop" ? it.part.columns[0]! : it.column.name,
+            )
+          );
+        return isDue
+          ? { kind: "lift", part, rule, waits: false, target: targets[n]! }
+          : [];
+      })
+    );
+  }
+
+  async #perform(editor: TableEditor, task: Task): Promise<void> {
+    const { target } = task;
+    switch (task.kind) {
+      case "drop":
+      case "drop column": {
+        const reason = task.kind === "drop"
+          ? await editor.drop(target, task.part)
+          : await editor.dropColumn(target.table, task.column.name);
+        return this.#note(reason ? texts.stuck : texts.dropped, task, reason);
+      }
+      case "lift":
+        if (!await editor.drop(target, task.part)) this.#lifted.add(task);
+        return;
+      case "retype":
+        return await this.#retype(editor, task);
+      case "add": {
+        if (task.part.kind !== "primary key") return;
+        const reason = await editor.addPrimaryKey(
+          target.table,
+          task.part.columns,
+        );
+        if (reason && !task.wasRefused) this.#note(texts.key, task, reason);
+        return;
+      }
+      case "keep unknown":
+      case "keep key":
+        return this.#note(texts[task.kind], task);
+      default:
+        return task satisfies never;
+    }
+  }
+
+  async #retype(
+    editor: TableEditor,
+    task: Task & { kind: "retype" },
+  ): Promise<void> {
+    const { target: { table }, column, types } = task;
+    let reason;
+    for (const type of types) {
+      const isSame = type.sql === column.type;
+      if (column.comment.includes(copiedComment(type.sql))) return;
+      if (isSame && type.chosen && column.mark !== "copied") return;
+      reason = await editor.retype(table, column, type);
+      if (reason) continue;
+      if (!isSame) {
+        reportFollowed(this.#log, table, { name: column.name, sql: type.sql });
+      }
+      return;
+    }
+    if (reason) this.#note(texts.type, task, reason);
+  }
+
+  async #restore(
+    builder: Builder,
+    tasks: readonly Task<LiftStep>[],
+  ): Promise<void> {
+    for (const task of tasks) {
+      const reason = await builder.add(task.target, [task.rule]);
+      this.#lifted.delete(task);
+      if (reason) this.#note(texts.broken, task, reason);
+    }
+  }
+
+  #isLifted({ target, part }: Task<{ part: TablePart }>): boolean {
+    return this.#lifted.values().some((it) =>
+      it.target === target && placeOf(it.part) === placeOf(part)
+    );
+  }
+
+  #note(text: string, task: Task, reason?: string): void {
+    this.#notes.getOrInsert(text, []).push(
+      labelOf(task) + (reason ? `: ${reason}` : ""),
+    );
+  }
+
+  #report(): void {
+    for (const [text, names] of this.#notes) {
+      this.#log.warn(
+        text,
+        { names: names.join("; ") },
+        text === texts.dropped ? undefined : leftOut,
+      );
+    }
+    this.#notes.clear();
+  }
+}
+
+async function save(
+  editor: TableEditor,
+  tables: readonly OwnTable[],
+  when: "during" | "end",
+): Promise<void> {
+  const changed = new Map<string, string>();
+  for (const { wanted, found } of tables) {
+    const text = nextInventory(wanted, found, when);
+    if (!found.comment.includes(text)) changed.set(found.name, text);
+  }
+  if (changed.size > 0) await editor.save(changed);
+}
+
+/** A table that is not in the run, so nothing is known of its source. */
+function outsideTarget(table: string): Target {
+  const name = table.split(".").at(-1)!.replace(/["`]/g, "");
+  const definition = {
+    family: "",
+    columns: [],
+    indexes: [],
+    keys: [],
+    leftOut: [],
+  };
+  return {
+    table,
+    current: table,
+    bareName: name,
+    source: { schema: "", name, definition },
+  };
+}
+
+function rankOf(step: UpkeepStep): number {
+  return "part" in step ? partKinds.indexOf(step.part.kind) : partKinds.length;
+}
+
+function labelOf(task: Task): string {
+  const table = task.target.bareName;
+  return "part" in task
+    ? `${task.part.kind} of ${table} (${task.part.columns.join(", ")})`
+    : `column ${table}.${task.column.name}`;
+}
