@@ -64,8 +64,14 @@ export function stepsBefore(
   const pairing = pairingOf(wanted, found);
   const retypes: UpkeepStep[] = [];
   const changing = new Set<string>();
-  for (const pair of pairing.columns.filter(isStale)) {
+  for (const pair of pairing.columns) {
     const column = pair.found;
+    if (wouldBecomeText(pair, types)) {
+      changing.add(column.name);
+      retypes.push({ kind: "retype", column, types: [pair.wanted!.type!] });
+      continue;
+    }
+    if (!isStale(pair)) continue;
     // In a draft, the values type a chosen column. A text holds them all.
     const followsRows = column.mark === "chosen"
       ? wanted.mode === "replace" || column.type === types.textType
@@ -111,6 +117,16 @@ export function stepsAfter(
     }
   }
   return steps;
+}
+
+/** True for a chosen column of numbers whose source has texts too. With its declared type, it holds both as they are. */
+function wouldBecomeText(
+  { found, wanted }: ColumnPair,
+  { hasStrictTypes, textType }: Types,
+): boolean {
+  if (hasStrictTypes || !wanted?.type || wanted.type.chosen) return false;
+  return found.mark === "chosen" && found.type !== textType &&
+    !wanted.source.type;
 }
 
 /** True if the source has changed the type since the column got its own. */

@@ -31,6 +31,31 @@ Deno.test("a SQLite file gets the values of another as they are", async () => {
   assertEquals(rows("c.db")[1]!.slice(2, 4), [null, "2024-02-01"]);
 });
 
+Deno.test("a column of numbers from release 6 takes a text, and keeps its numbers", async () => {
+  using folder = new CopyFolder();
+  folder.rows("a.db", "create table t (id int primary key, v, p real)");
+  folder.rows("a.db", "insert into t values (1, 80, 1.5), (2, 'none', '')");
+  const mark = "/* typed by Conveyor */";
+  for (
+    const [file, mode] of [["b.db", replace], ["c.db", { key: "id" }]] as const
+  ) {
+    folder.rows(
+      file,
+      `create table "t" ("id" /* Conveyor copied this type */ INT not null, "v" ${mark} INTEGER, "p" ${mark} REAL, primary key ("id"))`,
+    );
+    folder.rows(file, "insert into t values (1, 80, 1.5), (2, null, null)");
+    await copy(`${folder.path}/a.db`, `${folder.path}/${file}`, {
+      table: "t",
+      ...mode,
+    });
+    assertEquals(folder.rows(file, "select * from t"), [[1, 80, 1.5], [
+      2,
+      "none",
+      "",
+    ]]);
+  }
+});
+
 Deno.test("a download stays with the table of its encoded name", async () => {
   await using server = new DownloadServer();
   using folder = new CopyFolder();
