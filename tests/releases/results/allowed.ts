@@ -8,6 +8,27 @@ import type { Allowance } from "./differences.ts";
 
 export const allowed: readonly Allowance[] = [{
   release: sixthRelease,
+  note: "drops a copied column that the source has dropped",
+  wasWrong:
+    "The NOT NULL of a column that no longer existed refused each row of the source.",
+  now: {
+    "dropped column 1 again: exit code": "0",
+    "dropped column 1 again: dead letters": null,
+    "dropped column 1 again: postgres items types":
+      "id integer, price numeric(5,2)",
+    "dropped column 1 again: postgres items": "(1,1.50)\n(2,3.00)",
+  },
+}, {
+  release: sixthRelease,
+  note: "a copied rule could refuse or round later rows",
+  wasWrong: "The source had 1.125, and the target got 1.13.",
+  now: {
+    "more decimals 1 again: postgres items types":
+      "id integer, code text, price numeric(9,3)",
+    "more decimals 1 again: postgres items": "(1,a,1.125)",
+  },
+}, {
+  release: sixthRelease,
   note: "values arrive as they are",
   wasWrong:
     "A backup lost texts and respelled dates that its target could hold.",
