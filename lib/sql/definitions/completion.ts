@@ -14,11 +14,12 @@ import { leftOut } from "../../base/problem.ts";
 import type { StageContext } from "../../connector/contract.ts";
 import { nameKey } from "../../connector/names/table_patterns.ts";
 import type { TargetSet } from "../../connector/names/target_set.ts";
-import type { LeftOutKind } from "../../connector/table_definition.ts";
 import type { TableOptions } from "../options.ts";
 import type { TableEditor } from "../upkeep/editor.ts";
 import { Upkeep } from "../upkeep/upkeep.ts";
 import type { CopiedTable } from "./copied_table.ts";
+import { type LossKind, planTable } from "./plan.ts";
+import { copyPurpose } from "./purposes.ts";
 import {
   columnsOf,
   freeName,
@@ -34,6 +35,8 @@ export interface Builder extends AsyncDisposable {
   readonly editor: TableEditor;
   /** The kind of rule whose name must differ from those of other tables' rules. */
   readonly sharesNames: "index" | "foreign key";
+  /** True if the server has no prefixes, and cannot index a long value. */
+  readonly cutsLongValues?: boolean;
   /** The names in use beside a table, in lower case. The tables of one schema get the same set. */
   namesBeside(table: string): Promise<Set<string>>;
   /** Adds all rules or none. Returns the reason if the server refuses them. */
@@ -53,7 +56,7 @@ export type OpenBuilder<Options> = (
   stage: StageContext,
 ) => Promise<Builder>;
 
-const leftOutTexts: Record<LeftOutKind, string> = {
+const leftOutTexts: Record<LossKind, string> = {
   check: "Checks are left out",
   collation: "Collations are left out, so texts can compare in another way",
   comment: "Comments are left out",
@@ -65,6 +68,8 @@ const leftOutTexts: Record<LeftOutKind, string> = {
     "Indexes with an expression, a condition or a special method are left out",
   partitioning: "Partitioned tables have become plain tables",
   policy: "Policies of row security are left out",
+  prefix:
+    "Indexes have only the start of a value, so they serve only queries with substr()",
   virtual: "Virtual tables have become plain tables",
   trigger: "Triggers are left out",
   "update time":
@@ -202,7 +207,8 @@ class Completion {
           `${name} (${folded.map((it) => it.name).join(", ")})`,
         );
       }
-      for (const [kind, part] of definition.leftOut) {
+      for (const [kind, part] of planTable(definition, copyPurpose).losses) {
+        if (kind === "prefix" && !builder.cutsLongValues) continue;
         this.#note(leftOutTexts[kind], part ? `${name}.${part}` : name);
       }
     }

@@ -93,13 +93,14 @@ function plainPart(
 function partOf(rule: Rule): WantedPart {
   const part = { ...plainPart(rule.kind, columnsOf(rule)), rule };
   if (rule.kind === "default") {
-    return { ...part, origin: originOf(rule.column.default) };
+    const { default: given, nowDigits } = rule.column;
+    return { ...part, origin: originOf(given, given === "now" && nowDigits) };
   }
   if (rule.kind !== "index") return part;
   const { name, isUnique, parts } = rule;
   const origin = originOf(
     name,
-    parts.map((it) => [it.prefix, !!it.isDescending]),
+    parts.map((it) => [it.prefix, !!it.isDescending, !!it.isCut]),
   );
   return { ...part, kind: isUnique ? "unique index" : "index", name, origin };
 }

@@ -163,6 +163,7 @@ testOrSkip(
       moved.mirror(),
     ]);
     assertMatch(said, /Comments are left out.*t\.v/);
+    assertMatch(said, /with substr\(\).*t\.by_body/);
     await copied.target`comment on table t is 'the stock'`;
     const saidAgain = await run(copied.targetUrl, chained);
     assertMatch(saidAgain, /Comments are left out/);
@@ -186,5 +187,18 @@ testOrSkip(
       [name, { reason: _, ...ways }],
     ) => [name, ways]);
     assertEquals(found, Object.fromEntries(listed));
+
+    // The plan of a default and of an index changes with the type of its column.
+    await copied.source(
+      "create table t like moved.t",
+      "insert into t () values ()",
+      "alter table t modify v text, modify made datetime(3) default now(3)",
+    );
+    await run(copied.sourceUrl, copied, "--replace");
+    const rules = await copied.texts(
+      `select pg_get_indexdef('by_v'::regclass) || column_default
+      from information_schema.columns where column_name = 'made'`,
+    );
+    assertMatch(`${rules}`, /substr.*milliseconds/);
   },
 );

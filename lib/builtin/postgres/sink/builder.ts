@@ -37,6 +37,7 @@ export function openBuilder(options: SinkOptions): Promise<Builder> {
 class PostgresBuilder implements Builder {
   readonly family = postgresFamily;
   readonly sharesNames = "index";
+  readonly cutsLongValues = true;
   readonly editor: TableEditor;
   readonly #options: SinkOptions;
   readonly #sql: Sql;
