@@ -22,9 +22,7 @@ import type { TableOptions } from "../../../sql/options.ts";
 import { FormerTypes } from "../../../sql/replace/former_types.ts";
 import { reportEmptied, watchValues } from "../../../sql/replace/swap.ts";
 import { notEmpty } from "../../../sql/replace/swap_steps.ts";
-import { tableMisfit } from "../../../sql/table.ts";
 import { textType } from "../../../sql/table_change.ts";
-import { isOwnTable } from "../../../sql/upkeep/pairing.ts";
 import { Connection, quoted, withConnection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
 import {
@@ -38,14 +36,16 @@ import { mysqlDraftBeatMs, mysqlDraftIdleMs } from "../limits.ts";
 import { strictSettings } from "../pool.ts";
 import { CreatedTable } from "./created_table.ts";
 import { followSource } from "./declared_types.ts";
-import { MySqlEditor } from "./editor.ts";
-import { checkChildren, checkForeignKeys } from "./foreign_keys.ts";
+import {
+  checkChildren,
+  checkForeignKeys,
+  refuseChildren,
+} from "./foreign_keys.ts";
 import { stringOf } from "./literals.ts";
 import {
   dropOrRestore,
   hasPrivilege,
   placeOf,
-  referringTables,
   renameObstacle,
   restoreBlank,
   type TablePlace,
@@ -118,23 +118,7 @@ async function checkDraft(
   const catalog = await readCatalog(connection, options);
   if (!catalog || !options.replace) return;
   await connection.query(`delete from ${catalog.name} where false`);
-  const others = await referringTables(
-    connection,
-    placeOf(options),
-    all.length > 1 || options.copied ? all.map(placeOf) : [],
-  );
-  const editor = new MySqlEditor(connection, options);
-  for (const { database, name } of others) {
-    // The key of a copied table is lifted, or checked in the swap.
-    const child = await editor.find(quoted(database, name));
-    if (child && isOwnTable(child)) continue;
-    throw tableMisfit(
-      options,
-      `"replace" needs a table that no foreign key refers to, and ${
-        quoted(name)
-      } does`,
-    );
-  }
+  await refuseChildren(connection, options, all, true);
 }
 
 class MySqlDrafts implements OpenDrafts {
@@ -155,7 +139,12 @@ class MySqlDrafts implements OpenDrafts {
   async open(tables: readonly SinkOptions[]): Promise<void> {
     await this.#connection.ready();
     void this.#beat();
-    for (const options of tables) this.drafts.push(await this.#make(options));
+    for (const options of tables) {
+      if (options.replace && !this.options.copied) {
+        await refuseChildren(this.#connection, options, tables, false);
+      }
+      this.drafts.push(await this.#make(options));
+    }
   }
 
   async #make(options: SinkOptions): Promise<OpenDraft> {
@@ -228,7 +217,7 @@ class MySqlDrafts implements OpenDrafts {
       }
       await checkChildren(
         connection,
-        all.filter((it) => !it.isNew).map(({ table }) =>
+        all.filter((it) => this.options.copied && !it.isNew).map(({ table }) =>
           placeOf({ ...this.options, table })
         ),
       );

@@ -1,7 +1,38 @@
 /** Checks foreign keys after the last row. The server checks each row at once, so tables could not refer to each other. */
 import { Code, ConveyorError } from "../../../base/errors.ts";
+import type { TableOptions } from "../../../sql/options.ts";
+import { tableMisfit } from "../../../sql/table.ts";
+import { isOwnTable } from "../../../sql/upkeep/pairing.ts";
 import { type Connection, quoted } from "../connection.ts";
-import { referringTables, type TablePlace } from "./renames.ts";
+import type { SinkOptions } from "../definition.ts";
+import { MySqlEditor } from "./editor.ts";
+import { placeOf, referringTables, type TablePlace } from "./renames.ts";
+
+/** Throws FailedPrecondition if another table refers to this one. The check before a run cannot know yet if the source sends definitions. */
+export async function refuseChildren(
+  connection: Connection,
+  options: SinkOptions & TableOptions,
+  all: readonly SinkOptions[],
+  mayBeCopy: boolean,
+): Promise<void> {
+  const others = await referringTables(
+    connection,
+    placeOf(options),
+    all.length > 1 || options.copied ? all.map(placeOf) : [],
+  );
+  const editor = new MySqlEditor(connection, options);
+  for (const { database, name } of others) {
+    // The key of a copied table is lifted, or checked in the swap.
+    const child = mayBeCopy && await editor.find(quoted(database, name));
+    if (child && isOwnTable(child)) continue;
+    throw tableMisfit(
+      options,
+      `"replace" needs a table that no foreign key refers to, and ${
+        quoted(name)
+      } does`,
+    );
+  }
+}
 
 /** Checks the other tables that refer to these. */
 export async function checkChildren(
