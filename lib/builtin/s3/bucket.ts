@@ -6,6 +6,7 @@ import {
   type Answer,
   answerError,
   blamelessCode,
+  isTemporary,
   refuseWebPage,
   textOf,
 } from "../../connector/http/http_answer.ts";
@@ -61,6 +62,8 @@ export class Bucket implements Disposable {
   #needsMd5 = false;
   /** The last object that the server has unpacked for a request without `Accept-Encoding: gzip`. */
   #packedKey: string | undefined;
+  /** True if the last read without a login has worked. */
+  #isPublic = false;
 
   constructor(options: BucketOptions, credentials: AwsCredentials) {
     this.#options = options;
@@ -207,26 +210,56 @@ export class Bucket implements Disposable {
     this.close();
   }
 
+  /** A run takes the role of its container unasked. That role must not keep it from reading a public bucket. */
   async #send(
     path: string,
     query: Query,
     request: HttpRequest,
   ): Promise<S3Answer> {
+    const { anonymous, container_credentials } = this.#options;
+    const isRead = /^(GET|HEAD)$/.test(request.method ?? "GET");
+    const send = () => this.#sendAs(anonymous, path, query, request);
+    if (!isRead || !container_credentials || !this.#credentials.stage.run) {
+      return send();
+    }
+    const readPublic = async () => {
+      const answer = await this.#sendAs(true, path, query, request);
+      this.#isPublic = answer.ok;
+      return answer.ok || isTemporary(answer.status) ? answer : undefined;
+    };
+    if (this.#isPublic) return await readPublic() ?? send();
+    try {
+      await this.#credentials.get();
+    } catch (error) {
+      const answer = await readPublic().catch(() => undefined);
+      if (answer) return answer;
+      throw error;
+    }
+    const signed = await send();
+    return signed.status === 403 ? await readPublic() ?? signed : signed;
+  }
+
+  async #sendAs(
+    anonymous: boolean,
+    path: string,
+    query: Query,
+    request: HttpRequest,
+  ): Promise<S3Answer> {
     const target = path + queryText(query), { method = "GET" } = request;
-    const { access_key_id, anonymous, region } = this.#options;
-    let answer = await this.#sendOnce(target, request);
+    const { access_key_id, region } = this.#options;
+    let answer = await this.#sendOnce(anonymous, target, request);
     const found = otherRegion(answer, method);
     // A router has granted only the host of the region in the options.
     if (found && found !== region && this.#credentials.stage.run) {
       this.#options = { ...this.#options, region: found };
-      answer = await this.#sendOnce(target, request);
+      answer = await this.#sendOnce(anonymous, target, request);
     }
     // The keys of a role can end early, or by another clock. The answer to HEAD names no error.
     const hasOldKeys = aboutOldKeys.has(errorName(answer)) ||
       method === "HEAD" && answer.status === 400;
     if (hasOldKeys && access_key_id === undefined && !anonymous) {
       this.#credentials.forget();
-      answer = await this.#sendOnce(target, request);
+      answer = await this.#sendOnce(anonymous, target, request);
     }
     if (answer.status !== 403 || !/^(AccessDenied)?$/.test(errorName(answer))) {
       return answer;
@@ -241,9 +274,13 @@ export class Bucket implements Disposable {
     return { ...answer, wayOut };
   }
 
-  async #sendOnce(target: string, request: HttpRequest): Promise<Answer> {
+  async #sendOnce(
+    anonymous: boolean,
+    target: string,
+    request: HttpRequest,
+  ): Promise<Answer> {
     const options = this.#options;
-    if (options.anonymous) {
+    if (anonymous) {
       return this.#client.send(new URL(bucketUrl(options) + target), request);
     }
     // With this hash the server refuses a body that was damaged on its way.

@@ -194,17 +194,19 @@ Deno.test("copy takes a web identity to the user's STS, and follows the bucket t
   await cloud.copies(`AWS_ROLE_ARN=${role} AWS_WEB_IDENTITY_TOKEN_FILE=token`);
 });
 
-Deno.test("copy takes the role of its container, and names the way to a public bucket", async () => {
+Deno.test("copy takes the role of its container, and still reads a public bucket", async () => {
   await using cloud = new Cloud("");
   const task =
     `AWS_CONTAINER_CREDENTIALS_FULL_URI=${cloud.url}/task AWS_CONTAINER_AUTHORIZATION_TOKEN=identity`;
-  await cloud.sh(
-    `${task} conveyor peek s3://shop/a.csv`,
-    78,
-    /set "anonymous"/,
-  );
-  await cloud.copies(task, "--read 'anonymous: true'");
+  const refused = `${task}-of-another`;
+  await cloud.copies(task);
+  await cloud.copies(refused);
   cloud.accepts = "task us-east-1 t";
+  await cloud.sh(
+    `${refused} conveyor peek s3://shop/a.csv`,
+    78,
+    /Cannot get the credentials/,
+  );
   await cloud.copies(task);
 });
 
