@@ -52,6 +52,8 @@ export interface StageContext extends StageName {
   readonly run?: StageRun | undefined;
   /** Set while a source of files reads one table of a set. `columns` gets the names in its headers. */
   readonly table?: TableName & { readonly columns: Set<string> };
+  /** With `table`: the log for facts about the whole set. Its lines name no table. */
+  readonly setLog?: Log;
   /** This field and the later ones are absent if no router hosts the stage. */
   readonly memory?: StageMemory;
   /** A note starts the router's timeouts of the stage's open writes again. */
@@ -112,6 +114,8 @@ export interface MirrorFeed {
   recopy(wanted: Recopy): Promise<readonly string[]>;
   /** False if a stage on the way can change the rows. */
   isDirect(): Promise<boolean>;
+  /** True if the way has a service, or a function whose code names the column. */
+  mayRead?(column: string): Promise<boolean>;
   typeRules(): Promise<ReadonlyMap<string, TypeRule>>;
 }
 

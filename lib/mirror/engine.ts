@@ -200,8 +200,8 @@ export class MirrorEngine {
       }
       const step = op === "truncate" ? writer.truncate() : writer.add(op);
       if (step) await step;
-      if (writer.reader.lacksInput) {
-        this.session.warnOfFields(table, writer.reader);
+      if (writer.reader.unchanged.length > 0) {
+        this.session.omissions.note(table, writer.reader);
       }
       if (
         wanted && changes.index === count - 1 &&

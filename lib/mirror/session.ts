@@ -2,14 +2,14 @@
 import { Pulse } from "../connector/connection/pulse.ts";
 import type { StageContext } from "../connector/contract.ts";
 import type { SourceTable } from "../data/table_change.ts";
-import type { RowReader } from "./changes/rows.ts";
 import { History } from "./history.ts";
+import { Omissions } from "./omissions.ts";
 import type { MirrorOptions } from "./options.ts";
-import { fullIdentityAdvice, tableLabel } from "./stops.ts";
 import { TargetLead } from "./target_lead.ts";
 import { Waits } from "./waits.ts";
 
 export class MirrorSession {
+  readonly omissions: Omissions;
   /** `pipeline/stage`. It stays if the pipeline is deleted and applied again. */
   readonly name: string;
   readonly replacesRows: boolean;
@@ -21,8 +21,6 @@ export class MirrorSession {
   inTurnUntilMs = 0;
   /** One step can contain another. */
   #longSteps = 0;
-  /** The tables that `warnOfFields` has named. */
-  readonly #warned = new Set<string>();
 
   constructor(
     { replace_rows }: MirrorOptions,
@@ -31,6 +29,7 @@ export class MirrorSession {
     readonly waits: Waits = new Waits(stage),
     readonly lead: TargetLead = new TargetLead(stage),
   ) {
+    this.omissions = new Omissions(stage);
     this.name = `${stage.pipelineId}/${stage.stageId}`;
     this.replacesRows = replace_rows;
   }
@@ -38,19 +37,6 @@ export class MirrorSession {
   /** Asks the source for all rows of the table. Resolves when the request is durable. */
   async requestCopy({ id, schema, name }: SourceTable): Promise<void> {
     await this.stage.feed?.recopy({ tables: [], table: { id, schema, name } });
-  }
-
-  /** Only the author of a function knows which values a field depends on. Warns once for each table. */
-  warnOfFields(table: SourceTable, { names, firstField }: RowReader): void {
-    const label = tableLabel(table);
-    if (this.#warned.has(label)) return;
-    this.#warned.add(label);
-    const fields = names.slice(firstField).join(", ");
-    this.stage.log.warn(
-      `An update of table ${label} omits an unchanged large value, so no function could use it for: ${fields}. ` +
-        "A field that the function has not set keeps its old value, and a field that it has set is written. " +
-        `To give functions whole rows, run ${fullIdentityAdvice(table)}`,
-    );
   }
 
   /**

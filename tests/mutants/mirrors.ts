@@ -19,6 +19,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "mirror is silent if a function misses a long value",
+  job: "connectors/mirror/own_objects",
+  edits: [{
+    file: "lib/mirror/omissions.ts",
+    from: " || await feed?.mayRead?.(column)",
+    to: "",
+  }],
+}, {
   name: "mirror erases a computed column if an update omits a long value",
   job: "connectors/mirror/own_objects",
   edits: [{

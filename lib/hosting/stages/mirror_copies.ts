@@ -74,6 +74,12 @@ export function feedOf(
           !id.endsWith(writerSuffix) && !id.endsWith(readerSuffix)
         ).length <= 2,
       ),
+    mayRead: (column) =>
+      Promise.resolve(path.some(({ index }) => {
+        const { config } = plan.stages[index]!;
+        return config.function?.code.includes(column) ??
+          !(config.connector || config.dedupe);
+      })),
     typeRules: () => Promise.resolve(typeRules(plan, stageId)),
   };
 }

@@ -37,6 +37,7 @@ const outerNames = ["op", "before", "after", "unchanged", "json_nulls"]
   .map(labelOf);
 const outer = new JsonParts();
 const members = new JsonParts();
+const noColumns: readonly number[] = [];
 const nullWord = 0x6e756c6c;
 
 /** Reads the changes of one table in one batch. Each `read` overwrites the results of the last. */
@@ -53,8 +54,8 @@ export class RowReader {
   /** True if `before` has the old row of an update, or a part of it. */
   hasBefore = false;
   hasOmitted = false;
-  /** True if a function adds fields to this table, and has got the update without a large value. */
-  lacksInput = false;
+  /** The columns that the source has left out of an update. A function may have set them since. */
+  unchanged: readonly number[] = noColumns;
   hasNewKey = false;
   /** A field of the new row that is no column. A function has added it. */
   unknownField: string | undefined;
@@ -83,7 +84,7 @@ export class RowReader {
     const { payloads } = this.#batch, { insert, update } = this.#heads;
     const start = payloads.starts[i]!, end = payloads.ends[i]!;
     this.hasBefore = this.hasOmitted = this.hasNewKey = false;
-    this.lacksInput = false;
+    this.unchanged = noColumns;
     this.unknownField = undefined;
     if (insert && this.#readAfter(insert, start, end)) return "insert";
     if (update && this.#readAfter(update, start, end)) return "update";
@@ -137,7 +138,7 @@ export class RowReader {
     if (!this.#readMember(afterAt, after)) {
       throw new MalformedChange('its "after" must be an object');
     }
-    const unchanged = this.#columnsAt(unchangedAt);
+    const unchanged = this.unchanged = this.#columnsAt(unchangedAt);
     for (const n of unchanged) this.#omitIfMissing(n);
     if (unchanged.length > 0) this.#keepFields();
     for (const n of this.#columnsAt(nullsAt)) {
@@ -166,7 +167,6 @@ export class RowReader {
   #keepFields(): void {
     for (let n = this.firstField; n < this.names.length; n++) {
       this.#omitIfMissing(n);
-      this.lacksInput = true;
     }
   }
 

@@ -9,6 +9,7 @@ import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 /** Like `vector`, `cube` is an extension's type that prints a value in its own way. */
 const compute = `export default (record) => {
   const { after } = record.json;
+  if (after?.story) after.teaser = after.story[0];
   if (!after?.body) return record;
   after.size = after.body.length + after.views;
   Object.assign(after, { point: "0.50,1", share: 1 / 3, note: "text", code: "ab" });
@@ -30,7 +31,10 @@ testOrSkip(postgresMissing, "a target with its own objects", async (t) => {
   await moving.allowReplica();
   await source.unsafe(
     `${table}; ${triggers}; alter table articles alter body set storage external;
-    insert into articles select n, 0, repeat('a', 9000) from generate_series(1, 3) n`,
+    insert into articles select n, 0, repeat('a', 9000) from generate_series(1, 3) n;
+    create table posts (id int primary key, photo text, story text, teaser text);
+    alter table posts alter photo set storage external, alter story set storage external;
+    insert into posts values (1, repeat('a', 9000), repeat('b', 9000))`,
   );
   await target.unsafe(`${table}; ${triggers}; create extension cube;
     alter table articles add size int, add point cube, add share numeric(3, 2), add note jsonb, add code char(4);
@@ -47,7 +51,7 @@ testOrSkip(postgresMissing, "a target with its own objects", async (t) => {
   await t.step("apply names the triggers that the source lacks", async () => {
     const read = {
       url: moving.sourceUrl,
-      tables: ["articles"],
+      tables: ["articles", "posts"],
       existing_rows: true,
     };
     const copy = { url: moving.targetUrl, mirror: true };
@@ -98,6 +102,17 @@ testOrSkip(postgresMissing, "a target with its own objects", async (t) => {
       await source.unsafe(advice.exec(log())![0].replaceAll("\\", ""));
       await source`update articles set views = 2`;
       assertEquals(await sizesWith(2), [9002, null, 9002]);
+    },
+  );
+
+  await t.step(
+    "a warning names the omitted column that a function reads",
+    async () => {
+      await source`update posts set id = id`;
+      const warning = () =>
+        router.process.lines.find((line) => /posts.* omits/.test(line));
+      await until(() => warning() !== undefined);
+      assertMatch(warning()!, /value of \W+story/);
     },
   );
 });
