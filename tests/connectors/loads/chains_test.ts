@@ -5,6 +5,7 @@
  */
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals } from "@std/assert";
+import { unscaledOf } from "../../../lib/formats/typed_values.ts";
 import { CopyFolder } from "../../fixtures/process/copy_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
@@ -25,7 +26,7 @@ const chains = Number(Deno.args[0] ?? 3),
   firstSeed = (testSeed - 1) * chains + 1;
 const files = ["csv", "jsonl", "parquet"] as const;
 const stations = [...engines, ...files, "bucket"] as const;
-/** A run does not say that CSV and JSON lack these types. */
+/** A run does not say that CSV and JSON lack these types. Their values must still arrive. */
 const lostInText = /^c_(money|wide|moment|clock|doc|bytes)_$/;
 const addresses = {
   postgres: '"$PG_URL"',
@@ -128,6 +129,15 @@ async function followChain(
           JSON.stringify(row.map(column.isFloat ? Number : withoutZeros)),
         String,
       );
+  const values = async (n: number, { name, values }: DrawnColumn) => {
+    const cells = [...new Set(values)].map((value) => {
+      const id = values.indexOf(value) + 1;
+      return `(select ${
+        asText(home, name)
+      } from t${seed}_${n} where id = ${id}) as a${id}`;
+    });
+    return (await client(`select ${cells}`)).map(withoutSpelling);
+  };
   const silent: string[] = [];
   let changed = 0;
   for (const column of columns) {
@@ -138,7 +148,14 @@ async function followChain(
     changed++;
     if (said.includes(column.name)) continue;
     const hasText = places.some(({ to }) => /\.(csv|jsonl)$/.test(to));
-    if (hasText && lostInText.test(column.name)) continue;
+    if (hasText && lostInText.test(column.name)) {
+      assertEquals(
+        await values(lines.length, column),
+        await values(0, column),
+        `seed ${seed}, ${column.name}`,
+      );
+      continue;
+    }
     silent.push(
       `seed ${seed}, ${home} via ${
         places.slice(1, -1).map(({ to }) => to)
@@ -157,4 +174,11 @@ function withoutZeros(value: unknown): unknown {
   return typeof value === "string"
     ? value.replace(/(?<=\d)(?:\.0+|(\.\d*[1-9])0+)$/, "$1")
     : value;
+}
+
+/** A column of text can have another spelling of the same number, time or document. */
+function withoutSpelling(value: unknown): unknown {
+  if (typeof value !== "string") return value;
+  if (/^[[{]/.test(value)) return JSON.parse(value);
+  return unscaledOf(value, 10) ?? withoutZeros(value.replace(/(?<=\d)T/, " "));
 }
