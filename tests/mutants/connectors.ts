@@ -153,6 +153,14 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "paging takes an error for an empty page",
+  job: "lib/builtin/file/page_facts",
+  edits: [{
+    file: "lib/builtin/file/page_facts.ts",
+    from: "members.every(isUsual)",
+    to: "true",
+  }],
+}, {
   name: "paging ignores a list of links",
   job: "lib/builtin/file/stream_source",
   filter: "beside its rows",

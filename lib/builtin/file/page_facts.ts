@@ -40,6 +40,7 @@ const names = {
   total:
     /(total(_?(count|results|items|records|rows|elements|entries|size|hits|features)|\.value)?|matched|found|hits)$/,
   count: /(^|\.)(\w*(result|record|row|item)s?_)?count$/,
+  position: /page|offset|next|prev|cursor|link|count|total|more|last|size/,
   noCount: /status|code|took|time|ms$|id$|year|version|limit|size|per_|max/,
 };
 
@@ -83,6 +84,26 @@ export function memberFacts(
       return [{ path: `${path}.${rel}`, value: isPlain ? href : true }];
     });
   });
+}
+
+/**
+ * True if a page has null for its empty list. Many errors have that too, so all else must be as on the page before,
+ * except for the position.
+ */
+export function hasNullForRows(
+  members: readonly PageFact[],
+  before: readonly PageFact[],
+  rowsPath: string,
+): boolean {
+  const textOf = ({ path, value }: PageFact) => JSON.stringify([path, value]);
+  const known = new Set(before.map(textOf));
+  const isUsual = (fact: PageFact) =>
+    fact.value === null || known.has(textOf(fact)) ||
+    names.position.test(nameOf(fact));
+  return members.some(({ path, value }) =>
+    path === rowsPath && value === null
+  ) &&
+    members.every(isUsual);
 }
 
 /** The rows of the longest array that is no list of links. */

@@ -32,7 +32,7 @@ import { PageTrail } from "./download_pages.ts";
 import { firstBookmark } from "./file_cursor.ts";
 import { streamLingerMs } from "./limits.ts";
 import { LogEvents } from "./log_events.ts";
-import { longestTable, memberFacts } from "./page_facts.ts";
+import { hasNullForRows, longestTable, memberFacts } from "./page_facts.ts";
 import { firstPage, laterPage } from "./page_request.ts";
 import { openPipe, type Stream, StreamBytes } from "./stream_bytes.ts";
 import { streamFormat } from "./stream_format.ts";
@@ -104,13 +104,16 @@ export class StreamReader implements Reader {
   ): AsyncGenerator<SourceEvent> {
     const { encoding, records_at } = this.#options, name = this.#name;
     const { id, input } = this.#stage.run!;
-    const { log, table } = this.#stage;
-    const trail = new PageTrail(this.#options, log);
+    const { log, table, setLog = log } = this.#stage;
+    const trail = new PageTrail(this.#options, setLog);
+    let before: JsonOutline | undefined;
     for (let number = 1;; number++) {
-      const { page, read } = stream, outline = new JsonOutline(encoding);
+      const { page, read } = stream;
       let checksum = 0;
       if (number === 1 && !page?.next) input.expect(stream.size ?? 0);
       const bytes = await new StreamBytes(read).unpacked();
+      const empty = before && await this.#nullPage(bytes, before);
+      const outline = before = empty ?? new JsonOutline(encoding);
       if (page) {
         bytes.onRead = (chunk) => {
           checksum = crc32(chunk, checksum);
@@ -119,7 +122,7 @@ export class StreamReader implements Reader {
       }
       // Another run can have other rows at the same positions, and a sink must not take them for repeats.
       const keys = { name: number > 1 ? `${id}.${number}` : id };
-      const own = yield* this.#records(stream, bytes, keys);
+      const own = empty ? 0 : yield* this.#records(stream, bytes, keys);
       if (!page) return;
       const rows = table ? Math.max(own, longestTable(outline.tables)) : own;
       const facts = [
@@ -137,6 +140,26 @@ export class StreamReader implements Reader {
         throw error;
       }
     }
+  }
+
+  /** The outline of a later page, if it has null in place of its rows. */
+  async #nullPage(
+    bytes: StreamBytes,
+    before: JsonOutline,
+  ): Promise<JsonOutline | undefined> {
+    const { encoding, records_at } = this.#options;
+    if (!records_at) return undefined;
+    const start = await bytes.start(readChunkBytes);
+    if (start.length >= readChunkBytes) return undefined;
+    // Most pages have rows, and need no second outline.
+    const name = JSON.stringify(records_at.split(".").at(-1));
+    const values = new TextDecoder().decode(start).split(name);
+    if (!values.some((text) => /^\s*:\s*null/.test(text))) return undefined;
+    const outline = new JsonOutline(encoding);
+    outline.push(start);
+    const isEmpty = outline.isComplete &&
+      hasNullForRows(outline.members, before.members, records_at);
+    return isEmpty ? outline : undefined;
   }
 
   /** Returns the number of readable rows. */

@@ -28,6 +28,7 @@ export class SetTable implements TableName {
     this.stage = {
       ...outer,
       table: this,
+      setLog: outer.log,
       log: logTo(({ level, message, fields, problem }) =>
         outer.log[level](message, { table: name, ...fields }, problem)
       ),

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import {
   factsText,
+  hasNullForRows,
   longestTable,
   nextAddress,
   signsOfMore,
@@ -31,4 +32,17 @@ Deno.test("longestTable() counts no links", () => {
   const document = { a: [{}], b: [{ c: [{}] }, {}], links };
   outline.push(new TextEncoder().encode(JSON.stringify(document)));
   assertEquals(longestTable(outline.tables), 2);
+});
+
+Deno.test("hasNullForRows() takes no error for an empty page", () => {
+  const before = factsOf({ ok: true, code: 0, page: 1 });
+  const others = [{ ok: true, page: 2 }, { ok: false }, { code: 7 }, {
+    errors: [{}],
+  }];
+  assertEquals(
+    others.map((it) =>
+      hasNullForRows(factsOf({ data: null, ...it }), before, "data")
+    ),
+    [true, false, false, false],
+  );
 });

@@ -324,6 +324,8 @@ Deno.test("empty pages end a download, but rows behind a few of them arrive", as
     [[page("?p=0", "", ',"total":3'), { status: 404 }], true],
     [[page("/end")], false],
     [[{ status: 204 }], false],
+    [[{ body: '{"data": null,"next":null}' }], false],
+    [[{ body: '{"data":null,"total":3}' }], true],
     [empty(5), false],
     [empty(100, "x"), true],
   ];
