@@ -2114,6 +2114,8 @@ export type PipelineConnector = {
     tombstones?: "dead_letter" | "delete" | undefined;
     /** What happens to a field without a column. @default "warn" */
     unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
+    /** With `create`, a column that gets numbers and texts keeps both as they are. Otherwise it becomes text. Default: `false`. */
+    mixed_columns?: boolean | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
     /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */

@@ -28,7 +28,7 @@ import { char } from "./cells.ts";
 import type { Rows } from "./rows.ts";
 import { clockSpelling, floatSpelling, spellingOf } from "./spelling.ts";
 import type { ChosenType, Column, Table } from "./table.ts";
-import { type FirstType, textType } from "./table_change.ts";
+import { type FirstType, mixedType, textType } from "./table_change.ts";
 
 /** The types of JSON values in a table that is not typed. */
 const number: DataType = { kind: "bigDecimal" };
@@ -90,6 +90,7 @@ export class ColumnValues {
     if (usual && !hasValues) return { type: unknownType };
     const fresh = this.#holding(first);
     const type = usual ? this.#kept(usual, fresh) : fresh;
+    if (this.#mixes(unknownType, type)) return { type: mixedType };
     const isTextToBeExact = !usual && type.kind === "string" &&
       (first.kind !== "string" || shown.kind === "number");
     const spelling = isFloat(type)
@@ -114,10 +115,24 @@ export class ColumnValues {
   /** The type for a column of `stored` values. It is `stored` itself if these values fit. */
   widerType(stored: DataType): ChosenType {
     const type = this.#holding(stored);
+    if (this.#mixes(stored, type)) return { type: mixedType };
     return {
       ...this.#noted(type, this.#usual(false)),
       spelling: type === stored ? undefined : this.#spelling(type),
     };
+  }
+
+  /** True if `mixed_columns` keeps numbers from becoming text. A key of text stays, because 7 would not find "7". */
+  #mixes(stored: DataType, wanted: DataType): boolean {
+    const { mixesValues, keyColumns, versionColumn } = this.#rows.table;
+    if (!mixesValues || wanted.kind !== "string") return false;
+    if (stored.kind === "bytes" || this.#column === versionColumn) return false;
+    if (stored.kind === "string" && keyColumns.includes(this.#column)) {
+      return false;
+    }
+    return [stored, this.jsonType()].some(({ kind }) =>
+      !/^(null|string|json)$/.test(kind)
+    );
   }
 
   /** True if most values are numbers, and no source has judged the column, as after a function. */
@@ -131,7 +146,10 @@ export class ColumnValues {
 
   #usual(isAsAnnounced: boolean): DataType | undefined {
     const past = this.#past;
-    return past && usualType(past.former, past.rule, isAsAnnounced);
+    const usual = past && usualType(past.former, past.rule, isAsAnnounced);
+    return usual !== mixedType || this.#rows.table.mixesValues
+      ? usual
+      : undefined;
   }
 
   #noted(type: DataType, usual: DataType | undefined): NotedType {
@@ -213,7 +231,7 @@ export class ColumnValues {
   }
 
   #eachMisfit(type: DataType, visit: Visitor): void {
-    if (type.kind === "string" || type.kind === "json") return;
+    if (isLikeText(type)) return;
     const announced = this.#announced;
     // Only a source's schema says that a text is Base64.
     const asGiven = type.kind === "bytes" && announced.kind === "bytes"

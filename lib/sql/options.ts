@@ -38,6 +38,8 @@ export interface TableOptions extends RowOptions {
   readonly table: string;
   /** Only PostgreSQL has this option. */
   readonly remove_zero_bytes?: boolean | undefined;
+  /** Only SQLite has this option. */
+  readonly mixed_columns?: boolean | undefined;
   /** These two are set for a draft. */
   readonly formerTypes?: FormerTypes;
   readonly showsOrder?: boolean | undefined;

@@ -98,6 +98,8 @@ export interface Table<C extends StoredColumn = StoredColumn>
   readonly aliasesOf?: (field: string) => readonly string[];
   /** True with `infer_types`. An empty cell without quotes is then NULL if the table is typed, or gets a warning. */
   readonly infersTypes: boolean;
+  /** True with `mixed_columns`. */
+  readonly mixesValues?: boolean | undefined;
   /** True if the columns take the new row of a change, and nothing that would show a delete. */
   readonly hidesDeletes: boolean;
   /** True with `tombstones: delete`. */
@@ -163,6 +165,7 @@ export function tableOf<C extends StoredColumn>(
     names: catalog.names,
     isTyped: catalog.isTyped,
     infersTypes: options.infer_types,
+    mixesValues: options.mixed_columns,
     onConflict: options.on_conflict,
     columns,
     requiredColumns: catalog.columns.filter(({ isRequired }) => isRequired),

@@ -74,6 +74,8 @@ export function canBeRefused(
 }
 
 export const textType: DataType = { kind: "string" };
+/** For a column that keeps numbers and texts side by side. */
+export const mixedType: DataType = { kind: "mixed" };
 
 /** False if another writer has made a part of the change, or another change to its columns. */
 export function isStillDue(
@@ -139,6 +141,7 @@ export function reportChange(
     }
   }
   for (const { name: column, from, type, wanted } of widened) {
+    if (type === mixedType) continue;
     const details = { table, column, type: typeName(type) };
     if (wanted) {
       log.warn(

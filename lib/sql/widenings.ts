@@ -13,11 +13,12 @@ export function wideningFor(
   stayText: ReadonlySet<string>,
   valuesOf: ValuesOf,
 ): TableChange | undefined {
-  const { columns, versionColumn } = rows.table;
+  const { columns, versionColumn, mixesValues } = rows.table;
   const typed: Widening[] = [], plain: Widening[] = [];
   for (const column of columns) {
     const { name, chosen: from, madeFor } = column;
-    if (from && from.type.kind !== "string" && !stayText.has(name)) {
+    const isFinal = from?.type.kind === "string" && !mixesValues;
+    if (from && !isFinal && !stayText.has(name)) {
       const values = valuesOf(rows, column);
       const to = from.type.kind === "null"
         ? values.firstType()

@@ -13,6 +13,15 @@ export const earlierTargetMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "a query between SQLite files makes text of numbers",
+  job,
+  filter: "a query between",
+  edits: [{
+    file: "lib/command/copy/copy_pipeline.ts",
+    from: "mixed_columns: true",
+    to: "mixed_columns: false",
+  }],
+}, {
   name: "copy abandons the table of an encoded name",
   job,
   filter: "encoded name",

@@ -9,7 +9,7 @@ import type { DefinedColumn } from "../../connector/table_definition.ts";
 import { identifier } from "../../sql/clauses.ts";
 import type { Declared } from "../../sql/definitions/copied_table.ts";
 import type { ChosenType, StoredColumn } from "../../sql/table.ts";
-import { type NewColumn, textType } from "../../sql/table_change.ts";
+import { mixedType, type NewColumn, textType } from "../../sql/table_change.ts";
 
 /** A column without a type has had no value. `INT` is for a key: an `INTEGER` key would make up an id for NULL. */
 const declared: ReadonlyMap<string, DataType> = new Map<string, DataType>([
@@ -80,14 +80,24 @@ export function declaredType(
   return { isLoose: isLoose || isExact || isText };
 }
 
+/** The spelling that marks a mixed column. Such a column has no type, so SQLite converts nothing. */
+const mixedSpelling = "any";
+
+/** As `typeName`, for the type that a column has got. */
+export function chosenName(type: DataType): string {
+  return type === mixedType ? "" : typeName(type);
+}
+
 /** The name, the mark and the type of a column. A note comes last, where earlier versions pass over it. */
 export function typedDefinition(
   name: string,
   chosen: ChosenType,
   isKey: boolean,
 ): string {
-  const { type, spelling } = chosen, note = noteOf(chosen, typeName);
-  const word = isKey && type.kind === "long" ? "INT" : typeName(type);
+  const { type } = chosen;
+  const spelling = type === mixedType ? mixedSpelling : chosen.spelling;
+  const note = noteOf(chosen, typeName);
+  const word = isKey && type.kind === "long" ? "INT" : chosenName(type);
   return `${identifier(name)} /* typed by Conveyor${
     spelling ? `, like ${spelling}` : ""
   } */${word && ` ${word}`}${note ? ` /* ${note} */` : ""}`;
@@ -109,7 +119,9 @@ export function markedColumn(
     /^(?:, like ([\w.]+))? \*\/(?: [A-Z]+\b)?(?: \/\* ((?:usually|with types) \w+) \*\/)?/
       .exec(tableSql.slice(from)) ?? [];
   if (rest === undefined) return undefined;
-  const chosen = { type, spelling, ...noteIn(note, (it) => declared.get(it)) };
+  const chosen = spelling === mixedSpelling
+    ? { type: mixedType }
+    : { type, spelling, ...noteIn(note, (it) => declared.get(it)) };
   return { chosen, start, end: from + rest.length };
 }
 

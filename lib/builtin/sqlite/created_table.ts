@@ -9,19 +9,20 @@ import type { Catalog } from "../../sql/table.ts";
 import {
   FixedColumn,
   isStillDue,
+  mixedType,
   type TableChange,
   type TableStore,
   textType,
   type Widening,
 } from "../../sql/table_change.ts";
 import {
+  chosenName,
   columnType,
   declaredType,
   plainDefinition,
   redefined,
   sqliteFamily,
   typedDefinition,
-  typeName,
 } from "./column_types.ts";
 import {
   type Database,
@@ -52,7 +53,7 @@ export function tableStore(
   return {
     names,
     columnType,
-    typeName,
+    typeName: chosenName,
     declare: ({ definition: { family, columns } }, key) =>
       Promise.resolve(columns.map((it) => declaredType(it, family, key))),
     read: async () =>
@@ -158,7 +159,7 @@ function forStoredValues(
   widening: Widening,
 ): Widening {
   const { name, from, type } = widening, value = identifier(name);
-  if (type.kind === "string") return widening;
+  if (type.kind === "string" || type === mixedType) return widening;
   const misfit = from.type.kind === "null"
     ? `${value} <> ''`
     : `typeof(${value}) = 'integer' and ${value} not between ${Number.MIN_SAFE_INTEGER} and ${Number.MAX_SAFE_INTEGER}`;
@@ -171,6 +172,7 @@ function forStoredValues(
 /** The stored value for the wider column. */
 function conversionOf({ name, from, type }: Widening): string {
   const value = identifier(name);
+  if (type === mixedType) return value;
   if (type.kind !== "string") return from.type.kind === "null" ? "null" : value;
   const [no, yes] = booleanWords(from.spelling);
   return from.type.kind === "boolean"

@@ -9,6 +9,7 @@ import {
 import type { Facts } from "../../connector/facts.ts";
 import { nameOption } from "../../connector/names/name_option.ts";
 import {
+  flag,
   group,
   optional,
   required,
@@ -53,6 +54,11 @@ const sinkOptions = group({
   ...mirrorFields,
   keep_text: keepTextField("`numeric`, which keep the zeros of `1.50`"),
   ...rowFields,
+  mixed_columns: optional(
+    flag,
+    "With `create`, a column that gets numbers and texts keeps both as they are. Otherwise it becomes text.",
+    { unset: "`false`", since: 7 },
+  ),
   replace: replaceField,
   require_empty: requireEmptyField,
 }, (options) => tableConflict(options) ?? replaceConflict(options));

@@ -76,6 +76,8 @@ export function copyOf(from: Address, to: Address, given: CopyOptions): Copy {
         ...connectionsAt(to, given),
         ...to.place !== "-" &&
           earlierData(given, !keepsLooseValues(from, to, given)),
+        ...given.query && keepsLooseValues(from, to, given) &&
+          { mixed_columns: true },
         ...given.write,
       },
     },

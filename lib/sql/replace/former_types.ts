@@ -34,7 +34,7 @@ export class FormerTypes {
   report(table: string, log: Log): void {
     for (const { name: column, chosen: now } of this.#draft) {
       const former = this.get(column);
-      if (!former || !now || now.type.kind === "null") continue;
+      if (!former || !now || /^(null|mixed)$/.test(now.type.kind)) continue;
       if (isSameType(former.type, now.type)) continue;
       const [was, type] = [former.type, now.type].map(this.#typeName);
       log.warn(changeWarning(former, now), { table, column, type, was });

@@ -31,6 +31,29 @@ Deno.test("a SQLite file gets the values of another as they are", async () => {
   assertEquals(rows("c.db")[1]!.slice(2, 4), [null, "2024-02-01"]);
 });
 
+Deno.test("a query between SQLite files keeps numbers beside texts", async () => {
+  for (const mode of [replace, { key: "id" }]) {
+    using folder = new CopyFolder();
+    const rows = (file: string) => folder.rows(file, "select * from t");
+    folder.rows("a.db", "create table t (id int, mixed, price real, n, word)");
+    for (
+      const values of [
+        "(1, 80, 1.5, 1, 'a'), (2, 'none', 2.5, 2, 'b')",
+        "(3, '7', '', '7', 7), (4, 2.5, 'n/a', 4, '')",
+        "(5, '', 0.1, '-', null)",
+      ]
+    ) {
+      folder.rows("a.db", `insert into t values ${values}`);
+      const { warnings } = await copy(
+        `${folder.path}/a.db`,
+        `${folder.path}/b.db`,
+        { query: "select * from t", table: "t", ...mode },
+      );
+      assertEquals([rows("b.db"), warnings], [rows("a.db"), []]);
+    }
+  }
+});
+
 Deno.test("a column of numbers from release 6 takes a text, and keeps its numbers", async () => {
   using folder = new CopyFolder();
   folder.rows("a.db", "create table t (id int primary key, v, p real)");
