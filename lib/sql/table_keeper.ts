@@ -359,10 +359,10 @@ export class TableKeeper<C extends StoredColumn> {
         return { name, field: names.get(name)!, ...type };
       });
     const change = { ...key && { key }, isTyped, added, widened: [] };
-    if (isTyped && options.copied) {
+    const { copied } = options;
+    if (isTyped && copied && (key || copied.created || copied.isFollowed)) {
       // Only a new table counts as created.
-      const copied = key ? options.copied : { ...options.copied };
-      await this.#addCopied(change, copied);
+      await this.#addCopied(change, key ? copied : { ...copied });
     } else await this.#change(change);
   }
 

@@ -13,6 +13,33 @@ export const earlierTargetMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "copy alters a table that values have typed",
+  job: "connectors/upkeep/others",
+  filter: "values have typed",
+  edits: [{
+    file: "lib/sql/upkeep/upkeep.ts",
+    from: "if (isMadeFromValues(wanted, found)) continue;",
+    to: "",
+  }],
+}, {
+  name: "copy drops a key that the user's table refers to",
+  job: "connectors/upkeep/others",
+  filter: "refers to",
+  edits: [{
+    file: "lib/builtin/sqlite/editor.ts",
+    from: "isKey && isReferred",
+    to: "false && isReferred",
+  }],
+}, {
+  name: "a reader's lock fails a copy whose rows have arrived",
+  job: "connectors/upkeep/others",
+  filter: "a reader",
+  edits: [{
+    file: "lib/sql/upkeep/upkeep.ts",
+    from: "(builder, add).catch(asRefusal)",
+    to: "(builder, add)",
+  }],
+}, {
   name: "a query between SQLite files makes text of numbers",
   job,
   filter: "a query between",

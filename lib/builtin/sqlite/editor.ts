@@ -38,7 +38,7 @@ import {
   partsOf,
   replaced,
 } from "./replace/draft_sql.ts";
-import { schemaEntry } from "./replace/tables.ts";
+import { referencesTo, schemaEntry } from "./replace/tables.ts";
 import {
   type ColumnInfo,
   readCatalog,
@@ -233,6 +233,10 @@ function drop(
   table: string,
   { kind, name, columns }: FoundPart,
 ): Refused {
+  const isKey = kind === "unique index" || kind === "primary key";
+  if (isKey && isReferred(database, table, columns)) {
+    return "a foreign key needs it";
+  }
   if (kind === "index" || kind === "unique index") {
     return void database.run(`drop index ${identifier(name)}`);
   }
@@ -259,6 +263,17 @@ function drop(
   }
   if (kind === "primary key") recreate(database, table, sql, new Map());
   else database.redefine(table, sql);
+}
+
+/** SQLite would drop such a key, and then refuse each write to the child. */
+function isReferred(
+  database: Database,
+  table: string,
+  key: readonly string[],
+): boolean {
+  return referencesTo(database, table).some(({ targets }) =>
+    targets.length === key.length && key.every((name) => targets.includes(name))
+  );
 }
 
 function addPrimaryKey(

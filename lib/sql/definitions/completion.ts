@@ -183,12 +183,10 @@ class Completion {
 
   async end(log: Log): Promise<void> {
     const all = targetsOf(this.#tables, []), created = all.filter(isCreated);
+    const hasOlder = created.length < all.length;
+    if (hasOlder) await this.#upkeep.tighten(this.#add.bind(this));
     await using builder = await this.#open();
-    if (created.length < all.length) {
-      await this.#upkeep.tighten(
-        builder,
-        (...rest) => this.#add(builder, ...rest),
-      );
+    if (hasOlder) {
       for (const target of created) {
         await this.#add(builder, target, this.#keysOf(target, all, false));
       }

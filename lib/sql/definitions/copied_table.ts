@@ -12,6 +12,8 @@ import type { NewColumn } from "../table_change.ts";
 
 export interface CopiedTable extends TableName {
   readonly definition: TableDefinition;
+  /** Set if an earlier copy has created the table, so that each run brings it to the plan. */
+  isFollowed?: boolean;
   /** Set once the sink creates the table. */
   created?: {
     /** The columns that get another type than at the source, in words. */

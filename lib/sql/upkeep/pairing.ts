@@ -58,6 +58,18 @@ export function isOwnTable({ columns, comment }: FoundTable): boolean {
     columns.some(({ mark }) => mark === "copied" || mark === "chosen");
 }
 
+/** True for the table of a pipeline, a file or release 5: values have typed a column that a copy would have declared. */
+export function isMadeFromValues(
+  wanted: WantedTable,
+  found: FoundTable,
+): boolean {
+  if (inventoryIn(found.comment)) return false;
+  if (found.columns.some(({ mark }) => mark === "copied")) return false;
+  return columnPairs(wanted, found, undefined).some(({ wanted: column }) =>
+    column?.source.type && column.type && !column.type.chosen
+  );
+}
+
 /** The foreign keys that a copy has made, as far as the table shows that without its source. */
 export function copiedKeysOf(table: FoundTable): readonly FoundPart[] {
   const inventory = inventoryIn(table.comment);

@@ -1,4 +1,5 @@
 /** Carries out `steps.ts` for the tables of a run, and tells the user what has changed. */
+import { Code, hasCode, messageOf } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import { leftOut } from "../../base/problem.ts";
 import type { Writer } from "../../connector/contract.ts";
@@ -12,7 +13,13 @@ import {
   type TableEditor,
   type TablePart,
 } from "./editor.ts";
-import { copiedKeysOf, isOwnTable, nextInventory, placeOf } from "./pairing.ts";
+import {
+  copiedKeysOf,
+  isMadeFromValues,
+  isOwnTable,
+  nextInventory,
+  placeOf,
+} from "./pairing.ts";
 import {
   type LiftStep,
   stepsAfter,
@@ -23,6 +30,7 @@ import { type WantedTable, wantedTable } from "./wanted_table.ts";
 
 /** Names the rules, and adds them. The user hears of a refusal, unless the rule is in `known`. */
 export type AddRules = (
+  builder: Builder,
   target: Target,
   rules: readonly Rule[],
   known: ReadonlySet<Rule>,
@@ -43,6 +51,8 @@ const texts = {
   stuck: "The source no longer has these, but the target cannot drop them",
   type:
     "Columns keep their old type, although that of their source has changed",
+  postponed:
+    "The rows have arrived, but changes to the definitions must wait for a later run",
   key: "Tables lack the primary key of their source",
   "keep unknown":
     "The source lacks these rules. They stay, because they may be yours. If they refuse rows, drop them",
@@ -59,6 +69,7 @@ export class Upkeep {
   readonly #notes = new Map<string, string[]>();
   readonly #waiting: Task<LiftStep>[] = [];
   readonly #lifted = new Set<Task<LiftStep>>();
+  #isPostponed = false;
 
   constructor(
     tables: readonly TableOptions[],
@@ -114,8 +125,17 @@ export class Upkeep {
     };
   }
 
-  /** After the rows. Foreign keys come last, because they need the indexes of their parents. */
-  async tighten(builder: Builder, add: AddRules): Promise<void> {
+  /** After the rows. It has its own connection, because a failure can close that. */
+  async tighten(add: AddRules): Promise<void> {
+    await using builder = await this.#open();
+    const reason = await this.#tighten(builder, add).catch(asRefusal);
+    this.#isPostponed = !!reason;
+    if (reason) this.#log.warn(texts.postponed, { reason }, leftOut);
+    this.#report();
+  }
+
+  /** Foreign keys come last, because they need the indexes of their parents. */
+  async #tighten(builder: Builder, add: AddRules): Promise<undefined> {
     const { editor } = builder;
     const tables = (await this.#read(editor)).filter(({ target }) =>
       !target.source.created
@@ -139,15 +159,20 @@ export class Upkeep {
           (it) => it.target,
         )
       ) {
-        await add(target, own.flatMap(({ part }) => part.rule ?? []), known);
+        await add(
+          builder,
+          target,
+          own.flatMap(({ part }) => part.rule ?? []),
+          known,
+        );
       }
     }
-    this.#report();
   }
 
   /** The last step of a run, also for the tables that it has created. */
   async record({ editor }: Builder): Promise<void> {
-    await save(editor, await this.#read(editor), "end");
+    const when = this.#isPostponed ? "during" : "end";
+    await save(editor, await this.#read(editor), when);
   }
 
   /** Gives back what a failed run has lifted. If that fails too, the next run of these tables does it. */
@@ -184,6 +209,8 @@ export class Upkeep {
         declared,
         editor.choose,
       );
+      if (isMadeFromValues(wanted, found)) continue;
+      target.source.isFollowed = true;
       tables.push({ target, found, wanted });
     }
     return tables;
@@ -234,12 +261,14 @@ export class Upkeep {
       case "drop":
       case "drop column": {
         const reason = task.kind === "drop"
-          ? await editor.drop(target, task.part)
+          ? await editor.drop(target, task.part).catch(asRefusal)
           : await editor.dropColumn(target.table, task.column.name);
         return this.#note(reason ? texts.stuck : texts.dropped, task, reason);
       }
       case "lift":
-        if (!await editor.drop(target, task.part)) this.#lifted.add(task);
+        if (!await editor.drop(target, task.part).catch(asRefusal)) {
+          this.#lifted.add(task);
+        }
         return;
       case "retype":
         return await this.#retype(editor, task);
@@ -325,7 +354,13 @@ async function save(
     const text = nextInventory(wanted, found, when);
     if (!found.comment.includes(text)) changed.set(found.name, text);
   }
-  if (changed.size > 0) await editor.save(changed);
+  if (changed.size > 0) await editor.save(changed).catch(asRefusal);
+}
+
+/** A reader can hold a lock for hours, and the rows need not wait for it. The next run tries the change again. */
+function asRefusal(error: unknown): string {
+  if (hasCode(error, Code.Unavailable)) return messageOf(error);
+  throw error;
 }
 
 /** A table that is not in the run, so nothing is known of its source. */

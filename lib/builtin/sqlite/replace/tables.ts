@@ -187,7 +187,10 @@ function entryOf(database: Database, name: string): SchemaEntry {
 }
 
 /** A foreign key without columns refers to the primary key. */
-function referencesTo(database: Database, table: string): readonly Reference[] {
+export function referencesTo(
+  database: Database,
+  table: string,
+): readonly Reference[] {
   return database.all<{ name: string; columns: string; targets: string }>(
     `select child.name, json_group_array("from" order by seq) as columns,
       json_group_array((
