@@ -103,6 +103,16 @@ export class PageTrail {
     if (page.rows === 0 && this.#isPastLastRow(page, next)) {
       return void this.end(page);
     }
+    const mayGoOn = this.#options.pages === "all" ||
+      hasNewToken(page.url, next);
+    if (this.#emptyPages >= downloadEmptyPagesMax && !mayGoOn) {
+      this.#log.warn(
+        `The download ends after ${this.#emptyPages} empty pages, although the server names a next one`,
+        { file: this.#file },
+        guess(ofSource("If rows can follow, set", "pages", "all")),
+      );
+      return void this.end(page);
+    }
     if (this.#emptyPages >= downloadEmptyTokensMax) {
       return void this.#warnOfMore(
         `a next page after ${this.#emptyPages} empty ones`,
@@ -137,10 +147,9 @@ export class PageTrail {
     this.#checksum = checksum;
   }
 
-  #isPastLastRow({ url, facts }: ReadPage, next: URL): boolean {
+  #isPastLastRow({ facts }: ReadPage, next: URL): boolean {
     return hasTotal(facts, this.#counts.rows) ||
-      this.#seen.has(withoutFragment(next)) ||
-      this.#emptyPages >= downloadEmptyPagesMax && !hasNewToken(url, next);
+      this.#seen.has(withoutFragment(next));
   }
 
   /** Says what happens, unless the user has decided it. */

@@ -340,6 +340,14 @@ Deno.test("empty pages end a download, but rows behind a few of them arrive", as
     );
     assertEquals([ending, /more rows/.test(`${stage.logged}`)], [[], warns]);
   }
+  for (const isAll of [false, true]) {
+    server.files["/a"] = [...empty(7), page("", rows[0])];
+    const stage = runOf();
+    const options = { records_at: "data", ...isAll && { pages: "all" } };
+    const found = await rowsAt(server.url("/a"), options, stage);
+    assertEquals(found, isAll ? [rows[0]] : []);
+    assertEquals(/ends after 5 empty pages/.test(`${stage.logged}`), !isAll);
+  }
 });
 
 Deno.test("a download waits for a rate limit, and repeats no row of a page that was cut", async () => {
