@@ -82,11 +82,10 @@ export function tableStore(
 /** An empty text of another SQLite file is a value, also among numbers. The user's own table may not take it. */
 function forSource(
   catalog: Catalog<SqliteColumn> | undefined,
-  { copied }: TableOptions,
+  { copied, mixed_columns }: TableOptions,
 ): Catalog<SqliteColumn> | undefined {
-  if (!catalog?.isTyped || copied?.definition.family !== sqliteFamily) {
-    return catalog;
-  }
+  const isLoose = mixed_columns || copied?.definition.family === sqliteFamily;
+  if (!catalog?.isTyped || !isLoose) return catalog;
   const columns = catalog.columns.map((it) => ({ ...it, emptyIsNull: false }));
   return { ...catalog, columns };
 }

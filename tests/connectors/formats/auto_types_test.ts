@@ -212,7 +212,13 @@ Deno.test("copy judges the mixed columns of SQLite, in a table and in a query", 
   );
   for (const rows of [[], ["--query", "select * from t"]]) {
     const words = ["in.db", "out.db", "--table", "t", "--replace", ...rows];
-    assertMatch((await copy(...words)).stderr, /"price" has "" for NULL/);
+    await copy(...words);
+    assertEquals(rowsIn(folder, "price, day, code"), [
+      "'','','NA'",
+      "9.0,'31/01/2024','7'",
+    ]);
+    const judged = await copy(...words, "--types", "auto");
+    assertMatch(judged.stderr, /"price" has "" for NULL/);
     assertEquals(rowsIn(folder, "price, day, code"), [
       "9.0,'2024-01-31','7'",
       "NULL,NULL,'NA'",
