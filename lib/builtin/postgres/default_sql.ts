@@ -1,5 +1,6 @@
 /** Writes the default of a planned column, for a copy and for a cutover. */
 import type { DefinedColumn } from "../../connector/table_definition.ts";
+import { nameOfType, withSize } from "../../table/postgres_types.ts";
 import { literal } from "./mirror/sql_names.ts";
 
 const fullDigits = 6;
@@ -24,7 +25,7 @@ export function nowSql(
   if (digits === 3) return "date_trunc('milliseconds', now())";
   // Half a step earlier, the time rounds to its cut value. As a text, the step has one spelling in each session.
   const half = `'0.${"0".repeat(digits)}5 s'::text::interval`;
-  return `(now() - ${half})::timestamptz(${digits})`;
+  return `(now() - ${half})::${instantName(digits)}`;
 }
 
 /** The digits in the server's text of a cut `nowSql`. Undefined for any other default. */
@@ -32,10 +33,17 @@ export function nowDigitsIn(sql: string, isDate: boolean): number | undefined {
   const [, unit] = /^date_trunc\('(\w+)'::text, now\(\)\)$/.exec(sql) ?? [];
   if (unit === "second" || unit === "day" && isDate) return 0;
   if (unit === "milliseconds") return 3;
-  const [, zeros, digits] =
-    /^\(\(now\(\) - \('0\.(0+)5 s'::text\)::interval\)\)::timestamp\((\d)\) with time zone$/
-      .exec(sql) ?? [];
-  return zeros?.length === Number(digits) ? zeros.length : undefined;
+  const [, zeros, cast] =
+    /^\(\(now\(\) - \('0\.(0+)5 s'::text\)::interval\)\)::(.+)$/.exec(sql) ??
+      [];
+  return zeros && cast === instantName(zeros.length) ? zeros.length : undefined;
+}
+
+function instantName(digits: number): string {
+  return withSize(
+    nameOfType({ kind: "time", form: "instant", digits: fullDigits }),
+    digits,
+  );
 }
 
 /** A zero byte would end the statement. With its escape, the server refuses only this default. */
