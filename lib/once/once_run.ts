@@ -210,7 +210,7 @@ export class OnceRun {
     }
   }
 
-  /** Lets the records in flight settle, except those that wait for a slow stage. Their sources still have them. */
+  /** Lets the records in flight settle. Records that wait for a slow stage stay with their sources. */
   async #stop(ended: Promise<boolean>): Promise<void> {
     const { records: { flow }, failed } = this.#router, { id } = this.#pipeline;
     const canDrain = this.#options.signal.aborted &&

@@ -64,7 +64,7 @@ export class StageHolds {
   whileRunning(): ReadonlySet<string> {
     const held = this.#held = new Set<string>();
     for (const stage of this.#stages) {
-      // A stage must not wait for one that a hold blocks, or both could wait for ever.
+      // A stage must not wait for a stage that a hold blocks, or both could wait for ever.
       const waits = this.#stages.some((slow) =>
         slow.reach.isDisjointFrom(held) && this.#isAhead(stage, slow)
       );

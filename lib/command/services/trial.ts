@@ -54,7 +54,7 @@ export function knock(
   return ask(trial, rawMethod(method), Uint8Array.of(0xff));
 }
 
-/** The methods that no router calls, and those that it calls in their place. */
+/** The methods that no router calls, and the methods that it calls in their place. */
 const streams = [
   {
     role: "transform",

@@ -69,7 +69,7 @@ export class PendingRows {
       : this.#run?.rows;
   }
 
-  /** The number of all rows so far, with those that were taken. */
+  /** The number of all rows so far, including the taken rows. */
   get total(): number {
     return this.#taken + this.#count;
   }

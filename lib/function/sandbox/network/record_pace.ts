@@ -14,7 +14,7 @@ export class RecordPace {
   /** Refusals beyond the free share. Rare ones can be chance, and a pace would only cost time. */
   #owed = 0;
 
-  /** Time until a record may start beside those that run. Infinity if one of them must end first. */
+  /** Time until a record may start beside the running records. Infinity if one of them must end first. */
   waitMs(running: number, nowMs: number): number {
     if (!this.#quota || this.#owed <= 0) return 0;
     const restMs = this.#refusedMs + (this.#quota.pace.pauseMs(1) ?? 0) - nowMs;

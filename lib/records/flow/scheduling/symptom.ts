@@ -13,7 +13,7 @@ import type { Call } from "./replica_model.ts";
 export type Symptom =
   /** The router has stopped waiting. */
   | "timeout"
-  /** A proxy or the service has given up, on a call that took longer than those that pass. */
+  /** A proxy or the service has given up, on a call that took longer than the successful calls. */
   | "cut"
   /** The service itself says that it takes no work now. */
   | "busy";

@@ -44,7 +44,7 @@ export interface BatchLane {
   isAhead(run: BatchRun): boolean;
   /** Adds queued records to a batch that has `rest` records behind its failed ones. Returns false if there are none. */
   takeMore(run: BatchRun, rest: number): boolean;
-  /** A later record than this one that has passed. */
+  /** A record behind this position that has passed. */
   passedBehind(run: BatchRun, position: number): Held | undefined;
   finished(run: BatchRun): void;
   /** Forwards all results that no earlier record holds back. */

@@ -166,7 +166,7 @@ export class Dispatcher {
     return true;
   }
 
-  /** Records wait for a rate in their queue, where a stop can leave them. Those that may need no call do not. */
+  /** Records wait for a rate in their queue, where a stop can leave them. Records that may need no call do not wait there. */
   #allowedByRate(nowMs: number): number {
     const { rate, isCached } = this.#stage;
     if (!rate || isCached || this.#service.isGivenUp) return Infinity;

@@ -1,4 +1,4 @@
-/** A call has at most this many times the records of the largest one that has passed. */
+/** A call has at most this many times the records of the largest call that has passed. */
 export const growthMax = 8;
 /** Calls that must pass after the refusal of a call that was too large, and of one call too many. A refusal wastes no work. */
 export const passesAfterTooLarge = 32;
@@ -15,7 +15,7 @@ export const newTimeWeight = 0.25;
 export const paceDoublingCalls = 24;
 /** Large calls get there up to this many times sooner. */
 export const paceHurryMax = 3;
-/** A gap grows by at most this factor at a time. Beyond this many times its first value, it is measured anew. */
+/** A gap grows by at most this factor at a time. Beyond this many times its first value, the gap is measured again. */
 export const paceStepMax = 1.3;
 export const paceBelievedFactor = 3;
 /** The first pause after a refusal is the gap divided by this. */

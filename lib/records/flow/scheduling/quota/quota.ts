@@ -22,7 +22,7 @@ export type Excess = "records" | "calls" | "chance" | "pace";
 export class Quota {
   readonly records: Ceiling = new Ceiling();
   readonly pace: Pace = new Pace();
-  /** The largest call that has passed, and the latest one that was too large. */
+  /** The largest call that has passed, and the latest call that was too large. */
   #largest = 0;
   #tooLarge = Infinity;
   /** Refusals that may still be put down to chance. Each retry that passes at once earns more of them. */
