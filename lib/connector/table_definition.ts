@@ -22,11 +22,15 @@ export type LeftOutKind =
   | "generated"
   | "identity"
   | "index"
+  | "invisible"
+  | "labels"
   | "partitioning"
   | "policy"
   | "trigger"
   | "update time"
-  | "virtual";
+  | "virtual"
+  | "zero default"
+  | "zerofill";
 
 export interface DefinedColumn {
   readonly name: string;
@@ -36,8 +40,12 @@ export interface DefinedColumn {
   readonly own?: string | undefined;
   /** The types that `own` needs. */
   readonly types?: readonly SourceType[];
-  /** The built-in type that a mirror would have. If it is absent, the values decide. */
+  /** The nearest built-in type of PostgreSQL. If it is absent, the values decide. */
   readonly type?: string | undefined;
+  /** The length of a text or the digits of a time, if the source leaves it to the plan whether `type` shows them. */
+  readonly size?: number | undefined;
+  /** True for a text that a check restricts to JSON. */
+  readonly isCheckedJson?: boolean;
   /** True if `type` says less than `shown`, as a text does for an enum. */
   readonly isLoose?: boolean;
   /** The most characters or bytes of a value. Only a source with prefixes in its indexes sets it. */

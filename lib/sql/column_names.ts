@@ -1,11 +1,10 @@
-// Pure: no I/O, no clock, no randomness.
 /**
  * Names the column of a field whose own name is not usable or is taken. The names follow from the field
  * alone, so all runs and routers find the same column. Tables have these names, so the rules never change.
  */
-import { crc32c } from "../base/crc32c.ts";
-import { copyPurpose, unreservedName } from "./definitions/purposes.ts";
-import { columnStemBytesMax, createdColumnsMax } from "./limits.ts";
+import { checksumName } from "./definitions/names.ts";
+import { type ColumnPurpose, copyPurpose } from "./definitions/purposes.ts";
+import { createdColumnsMax } from "./limits.ts";
 
 /** What a database asks of the name of a column. */
 export interface NameRules {
@@ -14,7 +13,17 @@ export interface NameRules {
   fold(name: string): string;
 }
 
-const encoder = new TextEncoder();
+/** The name of a field's column, unless another column has it. */
+export function columnName(
+  field: string,
+  rules: NameRules,
+  purpose: ColumnPurpose,
+): string {
+  const { before, after } = purpose.reservedName;
+  const names = field === "" ? ["unnamed"] : [field, before + field + after];
+  return names.find((name) => isUsable(name, rules)) ??
+    checksumName(field, purpose);
+}
 
 /** The name for the new column of a field beside the `others`. Undefined if it can get none. */
 export function newColumnName(
@@ -22,14 +31,12 @@ export function newColumnName(
   others: readonly string[],
   rules: NameRules,
 ): string | undefined {
-  return [plainName(field, rules), checksumName(field)]
-    .find((name) => name !== undefined && canName(name, others, rules));
+  return namesFor(field, rules).find((name) => canName(name, others, rules));
 }
 
 /** The columns that a field can have besides one with its own name. The first that exists counts. */
 export function aliasesOf(field: string, rules: NameRules): readonly string[] {
-  const plain = plainName(field, rules) ?? field;
-  return [checksumName(field), ...plain === field ? [] : [plain]];
+  return namesFor(field, rules).filter((name) => name !== field).reverse();
 }
 
 /** True if a new column can have exactly this name. */
@@ -45,20 +52,11 @@ export function canName(
     );
 }
 
-function plainName(field: string, rules: NameRules): string | undefined {
-  const names = field === ""
-    ? ["unnamed"]
-    : [field, unreservedName(field, copyPurpose)];
-  return names.find((name) => isUsable(name, rules));
-}
-
-/** The start of the field's name, and a checksum of all of it. */
-function checksumName(field: string): string {
-  const text = field.slice(0, columnStemBytesMax + 1).toWellFormed()
-    .replaceAll("\0", "_");
-  const { read } = encoder.encodeInto(text, new Uint8Array(columnStemBytesMax));
-  const checksum = crc32c(encoder.encode(JSON.stringify(field)));
-  return `${text.slice(0, read)}_${checksum.toString(16).padStart(8, "0")}`;
+/** The names that a sink can give the column of a field. The best is first. */
+function namesFor(field: string, rules: NameRules): readonly string[] {
+  const best = columnName(field, rules, copyPurpose);
+  const spare = checksumName(field, copyPurpose);
+  return best === spare ? [best] : [best, spare];
 }
 
 function isUsable(name: string, rules: NameRules): boolean {

@@ -2,11 +2,11 @@
 
 /** Columns up to which `create` adds columns. Further fields count as fields without a column. */
 export const createdColumnsMax = 1_000;
-/** Bytes of a field's name in the name of a column that ends with a checksum. The rest is cut. */
+/** Bytes of a source's name in a name that ends with a checksum. The rest is cut. */
 export const columnStemBytesMax = 54;
 /** Times that a sink reads and changes its table for one batch. If the batch needs more, it is tried again. */
 export const tableChangesMax = 20;
-/** Length of the name of a copied index or foreign key. A longer name is cut. */
+/** Length of a name that each database takes, as for an index or a foreign key. A longer name is cut. */
 export const ruleNameBytesMax = 63;
 /** Length of a text that is indexed whole, in place of its prefix. A longer text keeps the prefix. */
 export const wholeIndexCharsMax = 512;

@@ -20,6 +20,8 @@ import {
 } from "../connector/option.ts";
 import type { SnapshotTable } from "../connector/snapshot.ts";
 import type { CopiedTable } from "./definitions/copied_table.ts";
+import { planTable } from "./definitions/plan.ts";
+import { copyPurpose } from "./definitions/purposes.ts";
 import type { FormerTypes } from "./replace/former_types.ts";
 
 export interface RowOptions {
@@ -73,7 +75,11 @@ export function optionsForTable<Options extends TableOptions>(
     );
   }
   const copied = sourceKey && source?.definition &&
-    { schema: source.schema, name: source.name, definition: source.definition };
+    {
+      schema: source.schema,
+      name: source.name,
+      definition: planTable(source.definition, copyPurpose),
+    };
   return { ...options, table, sourceKey, copied, isOfView: source?.isView };
 }
 

@@ -1,6 +1,7 @@
 /** The two kinds of values that a source changes, because PostgreSQL's types lack them. */
 import type { ByteWriter } from "../../data/byte_writer.ts";
 import type { StageContext, TableName } from "../../connector/contract.ts";
+import { mirrorPurpose } from "../../sql/definitions/purposes.ts";
 
 export const zeroDateWarning =
   "Dates such as 0000-00-00 become null, because no calendar has them";
@@ -41,7 +42,7 @@ export class ChangedValues {
   }
 }
 
-export const zeroSign = "\u2400";
+export const zeroSign: string = mirrorPurpose.zeroSign;
 const signBytes = new TextEncoder().encode(zeroSign);
 const backslash = 92, letterU = 117, fourZeros = 0x30303030;
 

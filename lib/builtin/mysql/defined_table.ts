@@ -11,7 +11,7 @@ import { mysqlFamily, typeNames } from "./type_names.ts";
 
 type TypedColumn = Pick<
   DefinedColumn,
-  "name" | "shown" | "own" | "type" | "isLoose"
+  "name" | "shown" | "own" | "type" | "size" | "isLoose"
 >;
 
 /** `typed` has the columns that the target gets. For a view, `table` has none of them. */
@@ -36,6 +36,10 @@ export function definedTable(
       ...of("default", columns.filter((it) => it.default === "unknown")),
       ...of("update time", columns.filter((it) => it.hasUpdateTime)),
       ...of("comment", commented),
+      ...of("labels", columns.filter((it) => /^(enum|set)$/.test(it.type))),
+      ...of("zero default", columns.filter(hasZeroDefault)),
+      ...of("zerofill", columns.filter((it) => it.isZeroFilled)),
+      ...of("invisible", columns.filter((it) => it.isInvisible)),
     ],
   };
 }
@@ -50,6 +54,7 @@ function definedColumn(table: Definition, typed: TypedColumn): DefinedColumn {
   if (!column) return { ...typed, isRequired: false };
   return {
     ...typed,
+    isCheckedJson: isCheckedJson(table, column.name),
     length: /(char|binary)$/.test(column.type) ? column.size : undefined,
     isRequired: column.isRequired && !hasZeroDefault(column),
     ignoresCase: column.ignoresCase,

@@ -12,21 +12,15 @@ import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import { leftOut } from "../../base/problem.ts";
 import type { StageContext } from "../../connector/contract.ts";
-import { nameKey } from "../../connector/names/table_patterns.ts";
 import type { TargetSet } from "../../connector/names/target_set.ts";
 import type { TableOptions } from "../options.ts";
 import type { TableEditor } from "../upkeep/editor.ts";
 import { Upkeep } from "../upkeep/upkeep.ts";
 import type { CopiedTable } from "./copied_table.ts";
-import { type LossKind, planTable } from "./plan.ts";
-import { copyPurpose } from "./purposes.ts";
-import {
-  columnsOf,
-  freeName,
-  type Place,
-  type Rule,
-  rulesOf,
-} from "./rules.ts";
+import { type KeyedTable, planKeys } from "./foreign_keys.ts";
+import { freeName } from "./names.ts";
+import { type LossKind, lostNames } from "./plan.ts";
+import { columnsOf, type Place, type Rule, rulesOf } from "./rules.ts";
 
 /** A connection that changes tables. Its statements may take any time. */
 export interface Builder extends AsyncDisposable {
@@ -56,7 +50,7 @@ export type OpenBuilder<Options> = (
   stage: StageContext,
 ) => Promise<Builder>;
 
-const leftOutTexts: Record<LossKind, string> = {
+const leftOutTexts: Record<LossKind, string | undefined> = {
   check: "Checks are left out",
   collation: "Collations are left out, so texts can compare in another way",
   comment: "Comments are left out",
@@ -74,6 +68,13 @@ const leftOutTexts: Record<LossKind, string> = {
   trigger: "Triggers are left out",
   "update time":
     "Columns do not get the time of an update, as ON UPDATE is left out",
+  // The warnings about letter case and about types name these.
+  case: undefined,
+  labels: undefined,
+  // These matter only to an application that moves.
+  invisible: undefined,
+  "zero default": undefined,
+  zerofill: undefined,
 };
 
 /** `openSet` opens the writers, after the tables have become loose enough for their rows. */
@@ -147,8 +148,6 @@ class Completion {
   readonly #tables: readonly TableOptions[];
   readonly #open: () => Promise<Builder>;
   readonly #upkeep: Upkeep;
-  /** The place of each table of the source in `#tables`. */
-  readonly #order: ReadonlyMap<string, number>;
   /** The names for each warning. */
   readonly #notes = new Map<string, string[]>();
   #drafts: readonly string[] = [];
@@ -162,7 +161,6 @@ class Completion {
     this.#upkeep = upkeep;
     this.#tables = tables;
     this.#open = open;
-    this.#order = new Map(tables.map((it, n) => [nameKey(it.copied!), n]));
   }
 
   /** `drafts` is empty if the rows are in the tables themselves. */
@@ -175,9 +173,7 @@ class Completion {
     for (const target of created) {
       await this.#add(builder, target, rulesOf(target.source));
     }
-    for (const target of created) {
-      await this.#add(builder, target, this.#keysOf(target, all, true));
-    }
+    await this.#addKeys(builder, all, true);
     await this.#raise(builder, created);
   }
 
@@ -187,9 +183,7 @@ class Completion {
     if (hasOlder) await this.#upkeep.tighten(this.#add.bind(this));
     await using builder = await this.#open();
     if (hasOlder) {
-      for (const target of created) {
-        await this.#add(builder, target, this.#keysOf(target, all, false));
-      }
+      await this.#addKeys(builder, all, false);
       await this.#raise(builder, all.filter((it) => !isCreated(it)));
     }
     await this.#upkeep.record(builder);
@@ -198,16 +192,17 @@ class Completion {
         "Columns have another type than at the source",
         ...made!.retyped,
       );
-      const folded = definition.columns.filter((it) => it.ignoresCase);
+      const folded = lostNames(definition, "case");
       if (folded.length > 0 && definition.family !== this.#family) {
         this.#note(
           `Texts no longer ignore their case, so "a" does not find "A"`,
-          `${name} (${folded.map((it) => it.name).join(", ")})`,
+          `${name} (${folded.join(", ")})`,
         );
       }
-      for (const [kind, part] of planTable(definition, copyPurpose).losses) {
-        if (kind === "prefix" && !builder.cutsLongValues) continue;
-        this.#note(leftOutTexts[kind], part ? `${name}.${part}` : name);
+      for (const [kind, part] of definition.losses) {
+        const text = leftOutTexts[kind];
+        if (!text || kind === "prefix" && !builder.cutsLongValues) continue;
+        this.#note(text, part ? `${name}.${part}` : name);
       }
     }
     for (const [text, names] of this.#notes) {
@@ -219,29 +214,28 @@ class Completion {
     }
   }
 
-  /** The foreign keys whose parent is new too, or the others. */
-  #keysOf({ source }: Target, all: readonly Target[], ofNew: boolean): Rule[] {
-    const own = this.#order.get(nameKey(source))!;
-    const isUpdated = this.#tables[own]!.on_conflict !== "error" &&
-      all[own]!.current === all[own]!.table;
-    return source.definition.keys.flatMap((key) => {
-      const n = this.#order.get(nameKey(key.parent)) ?? -1, parent = all[n];
-      if ((!parent || isCreated(parent)) !== ofNew) return [];
-      if (parent && !(isUpdated && n >= own)) {
-        const columns = key.columns.map(source.created!.nameOf);
-        const referenced = key.referenced.map(
-          parent.source.created?.nameOf ?? String,
+  /** Gives the new tables the foreign keys whose parent is new too, or the others. */
+  async #addKeys(builder: Builder, targets: readonly Target[], ofNew: boolean) {
+    const all = targets
+      .map((target, n) => ({ target, options: this.#tables[n]! }));
+    const namesIn = ({ target }: KeyedTable) =>
+      target.source.created?.nameOf ?? String;
+    for (const table of all.filter((it) => isCreated(it.target))) {
+      const { target } = table;
+      const isDraft = target.current !== target.table;
+      const keys = planKeys(table, all, isDraft, namesIn)
+        .filter(({ parent }) => (!parent || isCreated(parent)) === ofNew);
+      for (const { source, parent } of keys.filter((it) => !it.rule)) {
+        const columns = source.columns.join(", ");
+        this.#note(
+          parent
+            ? "Foreign keys that form a cycle are left out, because a later update could send a row before its parent"
+            : "Foreign keys to tables outside of the copy are left out",
+          `${target.source.name} (${columns}) to ${source.parent.name}`,
         );
-        return { ...key, kind: "foreign key", parent, columns, referenced };
       }
-      this.#note(
-        parent
-          ? "Foreign keys that form a cycle are left out, because a later update could send a row before its parent"
-          : "Foreign keys to tables outside of the copy are left out",
-        `${source.name} (${key.columns.join(", ")}) to ${key.parent.name}`,
-      );
-      return [];
-    });
+      await this.#add(builder, target, keys.flatMap((it) => it.rule ?? []));
+    }
   }
 
   /** The server reads the table once for all rules. If it refuses them, each is tried alone. A refusal of one in `known` is no news. */

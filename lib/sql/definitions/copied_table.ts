@@ -1,4 +1,4 @@
-/** A table of a snapshot with its definition, and what the sink has made of it. All writers of the table share it. */
+/** A table of a snapshot with its planned definition, and what the sink has made of it. All writers of the table share it. */
 import type { Log } from "../../base/log.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
 import {
@@ -9,9 +9,10 @@ import type { TableName } from "../../connector/contract.ts";
 import { digest } from "../../connector/digest.ts";
 import type { TableDefinition } from "../../connector/table_definition.ts";
 import type { NewColumn } from "../table_change.ts";
+import type { PlannedTable } from "./plan.ts";
 
 export interface CopiedTable extends TableName {
-  readonly definition: TableDefinition;
+  readonly definition: PlannedTable;
   /** Set if an earlier copy has created the table, so that each run brings it to the plan. */
   isFollowed?: boolean;
   /** Set once the sink creates the table. */
@@ -47,7 +48,7 @@ export async function changedAtSource<
 >(
   copied: CopiedTable | undefined,
   columns: readonly C[],
-  declare: (definition: TableDefinition) => Promise<readonly Declared[]>,
+  declare: (definition: PlannedTable) => Promise<readonly Declared[]>,
 ): Promise<readonly (C & Declared)[]> {
   const marked = columns.filter(({ comment }) => comment.includes(copiedMark));
   if (!copied || marked.length === 0) return [];

@@ -6,6 +6,10 @@ import type { LeftOutKind } from "../../connector/table_definition.ts";
 export interface ColumnPurpose {
   /** What a column gets around a name such as `xmin`. */
   readonly reservedName: { readonly before: string; readonly after: string };
+  /** The checksum at the end of a name that is too long. */
+  readonly checksum: "crc32c" | "sha256";
+  /** Takes the place of a zero byte in a text of MySQL. Without it, the byte stays, and PostgreSQL's sink refuses the row. */
+  readonly zeroSign?: string;
   /** The types of MySQL that get their length or their digits. */
   readonly sized: readonly ("text" | "local" | "instant" | "clock")[];
   /** True if a time with all six digits shows them in its type. */
@@ -25,11 +29,14 @@ export interface Purpose extends ColumnPurpose {
   readonly boundsIndexEntry: boolean;
   /** True if an index that is named after its column becomes `t_a_b_idx`, and not `t_a`. */
   readonly namesByColumns: boolean;
+  /** True if the long name of an index is cut, and gets no checksum. */
+  readonly cutsRuleNames: boolean;
 }
 
 /** Later runs bring more rows, so the table takes each value that the source's types allow. */
 export const copyPurpose: Purpose = {
   reservedName: { before: "", after: "_" },
+  checksum: "crc32c",
   sized: ["text", "local"],
   showsFullDigits: true,
   duration: "interval",
@@ -38,34 +45,29 @@ export const copyPurpose: Purpose = {
   requiresGenerated: true,
   boundsIndexEntry: true,
   namesByColumns: true,
+  cutsRuleNames: true,
 };
 
 /** A refused value would stop the table. Targets take an interval only in the form of ISO 8601. */
-export const mirrorPurpose: ColumnPurpose = {
+export const mirrorPurpose: Required<ColumnPurpose> = {
   reservedName: { before: "source_", after: "" },
+  checksum: "sha256",
+  zeroSign: "\u2400",
   sized: [],
   showsFullDigits: false,
   duration: "text",
   checkedJson: "text",
 };
 
-/** An application will write the table, and expects the types that it has declared. */
+/** An application will write the mirror's table, and expects the types that it has declared. */
 export const cutoverPurpose: Purpose = {
-  reservedName: mirrorPurpose.reservedName,
+  ...mirrorPurpose,
   sized: ["text", "local", "instant", "clock"],
-  showsFullDigits: false,
   duration: "clock",
   checkedJson: "json",
   builds: ["comment", "update time"],
   requiresGenerated: false,
   boundsIndexEntry: false,
   namesByColumns: false,
+  cutsRuleNames: false,
 };
-
-/** The name of a column whose own name the target reserves. */
-export function unreservedName(
-  name: string,
-  { reservedName: { before, after } }: ColumnPurpose,
-): string {
-  return before + name + after;
-}

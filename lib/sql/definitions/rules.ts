@@ -6,10 +6,7 @@ import type {
   IndexPart,
 } from "../../connector/table_definition.ts";
 import { identifier } from "../clauses.ts";
-import { ruleNameBytesMax } from "../limits.ts";
 import type { CopiedTable } from "./copied_table.ts";
-import { planTable } from "./plan.ts";
-import { copyPurpose, type Purpose } from "./purposes.ts";
 
 export type Rule = ColumnRule | IndexRule | KeyRule;
 
@@ -47,7 +44,7 @@ export const keyMark = "copied by Conveyor";
 /** The rules of the plan, with the names that the columns have at the target. */
 export function rulesOf({ definition, created }: CopiedTable): Rule[] {
   const { nameOf } = created!;
-  return planTable(definition, copyPurpose).rules.map((rule) => {
+  return definition.rules.map((rule) => {
     if (rule.kind === "index") {
       const parts = rule.parts.map((it) => ({
         ...it,
@@ -58,45 +55,6 @@ export function rulesOf({ definition, created }: CopiedTable): Rule[] {
     const name = nameOf(rule.name);
     return { ...rule, name, column: { ...rule.column, name } };
   });
-}
-
-/**
- * An index or a key keeps its name, so that later migrations find it. `taken` has the names in lower case that it
- * competes with, and gets the new one. A name that is taken, or is that of a column, begins with its table's.
- */
-export function freeName(
-  table: string,
-  rule: Rule,
-  taken?: Set<string>,
-): string {
-  const isOwn = rule.name !== "" &&
-    !(taken && rule.name === columnsOf(rule)[0]);
-  const name = ruleNames(table, rule, isOwn, copyPurpose).map(
-    ({ stem, suffix }) => {
-      const room = new Uint8Array(ruleNameBytesMax - suffix.length);
-      const { read } = new TextEncoder().encodeInto(stem, room);
-      return stem.slice(0, read) + suffix;
-    },
-  ).find((it) => !taken?.has(it.toLowerCase()))!;
-  taken?.add(name.toLowerCase());
-  return name;
-}
-
-/** The names that a rule can get, without end. The best is first. With `isOwn`, that is its name at the source. */
-export function* ruleNames(
-  table: string,
-  rule: Rule,
-  isOwn: boolean,
-  { namesByColumns }: Purpose,
-): Generator<{ readonly stem: string; readonly suffix: string }> {
-  if (isOwn) yield { stem: rule.name, suffix: "" };
-  const ending = rule.kind !== "index" ? "fkey" : rule.isUnique ? "key" : "idx";
-  const words = namesByColumns && !isOwn
-    ? [...columnsOf(rule), ending]
-    : [rule.name];
-  const stem = [table, ...words].join("_");
-  yield { stem, suffix: "" };
-  for (let count = 2;; count++) yield { stem, suffix: `_${count}` };
 }
 
 export function columnsOf(rule: Rule): readonly string[] {

@@ -371,7 +371,8 @@ function outsideTarget(table: string): Target {
     columns: [],
     indexes: [],
     keys: [],
-    leftOut: [],
+    rules: [],
+    losses: [],
   };
   return {
     table,

@@ -1,10 +1,10 @@
 /** What a fresh copy would create, with the names that the columns have in the found table. */
-import { nameKey } from "../../connector/names/table_patterns.ts";
 import type { DefinedColumn } from "../../connector/table_definition.ts";
 import { typeNamed } from "../../table/postgres_types.ts";
 import { aliasesOf } from "../column_names.ts";
 import type { Target } from "../definitions/completion.ts";
 import type { Declared } from "../definitions/copied_table.ts";
+import { planKeys } from "../definitions/foreign_keys.ts";
 import { columnsOf, type Rule, rulesOf } from "../definitions/rules.ts";
 import type { TableOptions } from "../options.ts";
 import { textType } from "../table_change.ts";
@@ -111,33 +111,12 @@ function foreignKeys(
   mode: WantedTable["mode"],
 ): readonly WantedPart[] {
   const kind = "foreign key";
-  return table.target.source.definition.keys.map((key) => {
-    const { name, referenced, actions, deferral } = key;
-    const columns = key.columns.map(namesIn(table));
-    const n = all.findIndex((it) =>
-      nameKey(it.target.source) === nameKey(key.parent)
-    );
-    const parent = all[n];
-    const isEarly = mode !== "replace" && n >= all.indexOf(table);
-    const isBuilt = parent &&
-      !(isEarly && table.options.on_conflict !== "error");
-    const rule: Rule | undefined = isBuilt
-      ? {
-        ...key,
-        kind,
-        columns,
-        parent: parent.target,
-        referenced: referenced.map(namesIn(parent)),
-      }
-      : undefined;
-    const origin = originOf(
-      name,
-      key.parent.name,
-      referenced,
-      actions,
-      deferral,
-    );
-    return { kind, columns, name, origin, rule, mayRefuse: !parent || isEarly };
+  const keys = planKeys(table, all, mode === "replace", namesIn);
+  return keys.map(({ source, rule, mayRefuse }) => {
+    const { name, parent, referenced, actions, deferral } = source;
+    const columns = source.columns.map(namesIn(table));
+    const origin = originOf(name, parent.name, referenced, actions, deferral);
+    return { kind, columns, name, origin, rule, mayRefuse };
   });
 }
 

@@ -5,9 +5,10 @@ import {
   type TableNotice,
   tableText,
 } from "../../../data/table_change.ts";
+import { planColumn } from "../../../sql/definitions/plan.ts";
 import { mirrorPurpose } from "../../../sql/definitions/purposes.ts";
 import type { Admitted, Shape } from "./admission.ts";
-import { declaredType, plannedType, typeNames } from "../type_names.ts";
+import { declaredType, typeNames } from "../type_names.ts";
 import { type CopyState, noteOf } from "./copy_state.ts";
 
 export interface DescribedTable extends CopiedTable {
@@ -32,9 +33,8 @@ export function describeTable(
         name,
         key,
       },
-      columns: columns.map((
-        { name, type },
-      ): SourceColumn => [name, plannedType({ type }, mirrorPurpose)]),
+      columns: columns.map((it) => planColumn(it, mirrorPurpose))
+        .map(({ name, type }): SourceColumn => [name, type]),
     }),
     notice: {
       kind: "table",

@@ -1,15 +1,13 @@
-/** Reads the definitions of tables, with the types that a copy gives their columns. */
+/** Reads the definitions of tables for a copy. */
 import type {
   LeftOutKind,
   TableDefinition,
 } from "../../../connector/table_definition.ts";
-import { copyPurpose } from "../../../sql/definitions/purposes.ts";
 import type { ListedTable } from "../../../sql/query/dialect.ts";
 import { columnOf } from "../backfill/columns.ts";
 import type { Connection } from "../connection.ts";
 import { definedTable, isCheckedJson } from "../defined_table.ts";
 import { type Definition, definitionOf, shownTables } from "../shown_table.ts";
-import { plannedType } from "../type_names.ts";
 import { entriesIn } from "./tables.ts";
 
 /** The connection must take scripts. */
@@ -67,13 +65,12 @@ function typesOf(
   const own = shown.includes("?")
     ? undefined
     : shown + (collation ? ` collate ${collation}` : "");
-  const isJson = isCheckedJson(table, name);
   return {
     name,
     shown,
-    own: isJson ? "json" : own,
-    type: type &&
-      plannedType({ type, size, isCheckedJson: isJson }, copyPurpose),
+    own: isCheckedJson(table, name) ? "json" : own,
+    type,
+    size,
     isLoose: form === "enum" || form === "set" ||
       /geom|point|line|polygon|vector/.test(shown),
   };

@@ -2,16 +2,14 @@
 import type { Log } from "../../../base/log.ts";
 import { fitsDigits, unknownType } from "../../../table/data_type.ts";
 import { nameOfType, typeNamed } from "../../../table/postgres_types.ts";
-import type {
-  DefinedColumn,
-  TableDefinition,
-} from "../../../connector/table_definition.ts";
+import type { DefinedColumn } from "../../../connector/table_definition.ts";
 import {
   changedAtSource,
   copiedComment,
   type Declared,
   reportFollowed,
 } from "../../../sql/definitions/copied_table.ts";
+import type { PlannedTable } from "../../../sql/definitions/plan.ts";
 import type { TableOptions } from "../../../sql/options.ts";
 import type { Catalog } from "../../../sql/table.ts";
 import { type Connection, quoted } from "../connection.ts";
@@ -23,7 +21,7 @@ import { definitionIn, type MySqlColumn } from "./table.ts";
 
 export async function declaredTypes(
   connection: Connection,
-  { family, columns }: TableDefinition,
+  { family, columns }: PlannedTable,
   key: readonly string[],
 ): Promise<readonly Declared[]> {
   if (family !== mysqlFamily) {

@@ -2,8 +2,10 @@
 import { targetName } from "../../../mirror/options.ts";
 import { mirrorStop, tableLabel } from "../../../mirror/stops.ts";
 import type { TableName } from "../../../connector/contract.ts";
-import { digest } from "../../../connector/digest.ts";
 import { identifier } from "../../../sql/clauses.ts";
+import type { NameRules } from "../../../sql/column_names.ts";
+import { boundedName, startOf } from "../../../sql/definitions/names.ts";
+import { mirrorPurpose } from "../../../sql/definitions/purposes.ts";
 import { postgresNameBytesMax } from "../limits.ts";
 import { type Fitting, folded } from "./fitting.ts";
 
@@ -32,15 +34,16 @@ export function targetOf(
   );
 }
 
-export function isSystemColumn(name: string): boolean {
-  return systemColumn.test(name);
-}
+export const postgresNames: NameRules = {
+  isUsable: (name) =>
+    name !== "" && !systemColumn.test(name) &&
+    startOf(name, postgresNameBytesMax) === name,
+  fold: (name) => name,
+};
 
 /** A name that is too long keeps its start, and ends with a digest. Targets have these names, so they never change. */
 export function shortName(name: string): string {
-  if (startOf(name, postgresNameBytesMax) === name) return name;
-  const suffix = `_${digest([name]).slice(0, 8)}`;
-  return startOf(name, postgresNameBytesMax - suffix.length) + suffix;
+  return boundedName(name, mirrorPurpose);
 }
 
 export function isShortened(name: string): boolean {
@@ -66,11 +69,4 @@ export function stemOf(name: string): string {
 /** True for a type that the mirror has renamed, to make room for the source's new definition. */
 export function isReplacedType(sql: string): boolean {
   return /_old_\d+"?(\[\])?$/.test(sql);
-}
-
-function startOf(name: string, bytes: number): string {
-  // No unit of UTF-16 needs more than three bytes.
-  if (3 * name.length <= bytes) return name;
-  const room = new Uint8Array(bytes);
-  return name.slice(0, new TextEncoder().encodeInto(name, room).read);
 }

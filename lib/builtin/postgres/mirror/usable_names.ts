@@ -4,19 +4,14 @@
  */
 import type { SourceColumn, SourceTable } from "../../../data/table_change.ts";
 import type { MigrationStep } from "../../../mirror/migrations/steps.ts";
-import {
-  mirrorPurpose,
-  unreservedName,
-} from "../../../sql/definitions/purposes.ts";
+import { columnName } from "../../../sql/column_names.ts";
+import { mirrorPurpose } from "../../../sql/definitions/purposes.ts";
 import { fittedType, type Fitting, folded } from "./fitting.ts";
-import { isSystemColumn, shortName } from "./sql_names.ts";
+import { postgresNames } from "./sql_names.ts";
 
 /** The result is its own usable name. */
 export function usableName(column: string, options: Fitting): string {
-  const name = folded(column, options);
-  return isSystemColumn(name)
-    ? unreservedName(name, mirrorPurpose)
-    : shortName(name);
+  return columnName(folded(column, options), postgresNames, mirrorPurpose);
 }
 
 export function usableTable(table: SourceTable, options: Fitting): SourceTable {

@@ -1,8 +1,8 @@
 /** Gives copied tables their rules. Each script is one transaction with its own settings, so it works behind a pooler. */
 import { identifier } from "../../../sql/clauses.ts";
 import type { Builder, Target } from "../../../sql/definitions/completion.ts";
+import { freeName } from "../../../sql/definitions/names.ts";
 import {
-  freeName,
   keyMark,
   keySql,
   partSql,

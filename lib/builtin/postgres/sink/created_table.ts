@@ -2,7 +2,6 @@
 import { quote } from "../../../base/errors.ts";
 import { nameOfType } from "../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import type { NameRules } from "../../../sql/column_names.ts";
 import { copiedComment } from "../../../sql/definitions/copied_table.ts";
 import type { TableOptions } from "../../../sql/options.ts";
 import { tableMisfit } from "../../../sql/table.ts";
@@ -26,24 +25,11 @@ import {
 } from "./column_types.ts";
 import { isRefusal, type Sql, textParameter, wordsOf } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
-import {
-  postgresLockTimeoutMs,
-  postgresNameBytesMax,
-  postgresSetupTimeoutMs,
-} from "../limits.ts";
-import { isSystemColumn } from "../mirror/sql_names.ts";
+import { postgresLockTimeoutMs, postgresSetupTimeoutMs } from "../limits.ts";
+import { postgresNames } from "../mirror/sql_names.ts";
 import { locate, type Location } from "../replace/catalog.ts";
 import { declaredTypes } from "./declared_types.ts";
 import { type PostgresColumn, readCatalog } from "./table.ts";
-
-const encoder = new TextEncoder();
-
-const names: NameRules = {
-  isUsable: (name) =>
-    name !== "" && !isSystemColumn(name) &&
-    encoder.encode(name).length <= postgresNameBytesMax,
-  fold: (name) => name,
-};
 
 /** Writers take turns, and each reads the table again when it has the lock. */
 const lockSql = [
@@ -60,7 +46,7 @@ export function tableStore(
   options: SinkOptions,
 ): TableStore<PostgresColumn> {
   return {
-    names,
+    names: postgresNames,
     lacksZeroBytes: true,
     columnType,
     typeName: nameOfType,
@@ -104,7 +90,9 @@ async function makeChange(
     const { parts, newSchema } = answers.at(-1)![0]!;
     const table = parts.map(identifier).join(".");
     const catalog = await readCatalog(sql, options);
-    if (!isStillDue(wanted, catalog, names)) return void await sql`rollback`;
+    if (!isStillDue(wanted, catalog, postgresNames)) {
+      return void await sql`rollback`;
+    }
     const widened = [];
     for (const each of wanted.widened) {
       widened.push(await forStoredValues(sql, table, each));

@@ -1,7 +1,7 @@
 /** The types of a copied table. A type that the source has defined is created as a mirror would create it. */
-import type { TableDefinition } from "../../../connector/table_definition.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { Declared } from "../../../sql/definitions/copied_table.ts";
+import type { PlannedTable } from "../../../sql/definitions/plan.ts";
 import { isRefusal, postgresFamily, type Sql } from "../database.ts";
 import { missingTypes } from "../mirror/target_types.ts";
 import { literal } from "../mirror/sql_names.ts";
@@ -10,7 +10,7 @@ import type { SourceType } from "../../../data/table_change.ts";
 
 export function declaredTypes(
   sql: Sql,
-  { family, columns }: TableDefinition,
+  { family, columns }: PlannedTable,
 ): Promise<readonly Declared[]> {
   return Array.fromAsync(
     columns,

@@ -1,7 +1,6 @@
 /** Warns of what will behave in another way at the target, once for each kind. */
 import { listed } from "../../../mirror/name_list.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
-import { hasZeroDefault } from "../../../builtin/mysql/shown_table.ts";
 import type { Index } from "../../../connector/table_definition.ts";
 import { lostNames } from "../../../sql/definitions/plan.ts";
 import { hasCaselessKey } from "./key_parts.ts";
@@ -22,7 +21,7 @@ export function behaviourWarnings(tables: readonly TablePair[]): string[] {
       )
     );
   const losesCase = (column: ColumnPair | undefined) =>
-    column !== undefined && column.source.ignoresCase &&
+    column !== undefined && column.losses.includes("case") &&
     typeNamed(column.target.type).kind === "string";
   const lists = {
     "These unique keys ignored letter case, and will take both 'a' and 'A'":
@@ -33,9 +32,9 @@ export function behaviourWarnings(tables: readonly TablePair[]): string[] {
         )
       ),
     "These enums and sets are texts now, which take any value and sort by their letters":
-      columns(({ source }) => /^(enum|set)$/.test(source.type)),
+      columns((it) => it.losses.includes("labels")),
     "The default of these columns was a zero date, so they take NULL in its place":
-      columns(({ source }) => hasZeroDefault(source)),
+      columns((it) => it.losses.includes("zero default")),
     "These indexes have only the start of a value, so they serve only queries with substr()":
       made.flatMap(({ plan, label }) =>
         lostNames(plan, "prefix").map((name) => `${label}.${name}`)

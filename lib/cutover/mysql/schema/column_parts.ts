@@ -8,7 +8,6 @@ import {
   shortName,
   sqlNameOf,
 } from "../../../builtin/postgres/mirror/sql_names.ts";
-import { type LossKind, lostNames } from "../../../sql/definitions/plan.ts";
 import { nowSql } from "../../../builtin/postgres/default_sql.ts";
 import { counterSql } from "../../../builtin/postgres/rule_sql.ts";
 import { fittedDefault, valueIn } from "./defaults.ts";
@@ -33,11 +32,9 @@ export function columnParts(
   column: ColumnPair,
   zone: string,
 ): Part[] {
-  const { source, planned, target } = column;
+  const { source, planned, losses, target } = column;
   const name = `${table.label}.${source.name}`;
-  const loses = (kind: LossKind) =>
-    lostNames(table.plan, kind).includes(source.name);
-  if (loses("generated")) {
+  if (losses.includes("generated")) {
     return target.isGenerated ? [] : [{
       object: `generated column ${name}`,
       reason: "Its values arrive, but the target does not compute new ones",
@@ -53,7 +50,7 @@ export function columnParts(
     },
     planned.next &&
     { object: `counter ${name}`, ...counter(table, column) },
-    (planned.default || loses("default")) &&
+    (planned.default || losses.includes("default")) &&
     { object: `default ${name}`, ...plainDefault(table, column, zone) },
     source.hasUpdateTime && updateTime(table, column, `update time ${name}`),
   ].flatMap((part) => part || []);

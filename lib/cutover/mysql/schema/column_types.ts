@@ -11,9 +11,9 @@ import { typeNamed } from "../../../table/postgres_types.ts";
 import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { typeId } from "../../../builtin/postgres/mirror/cutover_rules.ts";
 import { literal } from "../../../builtin/postgres/mirror/sql_names.ts";
+import { planColumn } from "../../../sql/definitions/plan.ts";
 import { cutoverPurpose } from "../../../sql/definitions/purposes.ts";
-import { isCheckedJson } from "../../../builtin/mysql/defined_table.ts";
-import { plannedType, typeNames } from "../../../builtin/mysql/type_names.ts";
+import { typeNames } from "../../../builtin/mysql/type_names.ts";
 import { defaultId } from "./column_parts.ts";
 import type { ColumnPair, TablePair } from "./types.ts";
 
@@ -68,18 +68,14 @@ export function isFlag({ source }: ColumnPair): boolean {
   return source.type === "bit" && source.size === 1;
 }
 
-export function isJson({ source }: TablePair, column: ColumnPair): boolean {
-  return isCheckedJson(source, column.source.name);
-}
-
 /** The planned type, unless the rows or the keys of the table need a wider one. */
 async function typeOf(
   table: TablePair,
   column: ColumnPair,
   { hasFlags, tables, allRows }: TypeRules,
 ): Promise<string> {
-  const { source: { name, type, size, default: given }, target, plainType } =
-    column;
+  const { source, planned, target, plainType } = column;
+  const { name, type, size, default: given } = source;
   if (isFlag(column) && hasFlags) return "boolean";
   if (type === "time") {
     const isClock = !(typeof given === "object" && "text" in given) ||
@@ -92,23 +88,20 @@ async function typeOf(
     const fits = isClock && (typeNamed(target.type).kind === "time" ||
       await allRows(table, `${target.sql}::text ~ '${clockForm}'`));
     const span = size === 6 ? "interval" : `interval(${size})`;
-    if (fits) {
-      return plannedType({ type: typeNames.interval, size }, cutoverPurpose);
-    }
+    if (fits) return planned.type!;
     return isKey ? plainType : span;
   }
+  if (!planned.isCheckedJson) return planned.type!;
   // An index of the first characters needs a text.
   const isIndexed = table.source.indexes.some(({ parts }) =>
     parts.some((it) => it.column === name)
   );
-  const fitsJson = isJson(table, column) && !isIndexed &&
+  const fitsJson = !isIndexed &&
     (target.type === typeNames.json ||
       await allRows(table, keepsMembersSql(target.sql)));
-  return plannedType({
-    type: plainType,
-    size: /(char|datetime|timestamp)$/.test(type) ? size : undefined,
-    isCheckedJson: fitsJson,
-  }, cutoverPurpose);
+  if (fitsJson) return planned.type!;
+  const unchecked = { type: plainType, size: planned.size };
+  return planColumn(unchecked, cutoverPurpose).type;
 }
 
 function isInForeignKey(

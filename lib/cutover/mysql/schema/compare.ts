@@ -4,6 +4,7 @@ import { nameKey } from "../../../connector/names/table_patterns.ts";
 import { planTable } from "../../../sql/definitions/plan.ts";
 import { cutoverPurpose } from "../../../sql/definitions/purposes.ts";
 import { definedTable } from "../../../builtin/mysql/defined_table.ts";
+import { typeNames } from "../../../builtin/mysql/type_names.ts";
 import { lateKey } from "../../postgres/late_objects.ts";
 import type { Step } from "../../postgres/schema/types.ts";
 import type { TargetSide } from "../../postgres/target_side.ts";
@@ -172,28 +173,39 @@ export class SchemaComparer {
     target: TargetTable,
     drawn: ReadonlySet<string>,
   ): TablePair {
-    const typed = source.columns.map(({ name, type: shown }) => (
-      { name, shown, type: columns.find(([it]) => it === name)?.[1] }
-    ));
+    const { options } = this.target;
+    const plainTypes = new Map(
+      columns.map(([name, type]) => [name, fittedType(type, options)]),
+    );
+    const typed = source.columns.map(({ name, type: shown, size }) => ({
+      name,
+      shown,
+      // The mirror has planned a text for it.
+      type: shown === "time" ? typeNames.interval : plainTypes.get(name),
+      size: /(char|time|timestamp)$/.test(shown) ? size : undefined,
+    }));
     // The target can lack the primary key, and can have its own form of a special index.
     const plan = planTable(
       { ...definedTable(source, typed), indexes: source.indexes },
       cutoverPurpose,
     );
     const pairs = source.columns.flatMap((column, n) => {
-      const name = usableName(column.name, this.target.options);
+      const name = usableName(column.name, options);
       const found = target.columns.find((it) => it.name === name);
       // The application's table can get its numbers in another way than by a plain default.
       const isDrawn = target.isAdopted &&
         drawn.has(`${target.schema}.${target.name}.${name}`);
       const planned = plan.columns[n]!;
-      return found && planned.type
+      const plainType = plainTypes.get(column.name);
+      return found && plainType
         ? [
           [column.name.toLowerCase(), {
             source: column,
             planned: isDrawn ? { ...planned, next: undefined } : planned,
+            losses: plan.losses.filter(([, name]) => name === column.name)
+              .map(([kind]) => kind),
             target: found,
-            plainType: fittedType(planned.type, this.target.options),
+            plainType,
           }] as const,
         ]
         : [];

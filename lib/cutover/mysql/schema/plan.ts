@@ -13,12 +13,12 @@ import {
   typeId,
 } from "../../../builtin/postgres/mirror/cutover_rules.ts";
 import { allowNullSql } from "../../../builtin/postgres/mirror/columns.ts";
-import { shortName } from "../../../builtin/postgres/mirror/sql_names.ts";
 import { listings } from "./behaviour.ts";
 import { columnParts, defaultId } from "./column_parts.ts";
 import { commentSteps } from "./comments.ts";
 import { cutoverPurpose } from "../../../sql/definitions/purposes.ts";
-import { type IndexRule, ruleNames } from "../../../sql/definitions/rules.ts";
+import { ruleName } from "../../../sql/definitions/names.ts";
+import type { IndexRule } from "../../../sql/definitions/rules.ts";
 import { checkPart, indexPart, keyPart } from "./key_parts.ts";
 import type { Program, SourceSchema } from "./source_schema.ts";
 import type { TargetName } from "./target_schema.ts";
@@ -115,7 +115,6 @@ function partsOf(
   table: TablePair,
   freeName: (index: IndexRule) => string,
 ): Part[] {
-  const { keys, checks } = table.source;
   const indexes = table.plan.rules.filter((it) => it.kind === "index");
   const own = table.target.indexes.filter(({ name }) =>
     table.target.isAdopted || !cascadeIndex.test(name)
@@ -126,7 +125,7 @@ function partsOf(
       columnParts(table, it, schemas.zone)
     ),
     ...indexes.map((it) => indexPart(indexed, it, () => freeName(it))),
-    ...keys.map((it) =>
+    ...table.plan.keys.map((it) =>
       keyPart(
         table,
         it,
@@ -134,7 +133,7 @@ function partsOf(
         schemas.spell(it.name),
       )
     ),
-    ...checks.map((it) => checkPart(table, it)),
+    ...table.source.checks.map((it) => checkPart(table, it)),
   ];
 }
 
@@ -233,9 +232,8 @@ function indexNamer({ tables, names, spell }: Schemas) {
       index.name !== index.parts[0]!.column &&
       !(index.isUnique && source.keys.some((it) => it.name === index.name));
     const spelled = { ...index, name: spell(index.name) };
-    const name = ruleNames(table, spelled, isOwn, cutoverPurpose)
-      .map(({ stem, suffix }) => shortName(stem + suffix))
-      .find((name) => !taken.has(nameKey({ schema, name })))!;
+    const isTaken = (name: string) => taken.has(nameKey({ schema, name }));
+    const name = ruleName(table, spelled, isOwn, cutoverPurpose, isTaken);
     taken.add(nameKey({ schema, name }));
     return name;
   };

@@ -5,7 +5,7 @@ import { columnHolds } from "../../../table/column_changes.ts";
 import { typeNamed, withSize } from "../../../table/postgres_types.ts";
 import { typeNames } from "../../../builtin/mysql/type_names.ts";
 import { listings } from "./behaviour.ts";
-import { isFlag, isJson } from "./column_types.ts";
+import { isFlag } from "./column_types.ts";
 import type { ColumnPair, TablePair } from "./types.ts";
 
 /** Each zone has its name, and the times that its clocks show at some instants of the year. */
@@ -81,7 +81,7 @@ export function typeWarnings(
       "These are jsonb now, which keeps neither spaces nor the order of members":
         names(
           made,
-          (it) => isJson(it.table, it) && it.target.type === typeNames.json,
+          (it) => it.planned.isCheckedJson && it.target.type === typeNames.json,
         ),
       "These keep no length, as when a view uses them": names(
         made,
@@ -92,7 +92,8 @@ export function typeWarnings(
       "These stay texts, although the source has times or JSON": names(
         made,
         (it) =>
-          isPlain(it) && (it.source.type === "time" || isJson(it.table, it)),
+          isPlain(it) &&
+          (it.source.type === "time" || it.planned.isCheckedJson),
       ),
       "These are bytea. For a UUID, change the type with USING encode(…, 'hex')::uuid":
         names(
@@ -109,10 +110,10 @@ export function typeWarnings(
         ),
       "These lose the leading zeros of ZEROFILL": names(
         all,
-        ({ source }) => source.isZeroFilled,
+        (it) => it.losses.includes("zerofill"),
       ),
       "These were invisible, and count now in SELECT * and in an INSERT without names":
-        names(made, ({ source }) => source.isInvisible),
+        names(made, (it) => it.losses.includes("invisible")),
     }),
     ...flags.length === 0 ? [] : [
       `These were bit(1), and are numbers${

@@ -3,7 +3,7 @@
 import type { Step } from "../../postgres/schema/types.ts";
 import type { Column, Definition } from "../../../builtin/mysql/shown_table.ts";
 import type { DefinedColumn } from "../../../connector/table_definition.ts";
-import type { PlannedTable } from "../../../sql/definitions/plan.ts";
+import type { LossKind, PlannedTable } from "../../../sql/definitions/plan.ts";
 import type { TargetColumn, TargetTable } from "./target_schema.ts";
 
 export interface TablePair {
@@ -21,6 +21,8 @@ export interface TablePair {
 export interface ColumnPair {
   readonly source: Column;
   readonly planned: DefinedColumn;
+  /** What the plan loses under the name of this column. */
+  readonly losses: readonly LossKind[];
   /** Has the type that the column will have, after `retyping`. */
   readonly target: TargetColumn;
   /** The type that the mirror gives such a column. */

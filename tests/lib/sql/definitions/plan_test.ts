@@ -39,7 +39,7 @@ Deno.test("planTable() cuts an index only if it is unique, or its values can be 
 
 Deno.test("planTable() names each part that its purpose does not build", () => {
   const lines = [
-    "`a` text COMMENT 'Conveyor belt'",
+    "`a` blob COMMENT 'Conveyor belt'",
     `\`b\` int COMMENT '${copiedComment("int")}'`,
     "KEY `k` (`a`(5))",
   ];
@@ -54,4 +54,19 @@ Deno.test("planTable() lets an application omit a generated column", () => {
   const line = "`a` int GENERATED ALWAYS AS (1) STORED NOT NULL";
   assertEquals(planOf(copyPurpose, line).rules[0]?.kind, "not null");
   assertEquals(planOf(cutoverPurpose, line).rules, []);
+});
+
+Deno.test("planTable() names what only MySQL's columns have", () => {
+  const { losses } = planOf(
+    cutoverPurpose,
+    "`a` enum('x') DEFAULT NULL",
+    "`b` date DEFAULT '0000-00-00'",
+    "`c` int(5) unsigned zerofill INVISIBLE DEFAULT NULL",
+    "`d` text",
+    "`e` text COLLATE utf8mb4_bin",
+  );
+  assertEquals(
+    losses.map((it) => it.join(" ")),
+    ["labels a", "zero default b", "zerofill c", "invisible c", "case d"],
+  );
 });

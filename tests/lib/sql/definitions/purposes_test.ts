@@ -1,24 +1,21 @@
 import { assertEquals } from "@std/assert";
-import {
-  plannedType,
-  typeNames,
-} from "../../../../lib/builtin/mysql/type_names.ts";
+import { typeNames } from "../../../../lib/builtin/mysql/type_names.ts";
+import { postgresNames } from "../../../../lib/builtin/postgres/mirror/sql_names.ts";
+import { columnName } from "../../../../lib/sql/column_names.ts";
+import { ruleName } from "../../../../lib/sql/definitions/names.ts";
+import { planColumn } from "../../../../lib/sql/definitions/plan.ts";
 import {
   copyPurpose,
   cutoverPurpose,
   mirrorPurpose,
-  unreservedName,
 } from "../../../../lib/sql/definitions/purposes.ts";
-import {
-  type IndexRule,
-  ruleNames,
-} from "../../../../lib/sql/definitions/rules.ts";
+import type { IndexRule } from "../../../../lib/sql/definitions/rules.ts";
 
 const purposes = [copyPurpose, mirrorPurpose, cutoverPurpose];
 
 Deno.test("each purpose keeps its released types", () => {
   const typesOf = (type: string, size?: number, isCheckedJson = false) =>
-    purposes.map((it) => plannedType({ type, size, isCheckedJson }, it))
+    purposes.map((it) => planColumn({ type, size, isCheckedJson }, it).type)
       .map((it) => it.replace(/ with.*|character /, "")).join(" ");
   assertEquals(typesOf(typeNames.text, 6), "varying(6) text varying(6)");
   assertEquals(typesOf(typeNames.text, 0), "text text text");
@@ -32,7 +29,7 @@ Deno.test("each purpose keeps its released types", () => {
 });
 
 Deno.test("each purpose keeps its released names", () => {
-  assertEquals(purposes.map((it) => unreservedName("xmin", it)), [
+  assertEquals(purposes.map((it) => columnName("xmin", postgresNames, it)), [
     "xmin_",
     "source_xmin",
     "source_xmin",
@@ -48,12 +45,17 @@ Deno.test("each purpose keeps its released names", () => {
       isDescending: false,
     })),
   };
-  const namesOf = (isOwn: boolean) =>
-    [copyPurpose, cutoverPurpose].map((it) =>
-      ruleNames("t", index, isOwn, it).take(2).map(({ stem, suffix }) =>
-        stem + suffix
-      ).toArray().join(" ")
-    );
+  const namesOf = (isOwn: boolean, rule = index) =>
+    [copyPurpose, cutoverPurpose].map((it) => {
+      const first = ruleName("t", rule, isOwn, it, () => false);
+      const second = ruleName("t", rule, isOwn, it, (name) => name === first);
+      return `${first} ${second}`;
+    });
+  const long = { ...index, name: "n".repeat(64) };
+  assertEquals(namesOf(true, long).map((it) => it.split(" ")[0]), [
+    "n".repeat(63),
+    `${"n".repeat(54)}_b8c09a22`,
+  ]);
   assertEquals(namesOf(true), ["a t_a", "a t_a"]);
   assertEquals(namesOf(false), ["t_a_b_idx t_a_b_idx_2", "t_a t_a_2"]);
 });
