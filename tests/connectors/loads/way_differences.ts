@@ -2,7 +2,9 @@
 
 export type Way = "copy" | "query" | "mirror" | "cutover";
 
-type Difference = Partial<Record<Way, string>> & { readonly reason: string };
+export type Difference = Partial<Record<Way, string>> & {
+  readonly reason: string;
+};
 
 export const longName = "n".repeat(64);
 
@@ -57,6 +59,12 @@ export const differences: Readonly<Record<string, Difference>> = {
     cutover: "jsonb",
     reason: "`jsonb` drops a repeated member. Only `cutover` knows all rows.",
   },
+  "a zero byte": {
+    copy: "refused",
+    mirror: "a␀",
+    cutover: "a␀",
+    reason: "A refusal would stop a mirror. A copy can run again with a flag.",
+  },
   "name of xmin": named("xmin_", "source_xmin"),
   [`name of ${longName}`]: named("…_7202b677", "…_b8c09a22"),
   "rule: index (si)": {
@@ -68,5 +76,27 @@ export const differences: Readonly<Record<string, Difference>> = {
     copy: "",
     cutover: "the code",
     reason: "`copy` needs the comment for its mark, and names the loss.",
+  },
+};
+
+/** From PostgreSQL into SQLite, where no application can move. */
+export const sqliteDifferences: Readonly<Record<string, Difference>> = {
+  "type of id": {
+    copy: "INT",
+    query: "INTEGER",
+    mirror: "INTEGER",
+    reason: "A sink can get NULL as a key, and INTEGER would make up an id.",
+  },
+  "type of flag": {
+    copy: "BOOLEAN",
+    mirror: "INTEGER",
+    reason: "A sink reads its types from the table. A mirror has the source's.",
+  },
+  "type of c": unsized("CHAR(4)", "TEXT"),
+  "value of list": {
+    copy: "'[1,2]'",
+    mirror: "'{1,2}'",
+    reason:
+      "A copy carries JSON. A mirror carries and verifies the source's text.",
   },
 };

@@ -1,8 +1,10 @@
 /**
  * Goal: a table becomes the same through `copy`, `copy --query`, a mirror and `cutover`. Method: one table of MariaDB
- * goes each way into PostgreSQL. Its names, types, values and rules must be equal, or be in way_differences.ts.
+ * goes each way into PostgreSQL, and one of PostgreSQL into SQLite. Their names, types, values and rules must be
+ * equal, or be in way_differences.ts.
  */
 import { assertEquals, assertMatch } from "@std/assert";
+import { DatabaseSync } from "node:sqlite";
 import type postgres from "postgres";
 import { isUserComment } from "../../../lib/sql/definitions/comments.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
@@ -14,8 +16,10 @@ import { MySqlMoving } from "../cutover/mysql_moving.ts";
 import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import {
+  type Difference,
   differences,
   longName,
+  sqliteDifferences,
   type Way,
   withoutRules,
 } from "./way_differences.ts";
@@ -109,10 +113,12 @@ async function ruleFacts(sql: postgres.Sql): Promise<Facts> {
   return facts;
 }
 
-/** In the form of `differences`, without the reasons. */
-function differencesOf(ways: Record<Way, Facts>): Record<string, object> {
+function assertDifferences(
+  ways: Partial<Record<Way, Facts>> & { readonly copy: Facts },
+  listed: Readonly<Record<string, Difference>>,
+): void {
   const names = new Set(Object.values(ways).flatMap(Object.keys));
-  return Object.fromEntries([...names].flatMap((name) => {
+  const found = Object.fromEntries([...names].flatMap((name) => {
     const copy = ways.copy[name];
     const others = Object.entries(ways)
       .filter(([way]) => !(name.startsWith("rule:") && way in withoutRules))
@@ -122,6 +128,9 @@ function differencesOf(ways: Record<Way, Facts>): Record<string, object> {
       ? [[name, { copy, ...Object.fromEntries(others) }]]
       : [];
   }));
+  const expected = Object.entries(listed)
+    .map(([name, { reason: _, ...ways }]) => [name, ways]);
+  assertEquals(found, Object.fromEntries(expected));
 }
 
 testOrSkip(
@@ -155,7 +164,20 @@ testOrSkip(
     await moved.source(
       `create table t (${definitions}, ${indexes})`,
       "insert into t () values ()",
+      "create table zero (id int primary key, v text)",
+      "insert into zero values (1, x'6100')",
     );
+    const zeroIn = async (to: MySqlMoving) => ({
+      "a zero byte": `${await to.texts("select v from zero")}`,
+    });
+    const copyZero = async (to: MySqlMoving, flags = "") => {
+      const { code, stderr } = await folder.shell(
+        `copy '${moved.sourceUrl}' '${to.targetUrl}' --table zero ${flags}`,
+      );
+      if (code === 0) return await zeroIn(to);
+      assertMatch(stderr, /has a zero byte/);
+      return { "a zero byte": "refused" };
+    };
 
     const [said] = await Promise.all([
       run(moved.sourceUrl, copied),
@@ -171,22 +193,24 @@ testOrSkip(
     await ruleFacts(chained.target);
 
     await until(async () =>
-      (await moved.texts("select id from t").catch(() => [])).length > 0
+      (await moved.texts("select 1 from t, zero").catch(() => [])).length > 0
     );
-    const mirror = await columnFacts(moved.target);
+    const mirror = {
+      ...await columnFacts(moved.target),
+      ...await zeroIn(moved),
+    };
     await moved.cutover(0, "--prepare");
     assertEquals((await moved.cutover(0, "--prepare")).changes, 0);
     await moved.cutover(0);
-    const found = differencesOf({
-      copy: await allFacts(copied),
-      query: await columnFacts(queried.target),
+    assertDifferences({
+      copy: { ...await allFacts(copied), ...await copyZero(copied) },
+      query: {
+        ...await columnFacts(queried.target),
+        ...await copyZero(queried, "--query 'select * from zero'"),
+      },
       mirror,
-      cutover: await allFacts(moved),
-    });
-    const listed = Object.entries(differences).map((
-      [name, { reason: _, ...ways }],
-    ) => [name, ways]);
-    assertEquals(found, Object.fromEntries(listed));
+      cutover: { ...await allFacts(moved), ...await zeroIn(moved) },
+    }, differences);
 
     // The plan of a default and of an index changes with the type of its column.
     await copied.source(
@@ -200,5 +224,67 @@ testOrSkip(
       from information_schema.columns where column_name = 'made'`,
     );
     assertMatch(`${rules}`, /substr.*milliseconds/);
+  },
+);
+
+const postgresColumns = {
+  id: "int primary key default 1",
+  flag: "boolean default true",
+  price: "numeric(8,2) default 1.5",
+  ratio: "float8 default 0.1",
+  v: "varchar(20) default '007'",
+  c: "char(4) default 'ab'",
+  raw: "bytea default 'ab'",
+  day: "date default '2020-01-02'",
+  stamp: "timestamptz default '2020-01-02 03:04:05Z'",
+  doc: "jsonb default '[1]'",
+  list: "int[] default '{1,2}'",
+};
+
+function sqliteFacts(path: string): Facts {
+  using db = new DatabaseSync(path, { readOnly: true });
+  const facts: Facts = {};
+  for (const name of Object.keys(postgresColumns)) {
+    const { type, value } = db.prepare(
+      `select type, quote(${name}) as value from t, pragma_table_info('t') where name = ?`,
+    ).get(name)!;
+    facts[`type of ${name}`] = `${type}`;
+    facts[`value of ${name}`] = `${value}`;
+  }
+  return facts;
+}
+
+testOrSkip(
+  postgresMissing,
+  "one table differs between its ways into SQLite only for a listed reason",
+  async () => {
+    await using server = await PostgresServer.start();
+    using folder = new OnceFolder();
+    const { directUrl: url } = server;
+    const definitions = Object.entries(postgresColumns).map((it) =>
+      it.join(" ")
+    );
+    await server.sql.unsafe(
+      `create table t (${definitions}); insert into t default values`,
+    );
+    const read = { url, tables: ["public.t"], existing_rows: true };
+    const write = { path: "mirror.db", mirror: true, table: "{{table}}" };
+    folder.pipeline({
+      read: { connector: { postgres: read } },
+      write: { connector: { sqlite: write } },
+    });
+    const factsAfter = async (way: Way, line: string) => {
+      const { code, stderr } = await folder.shell(line);
+      assertEquals(code, 0, stderr);
+      return sqliteFacts(`${folder.path}/${way}.db`);
+    };
+    assertDifferences({
+      copy: await factsAfter("copy", `copy '${url}' copy.db --table t`),
+      query: await factsAfter(
+        "query",
+        `copy '${url}' query.db --table t --query 'select * from t'`,
+      ),
+      mirror: await factsAfter("mirror", "once p.yaml --data-dir state"),
+    }, sqliteDifferences);
   },
 );
