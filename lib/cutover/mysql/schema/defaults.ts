@@ -21,7 +21,7 @@ export function fittedDefault(
 
 /** The mirror's options and the target's owner can give a column another type than the plan has. */
 function constantSql(
-  { source, planned, target }: ColumnPair,
+  { source, plainType, target }: ColumnPair,
   value: string,
   zone: string,
 ): string {
@@ -29,7 +29,7 @@ function constantSql(
   const plain = source.type === "timestamp"
     ? value.replace(/\+00$/, "")
     : value;
-  const bytes = planned.type === typeNames.bytes
+  const bytes = plainType === typeNames.bytes
     ? Uint8Array.fromHex(value.slice(2))
     : new TextEncoder().encode(plain);
   if (type.kind === "bytes") return literal(`\\x${bytes.toHex()}`);
