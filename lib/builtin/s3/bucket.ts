@@ -62,8 +62,8 @@ export class Bucket implements Disposable {
   #needsMd5 = false;
   /** The last object that the server has unpacked for a request without `Accept-Encoding: gzip`. */
   #packedKey: string | undefined;
-  /** True if the last read without a login has worked. */
-  #isPublic = false;
+  /** The methods whose last request was allowed without a login. */
+  readonly #publicMethods = new Set<string>();
 
   constructor(options: BucketOptions, credentials: AwsCredentials) {
     this.#options = options;
@@ -210,33 +210,37 @@ export class Bucket implements Disposable {
     this.close();
   }
 
-  /** A run takes the role of its container unasked. That role must not keep it from reading a public bucket. */
+  /** A run takes the role of its container unasked. That role must not keep it from a public bucket. */
   async #send(
     path: string,
     query: Query,
     request: HttpRequest,
   ): Promise<S3Answer> {
     const { anonymous, container_credentials } = this.#options;
-    const isRead = /^(GET|HEAD)$/.test(request.method ?? "GET");
+    const { method = "GET" } = request;
     const send = () => this.#sendAs(anonymous, path, query, request);
-    if (!isRead || !container_credentials || !this.#credentials.stage.run) {
+    if (!container_credentials || !this.#credentials.stage.run) {
       return send();
     }
-    const readPublic = async () => {
+    const sendPublic = async () => {
       const answer = await this.#sendAs(true, path, query, request);
-      this.#isPublic = answer.ok;
-      return answer.ok || isTemporary(answer.status) ? answer : undefined;
+      if (isAllowed(answer)) this.#publicMethods.add(method);
+      else if (!isTemporary(answer.status)) {
+        this.#publicMethods.delete(method);
+        return undefined;
+      }
+      return answer;
     };
-    if (this.#isPublic) return await readPublic() ?? send();
+    if (this.#publicMethods.has(method)) return await sendPublic() ?? send();
     try {
       await this.#credentials.get();
     } catch (error) {
-      const answer = await readPublic().catch(() => undefined);
+      const answer = await sendPublic().catch(() => undefined);
       if (answer) return answer;
       throw error;
     }
     const signed = await send();
-    return signed.status === 403 ? await readPublic() ?? signed : signed;
+    return signed.status === 403 ? await sendPublic() ?? signed : signed;
   }
 
   async #sendAs(
@@ -267,9 +271,7 @@ export class Bucket implements Disposable {
     const wayOut = anonymous
       ? 'the request had no login: set AWS_PROFILE or AWS_ACCESS_KEY_ID, or run "aws configure". The role of a machine needs "instance_role"'
       : this.#options.container_credentials
-      ? `grant ${
-        rightFor(method, path, query)
-      } to the container's role, or set "anonymous" for a public bucket`
+      ? `grant ${rightFor(method, path, query)} to the container's role`
       : `grant ${rightFor(method, path, query)}`;
     return { ...answer, wayOut };
   }
@@ -301,6 +303,12 @@ export class Bucket implements Disposable {
       headers: Object.fromEntries(headers),
     });
   }
+}
+
+/** True for a success, and for the errors that a writer expects and handles. */
+function isAllowed(answer: Answer): boolean {
+  return answer.ok || [404, 409, 412].includes(answer.status) ||
+    isNotImplemented(answer) || isAboutChecksum(answer);
 }
 
 /** The name that S3 gives the error of a request, such as `NoSuchBucket`. */

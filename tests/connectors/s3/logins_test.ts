@@ -194,6 +194,21 @@ Deno.test("copy takes a web identity to the user's STS, and follows the bucket t
   await cloud.copies(`AWS_ROLE_ARN=${role} AWS_WEB_IDENTITY_TOKEN_FILE=token`);
 });
 
+Deno.test("copy writes a public bucket that refuses the role of its container", async () => {
+  await using cloud = new Cloud("");
+  cloud.folder.write("in.jsonl", rows);
+  for (const token of ["identity", "refused"]) {
+    await cloud.sh(
+      `export AWS_CONTAINER_CREDENTIALS_FULL_URI=${cloud.url}/task AWS_CONTAINER_AUTHORIZATION_TOKEN=${token}
+      conveyor copy in.jsonl s3://shop/${token}.jsonl`,
+    );
+    assertEquals(
+      cloud.bucket.objects.get(`${token}.jsonl`)?.body,
+      bytesOf(rows),
+    );
+  }
+});
+
 Deno.test("copy takes the role of its container, and still reads a public bucket", async () => {
   await using cloud = new Cloud("");
   const task =
