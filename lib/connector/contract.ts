@@ -114,8 +114,6 @@ export interface MirrorFeed {
   recopy(wanted: Recopy): Promise<readonly string[]>;
   /** False if a stage on the way can change the rows. */
   isDirect(): Promise<boolean>;
-  /** True if the way has a service, or a function whose code names the column. */
-  mayRead?(column: string): Promise<boolean>;
   typeRules(): Promise<ReadonlyMap<string, TypeRule>>;
 }
 

@@ -41,6 +41,8 @@ export interface SinksBehind {
   readonly isDirect: boolean;
   /** True if any of them is a mirror with `hasTransactions`. */
   readonly needCommits: boolean;
+  /** True if a stage on the way to any mirror can change the rows. */
+  readonly needWholeRows?: boolean;
   /** True if the source should send blocks. */
   readonly takeBlocks?: boolean;
   /** True if a sink of the pipeline has `replace`. */

@@ -79,15 +79,28 @@ export class BatchBuilder {
 
   /** Adds all records of another batch. */
   append(other: BatchBuilder): void {
-    const borders = other.#borders;
-    const names = ["idempotencyKey", "key", "payload", "fields"] as const;
-    for (let at = 0; at < 4 * other.count; at += 4) {
-      for (let column = 0; column < 4; column++) {
-        const name = names[column]!, start = borders[at + column]!;
-        this[name].range(other[name].view, start, borders[at + column + 4]!);
-      }
-      this.end();
+    for (let i = 0; i < other.count; i++) this.addFrom(other, i);
+  }
+
+  /** Adds record `i` of another batch. `payload` replaces its own. */
+  addFrom(other: BatchBuilder, i: number, payload?: Uint8Array): void {
+    const borders = other.#borders, at = 4 * i;
+    this.idempotencyKey.range(
+      other.idempotencyKey.view,
+      borders[at]!,
+      borders[at + 4]!,
+    );
+    this.key.range(other.key.view, borders[at + 1]!, borders[at + 5]!);
+    if (payload) this.payload.raw(payload);
+    else {
+      this.payload.range(
+        other.payload.view,
+        borders[at + 2]!,
+        borders[at + 6]!,
+      );
     }
+    this.fields.range(other.fields.view, borders[at + 3]!, borders[at + 7]!);
+    this.end();
   }
 
   eventTime(seconds: number | bigint, nanos: number): void {

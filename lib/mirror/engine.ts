@@ -200,9 +200,6 @@ export class MirrorEngine {
       }
       const step = op === "truncate" ? writer.truncate() : writer.add(op);
       if (step) await step;
-      if (writer.reader.unchanged.length > 0) {
-        this.session.omissions.note(table, writer.reader);
-      }
       if (
         wanted && changes.index === count - 1 &&
         changes.position === wanted.position &&

@@ -3,13 +3,11 @@ import { Pulse } from "../connector/connection/pulse.ts";
 import type { StageContext } from "../connector/contract.ts";
 import type { SourceTable } from "../data/table_change.ts";
 import { History } from "./history.ts";
-import { Omissions } from "./omissions.ts";
 import type { MirrorOptions } from "./options.ts";
 import { TargetLead } from "./target_lead.ts";
 import { Waits } from "./waits.ts";
 
 export class MirrorSession {
-  readonly omissions: Omissions;
   /** `pipeline/stage`. It stays if the pipeline is deleted and applied again. */
   readonly name: string;
   readonly replacesRows: boolean;
@@ -29,7 +27,6 @@ export class MirrorSession {
     readonly waits: Waits = new Waits(stage),
     readonly lead: TargetLead = new TargetLead(stage),
   ) {
-    this.omissions = new Omissions(stage);
     this.name = `${stage.pipelineId}/${stage.stageId}`;
     this.replacesRows = replace_rows;
   }

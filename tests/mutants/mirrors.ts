@@ -19,16 +19,32 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
-  name: "mirror is silent if a function misses a long value",
-  job: "connectors/mirror/own_objects",
+  name: "mirror gives a function no omitted value",
+  job: "connectors/mirror/omitted_values",
   edits: [{
-    file: "lib/mirror/omissions.ts",
-    from: " || await feed?.mayRead?.(column)",
-    to: "",
+    file: "lib/builtin/postgres/backfill/omitted_values.ts",
+    from: "i, payloads.get(i))",
+    to: "i)",
+  }],
+}, {
+  name: "mirror writes an omitted value of a later time",
+  job: "connectors/mirror/omitted_values",
+  edits: [{
+    file: "lib/mirror/changes/rows.ts",
+    from: "crc32(json) !== checksum",
+    to: "true",
+  }],
+}, {
+  name: "mirror forgets a row whose omitted value it cannot read",
+  job: "connectors/mirror/omitted_values",
+  edits: [{
+    file: "lib/builtin/postgres/backfill/omitted_values.ts",
+    from: "table.id, keys)",
+    to: "table.id, [])",
   }],
 }, {
   name: "mirror erases a computed column if an update omits a long value",
-  job: "connectors/mirror/own_objects",
+  job: "connectors/mirror/sqlite_mirror",
   edits: [{
     file: "lib/mirror/changes/rows.ts",
     from: "if (unchanged.length > 0) this.#keepFields();",

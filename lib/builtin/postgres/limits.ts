@@ -140,3 +140,10 @@ export const postgresSinkStallMs = 3_000;
 /** The messages of a slot that are decoded to count its unread changes, and the time for that. */
 export const postgresPeekMessages = 10_000;
 export const postgresPeekTimeoutMs = 4_000;
+
+/** Keys of one query for the values that updates have omitted. More go into the next. */
+export const postgresOmittedKeysMax = 1_000;
+/** Changes wait this long for such values. Then they pass without them, and their rows are copied later. */
+export const postgresOmittedWaitMs = 10_000;
+/** The connection for such values closes after this time without a query. */
+export const postgresOmittedIdleMs = 30_000;

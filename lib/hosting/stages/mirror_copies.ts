@@ -11,6 +11,7 @@ import { saveFloor } from "../../mirror/backfill/floor.ts";
 import { mirrorFeeds } from "../../plan/hosted_stages.ts";
 import { sendsBlocks } from "../../plan/block_paths.ts";
 import {
+  type MirrorPath,
   mirrorSource,
   mirrorStages,
   pathsOf,
@@ -68,20 +69,15 @@ export function feedOf(
       if (above) await saveFloor(host.memoryOf(source), above);
       return await placedStep(host, plan, source, "recopy", wanted);
     },
-    isDirect: () =>
-      Promise.resolve(
-        path.filter(({ id }) =>
-          !id.endsWith(writerSuffix) && !id.endsWith(readerSuffix)
-        ).length <= 2,
-      ),
-    mayRead: (column) =>
-      Promise.resolve(path.some(({ index }) => {
-        const { config } = plan.stages[index]!;
-        return config.function?.code.includes(column) ??
-          !(config.connector || config.dedupe);
-      })),
+    isDirect: () => Promise.resolve(isDirect(path)),
     typeRules: () => Promise.resolve(typeRules(plan, stageId)),
   };
+}
+
+function isDirect(path: MirrorPath["path"]): boolean {
+  return path.filter(({ id }) =>
+    !id.endsWith(writerSuffix) && !id.endsWith(readerSuffix)
+  ).length <= 2;
 }
 
 /** In the present version of the source's pipeline. A test can switch blocks off, to compare both ways. */
@@ -95,7 +91,15 @@ export function storedSinksBehind(
   const replaceRows = plan.stages.some(({ facts: { table } }) =>
     table?.isReplaced && !table.isNew
   );
-  return { ...sinksBehind(plan, stageId), takeBlocks, replaceRows };
+  const needWholeRows = pathsOf(plan).some(({ path }) =>
+    path.at(-1)!.id === stageId && !isDirect(path)
+  );
+  return {
+    ...sinksBehind(plan, stageId),
+    takeBlocks,
+    replaceRows,
+    needWholeRows,
+  };
 }
 
 /** Accepts the gaps of one stage, or of all if `stageId` is empty. Returns them. */

@@ -225,8 +225,6 @@ export class RemoteDriver implements Tenant {
         ),
       passGaps: (partition, signal) => gaps.pass(stage, partition, signal),
       recopyFeed: (wanted) => host.feedOf!(stage).recopy(wanted),
-      mayFeedRead: async (column) =>
-        await host.feedOf!(stage).mayRead?.(column) ?? false,
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
       typeRules: () => host.feedOf!(stage).typeRules(),
       sinksBehind: () => host.sinksBehind!(stage),

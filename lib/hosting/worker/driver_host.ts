@@ -134,7 +134,6 @@ export class DriverHost implements DriverCalls {
         targetKeys: new TargetKeyNote(memory, log, setup.options),
         feed: {
           recopy: (wanted) => this.#router.call("recopyFeed", wanted),
-          mayRead: (column) => this.#router.call("mayFeedRead", column),
           isDirect: () => this.#router.call("isFeedDirect", undefined),
           typeRules: () => this.#router.call("typeRules", undefined),
         },

@@ -226,7 +226,6 @@ export interface RouterCalls {
   passGaps(partition: number, signal: AbortSignal): Promise<boolean>;
   /** As in `MirrorFeed`. */
   recopyFeed(wanted: Recopy): Promise<readonly string[]>;
-  mayFeedRead(column: string): Promise<boolean>;
   isFeedDirect(): Promise<boolean>;
   typeRules: MirrorFeed["typeRules"];
   sinksBehind(): SinksBehind;

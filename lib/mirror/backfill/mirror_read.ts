@@ -41,6 +41,9 @@ export interface ReadParts {
   readonly progressMs: number;
 }
 
+/** Yields the records of a batch in parts, and returns the last part. */
+export type BatchParts = AsyncGenerator<BatchBuilder, BatchBuilder>;
+
 export abstract class MirrorRead<F extends Forms> {
   abstract readonly copier: Copier<F>;
   protected readonly records: CopyRecords;
@@ -66,6 +69,8 @@ export abstract class MirrorRead<F extends Forms> {
 
   /** Waits for the stream, and yields its gaps and at most one batch of changes. It stops at a barrier. */
   protected abstract pass(waitMs?: number): AsyncIterable<ReadEvent>;
+  /** Replaces a batch of changes that lack values. It can change the copier's state. */
+  protected complete?(batch: BatchBuilder): BatchParts | undefined;
   protected abstract placeAt(position: string): Place;
   /** The place behind all that has passed. Undefined if the state is ahead of it. */
   protected abstract streamCursor(): string | undefined;
@@ -131,8 +136,17 @@ export abstract class MirrorRead<F extends Forms> {
     yield* this.#taken();
     const cursorAfter = (i: number): string =>
       cursorWith(states.findLast(({ from }) => from <= i)!.state, inStream(i));
-    this.cursor = cursorAfter(batch.count - 1);
-    if (!commits.areSent) return yield { kind: "records", batch, cursorAfter };
+    const parts = this.complete?.(batch);
+    if (parts) {
+      const end = inStream(batch.count - 1);
+      batch = yield* this.#allButLast(parts);
+      this.cursor = cursorWith(this.copier.state, end);
+    } else {
+      this.cursor = cursorAfter(batch.count - 1);
+      if (!commits.areSent) {
+        return yield { kind: "records", batch, cursorAfter };
+      }
+    }
     this.#addCommit(batch);
     // `verify` takes a cursor behind a transaction as proof that the target shows it. So it waits for the notice.
     const { cursor } = this, last = batch.count - 1;
@@ -141,6 +155,16 @@ export abstract class MirrorRead<F extends Forms> {
       batch,
       cursorAfter: (i) => i === last ? cursor : before,
     };
+  }
+
+  async *#allButLast(
+    parts: BatchParts,
+  ): AsyncGenerator<ReadEvent, BatchBuilder> {
+    while (true) {
+      const { done, value } = await parts.next();
+      if (done) return value;
+      yield this.#event(value);
+    }
   }
 
   /** In the batch of its changes, the notice reaches the target with them. */

@@ -3,6 +3,7 @@
  * Finds the values of a change in its payload, without making an object or a string. A function may
  * have rewritten the payload, so any order and spacing of its members is read.
  */
+import { crc32 } from "node:zlib";
 import { textIn } from "../../../proto/text_cache.ts";
 import { isText } from "../../base/same_bytes.ts";
 import type { BatchView } from "../../data/batch_view.ts";
@@ -33,11 +34,10 @@ const operations: readonly unknown[] = [
   "truncate",
 ];
 const encoder = new TextEncoder();
-const outerNames = ["op", "before", "after", "unchanged", "json_nulls"]
+const outerNames = ["op", "before", "after", "unchanged", "json_nulls", "newer"]
   .map(labelOf);
 const outer = new JsonParts();
 const members = new JsonParts();
-const noColumns: readonly number[] = [];
 const nullWord = 0x6e756c6c;
 
 /** Reads the changes of one table in one batch. Each `read` overwrites the results of the last. */
@@ -54,8 +54,6 @@ export class RowReader {
   /** True if `before` has the old row of an update, or a part of it. */
   hasBefore = false;
   hasOmitted = false;
-  /** The columns that the source has left out of an update. A function may have set them since. */
-  unchanged: readonly number[] = noColumns;
   hasNewKey = false;
   /** A field of the new row that is no column. A function has added it. */
   unknownField: string | undefined;
@@ -84,7 +82,6 @@ export class RowReader {
     const { payloads } = this.#batch, { insert, update } = this.#heads;
     const start = payloads.starts[i]!, end = payloads.ends[i]!;
     this.hasBefore = this.hasOmitted = this.hasNewKey = false;
-    this.unchanged = noColumns;
     this.unknownField = undefined;
     if (insert && this.#readAfter(insert, start, end)) return "insert";
     if (update && this.#readAfter(update, start, end)) return "update";
@@ -116,9 +113,10 @@ export class RowReader {
     if (!(scanJson(view, start, end, outer) & JsonFlag.Object)) {
       throw new MalformedChange("its payload is not a JSON object in UTF-8");
     }
-    const [opAt, beforeAt, afterAt, unchangedAt, nullsAt] = outerNames.map(
-      (label) => memberNamed(view, label),
-    ) as [number, number, number, number, number];
+    const [opAt, beforeAt, afterAt, unchangedAt, nullsAt, newerAt] = outerNames
+      .map(
+        (label) => memberNamed(view, label),
+      ) as [number, number, number, number, number, number];
     const op = this.#valueAt(opAt) as Operation;
     if (!operations.includes(op)) {
       throw new MalformedChange(
@@ -138,9 +136,10 @@ export class RowReader {
     if (!this.#readMember(afterAt, after)) {
       throw new MalformedChange('its "after" must be an object');
     }
-    const unchanged = this.unchanged = this.#columnsAt(unchangedAt);
+    const unchanged = this.#columnsAt(unchangedAt);
     for (const n of unchanged) this.#omitIfMissing(n);
     if (unchanged.length > 0) this.#keepFields();
+    if (newerAt >= 0) this.#omitNewer(Object(this.#valueAt(newerAt)));
     for (const n of this.#columnsAt(nullsAt)) {
       const nullEnd = after[2 * n + 1]!;
       if (after[2 * n] !== sqlNull || nullEnd === 0) continue;
@@ -151,7 +150,8 @@ export class RowReader {
     this.hasNewKey = hasBefore && this.key.every((n) => before[2 * n]! > 0) &&
       !hasSameKey(view, this.key, before, 0, after, 0);
     if (
-      !hasBefore && afterAt === outer.count - 1 && unchangedAt + nullsAt < -1
+      !hasBefore && afterAt === outer.count - 1 &&
+      Math.max(unchangedAt, nullsAt, newerAt) < 0
     ) {
       const size = outer.valueStarts[afterAt]! - start;
       this.#heads[op] = new DataView(
@@ -166,6 +166,22 @@ export class RowReader {
   /** A function cannot compute a field from a value that it has not got, so a missing field is not NULL. */
   #keepFields(): void {
     for (let n = this.firstField; n < this.names.length; n++) {
+      this.#omitIfMissing(n);
+    }
+  }
+
+  /**
+   * The source has read these values after a later change, so they may not fit the rest of the row. The target keeps
+   * its own, unless a function has replaced them.
+   */
+  #omitNewer(checksums: Readonly<Record<string, unknown>>): void {
+    const { after } = this;
+    for (const [name, checksum] of Object.entries(checksums)) {
+      const n = this.names.indexOf(name);
+      if (n < 0 || after[2 * n]! <= sqlNull) continue;
+      const json = this.#batch.bytes.subarray(after[2 * n], after[2 * n + 1]);
+      if (crc32(json) !== checksum) continue;
+      after[2 * n + 1] = 0;
       this.#omitIfMissing(n);
     }
   }

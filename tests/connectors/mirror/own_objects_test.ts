@@ -9,7 +9,6 @@ import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 /** Like `vector`, `cube` is an extension's type that prints a value in its own way. */
 const compute = `export default (record) => {
   const { after } = record.json;
-  if (after?.story) after.teaser = after.story[0];
   if (!after?.body) return record;
   after.size = after.body.length + after.views;
   Object.assign(after, { point: "0.50,1", share: 1 / 3, note: "text", code: "ab" });
@@ -31,10 +30,7 @@ testOrSkip(postgresMissing, "a target with its own objects", async (t) => {
   await moving.allowReplica();
   await source.unsafe(
     `${table}; ${triggers}; alter table articles alter body set storage external;
-    insert into articles select n, 0, repeat('a', 9000) from generate_series(1, 3) n;
-    create table posts (id int primary key, photo text, story text, teaser text);
-    alter table posts alter photo set storage external, alter story set storage external;
-    insert into posts values (1, repeat('a', 9000), repeat('b', 9000))`,
+    insert into articles select n, 0, repeat('a', 9000) from generate_series(1, 3) n`,
   );
   await target.unsafe(`${table}; ${triggers}; create extension cube;
     alter table articles add size int, add point cube, add share numeric(3, 2), add note jsonb, add code char(4);
@@ -51,7 +47,7 @@ testOrSkip(postgresMissing, "a target with its own objects", async (t) => {
   await t.step("apply names the triggers that the source lacks", async () => {
     const read = {
       url: moving.sourceUrl,
-      tables: ["articles", "posts"],
+      tables: ["articles"],
       existing_rows: true,
     };
     const copy = { url: moving.targetUrl, mirror: true };
@@ -82,37 +78,14 @@ testOrSkip(postgresMissing, "a target with its own objects", async (t) => {
   });
 
   await t.step(
-    "an update without the long value keeps the fields",
+    "an update without the long value computes the fields",
     async () => {
       await source.unsafe(`update articles set views = 1;
       update articles set body = null where id = 2; update articles set id = 4 where id = 3`);
       await until(async () =>
         (await target`select from articles where id = 4`).length === 1
       );
-      assertEquals(await sizesWith(1), [9000, null, 9000]);
-    },
-  );
-
-  await t.step(
-    "the warning's statement gives the function whole rows",
-    async () => {
-      const log = () => router.process.lines.join("\n");
-      const advice = /alter table .* replica identity full/;
-      await until(() => advice.test(log()));
-      await source.unsafe(advice.exec(log())![0].replaceAll("\\", ""));
-      await source`update articles set views = 2`;
-      assertEquals(await sizesWith(2), [9002, null, 9002]);
-    },
-  );
-
-  await t.step(
-    "a warning names the omitted column that a function reads",
-    async () => {
-      await source`update posts set id = id`;
-      const warning = () =>
-        router.process.lines.find((line) => /posts.* omits/.test(line));
-      await until(() => warning() !== undefined);
-      assertMatch(warning()!, /value of \W+story/);
+      assertEquals(await sizesWith(1), [9001, null, 9001]);
     },
   );
 });

@@ -12,6 +12,7 @@
  * If connection 2 gets all 1,064 rows, inserts have filled its range. The step then ends with its last row.
  */
 import { Buffer } from "node:buffer";
+import { systemClock } from "../../../base/clock.ts";
 import { ChunkSizes } from "../../../mirror/backfill/chunk_sizes.ts";
 import type { Key, Running } from "../../../mirror/backfill/progress.ts";
 import { chunkBytesMax, stepChunksMax } from "../../../mirror/limits.ts";
@@ -19,7 +20,10 @@ import { identifier } from "../../../sql/clauses.ts";
 import type { Settings } from "../database.ts";
 import type { ServerOptions } from "../definition.ts";
 import { FurtherConnections } from "../further_connections.ts";
-import { postgresChunkLockTimeoutMs } from "../limits.ts";
+import {
+  postgresChunkLockTimeoutMs,
+  postgresOmittedIdleMs,
+} from "../limits.ts";
 import { loginPlanOf } from "../login/login_plan.ts";
 import { literal } from "../mirror/sql_names.ts";
 import { columnOf } from "../wire/pgoutput.ts";
@@ -60,6 +64,7 @@ export class ChunkReader {
   readonly #further: FurtherConnections<RowConnection>;
   readonly #paths = new WeakMap<RowConnection, string>();
   #connection: RowConnection | undefined;
+  #keptUntilMs = 0;
 
   /** `settings` are those of the stream, so that a value has the same text in both. */
   constructor(
@@ -129,6 +134,16 @@ export class ChunkReader {
         on (${own}) = (${given.map((name) => `k.${name}`)}) order by k.n`,
       keys.flat(),
     );
+  }
+
+  /** Spares the first connection from `rest` for a while, because the stream needs it too. */
+  keepOpen(): void {
+    this.#keptUntilMs = systemClock.monotonicMs() + postgresOmittedIdleMs;
+  }
+
+  async rest(): Promise<void> {
+    const isKept = systemClock.monotonicMs() < this.#keptUntilMs;
+    await (isKept ? this.#further.close() : this.close());
   }
 
   async close(): Promise<void> {

@@ -234,7 +234,7 @@ export class PostgresCopier extends Copier<PostgresForms> {
   }
 
   protected rest(): Promise<void> {
-    return this.#parts.reader.close();
+    return this.#parts.reader.rest();
   }
 
   #readOf(known: KnownTable, parts: readonly Answer[]) {
@@ -257,7 +257,7 @@ function hasSameColumns(a: DescribedTable, b: DescribedTable): boolean {
     a.numbers!.every((number, n) => number === b.numbers?.[n]);
 }
 
-function lacksValues({ columns }: DescribedTable, row: Tuple): boolean {
+export function lacksValues({ columns }: DescribedTable, row: Tuple): boolean {
   for (let i = 0; i < columns.length; i++) {
     if (row[columns[i]!.index] === notSent) return true;
   }

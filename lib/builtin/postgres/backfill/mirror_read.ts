@@ -2,9 +2,13 @@
 import { systemClock } from "../../../base/clock.ts";
 import { pause } from "../../../base/pause.ts";
 import { pollMs } from "../../../base/poll.ts";
+import type { BatchBuilder } from "../../../data/batch_builder.ts";
 import type { Reached } from "../../../mirror/backfill/commits.ts";
 import type { Arrival } from "../../../mirror/backfill/copier.ts";
-import { MirrorRead } from "../../../mirror/backfill/mirror_read.ts";
+import {
+  type BatchParts,
+  MirrorRead,
+} from "../../../mirror/backfill/mirror_read.ts";
 import { copyAll } from "../../../mirror/backfill/progress.ts";
 import type { Place } from "../../../mirror/backfill/records.ts";
 import { CopyReporter } from "../../../mirror/backfill/reporter.ts";
@@ -37,6 +41,7 @@ import { ChunkReader } from "./chunk_reader.ts";
 import { PostgresCopier, type PostgresForms } from "./copier.ts";
 import { type CopyState, rulesOf, stateOf } from "./copy_state.ts";
 import type { DescribedTable } from "./described_table.ts";
+import { OmittedValues } from "./omitted_values.ts";
 import { StreamTables } from "./stream_tables.ts";
 import { hasLostPartition } from "./table_marks.ts";
 
@@ -59,6 +64,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
   readonly #catalog: Catalog;
   readonly #announcer: Announcer;
   readonly #reader: ChunkReader;
+  readonly #omitted: OmittedValues;
   #stream!: Stream;
   /** The changes of the last `pass`. */
   #count = 0;
@@ -86,7 +92,13 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     });
     const parts = { sql, catalog, reader, slot, stage };
     const copier = this.copier = new PostgresCopier(parts, state);
-    this.observer = new StreamTables(copier, catalog, this.marks);
+    const omitted = this.#omitted = new OmittedValues({
+      ...parts,
+      copier,
+      signal: start.signal,
+      inTime: (work) => this.inTime(work),
+    });
+    this.observer = new StreamTables(copier, catalog, this.marks, omitted);
     this.#announcer = new Announcer(catalog, this.records);
     this.reporter = new CopyReporter({
       distance: (cursor) => slotDistance(sql, slot, cursor),
@@ -99,7 +111,11 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
   async *events(stream: Stream): AsyncGenerator<SourceEvent> {
     const { copier, reporter } = this, { cursor = "", signal } = stream.start;
     const close = (): Promise<unknown> =>
-      Promise.all([disconnect(this.#sql), copier.close()]);
+      Promise.all([
+        disconnect(this.#sql),
+        copier.close(),
+        this.#reader.close(),
+      ]);
     signal.addEventListener("abort", close);
     this.#stream = stream;
     if (stateOf(cursor)?.offset === copier.state.offset) {
@@ -116,6 +132,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
   protected async *pass(waitMs?: number): AsyncGenerator<ReadEvent> {
     const { wal, changes, gaps } = this.#stream, { copier } = this;
     await wal.ready(this.#count, waitMs);
+    await this.#omitted.check();
     wal.read(changes.add);
     if (this.commits.areSent) await this.#readToCommit();
     const hasGap = gaps.length > 0;
@@ -125,6 +142,10 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     if (records) yield records;
     if (hasGap) copier.state = copyAll(copier.state);
     if (this.observer.undescribed) yield* this.#describe();
+  }
+
+  protected override complete(batch: BatchBuilder): BatchParts | undefined {
+    return this.#omitted.complete(batch);
   }
 
   protected streamCursor(): string {

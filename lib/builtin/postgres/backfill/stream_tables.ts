@@ -18,6 +18,7 @@ import {
 } from "./described_table.ts";
 import { columnSum } from "./layouts.ts";
 import { readMessage } from "./messages.ts";
+import type { OmittedValues } from "./omitted_values.ts";
 import { readingOf } from "./relation_reading.ts";
 import { nameSum } from "./table_marks.ts";
 
@@ -27,6 +28,7 @@ export class StreamTables implements ChangeObserver {
   readonly #copier: PostgresCopier;
   readonly #catalog: Catalog;
   readonly #marks: ChangeMarks<PostgresForms>;
+  readonly #omitted: OmittedValues;
   /** For each table, the description for which the catalog was last read. */
   readonly #learned = new Map<number, string>();
   readonly #relations = new Map<number, Relation>();
@@ -43,7 +45,9 @@ export class StreamTables implements ChangeObserver {
     copier: PostgresCopier,
     catalog: Catalog,
     marks: ChangeMarks<PostgresForms>,
+    omitted: OmittedValues,
   ) {
+    this.#omitted = omitted;
     this.#marks = marks;
     this.#copier = copier;
     this.#catalog = catalog;
@@ -120,8 +124,11 @@ export class StreamTables implements ChangeObserver {
 
   finish(batch: BatchBuilder, view: DataView, after?: Tuple): void {
     const table = this.#table!, { state } = this.#copier;
-    if (after) table.enums.note(view, after);
-    if (after) writeJsonNulls(batch.payload, view, table, after);
+    if (after) {
+      table.enums.note(view, after);
+      this.#omitted.note(batch, view, table, after);
+      writeJsonNulls(batch.payload, view, table, after);
+    }
     this.#marks.mark(batch, table, state, this.#commit, this.#nth);
   }
 

@@ -360,7 +360,16 @@ function writeRows(
 ): void {
   if (before) writeRow(out, view, columns, before);
   else out.text("null");
-  append(out, afterLabel);
+  writeAfter(append(out, afterLabel), view, columns, after);
+}
+
+/** Writes the payload from the value of `after` to its end. */
+export function writeAfter(
+  out: ByteWriter,
+  view: DataView,
+  columns: readonly Column[],
+  after?: Tuple,
+): void {
   if (!after) out.text("null");
   else if (writeRow(out, view, columns, after) < columns.length) {
     const start = append(out, unchangedLabel).length;

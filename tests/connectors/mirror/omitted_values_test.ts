@@ -1,0 +1,113 @@
+/** A function on the way to a mirror computes columns from a large value, which PostgreSQL omits from updates. */
+import { assertEquals } from "@std/assert";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { Moving } from "../cutover/moving.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+
+const compute = `export default (record) => {
+  const { after } = record.json;
+  if (after) after.size = (after.body ?? "").length + after.views;
+  return record;
+}`;
+const table =
+  `create table posts (id int primary key, views int, body text, initial text, tags jsonb, size int,
+  check (initial = left(body, 1)))`;
+
+testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
+  await using server = await PostgresServer.start();
+  await using router = await HostedRouter.start();
+  await using moving = await Moving.create("omitted", router, server);
+  const { source, target } = moving;
+  await source.unsafe(
+    `${table}; alter table posts alter body set storage external;
+    insert into posts select n, 0, repeat('a', 9000 + 100 * n), 'a', 'null' from generate_series(1, 400) n`,
+  );
+  await target.unsafe(table);
+  const read = {
+    url: moving.sourceUrl,
+    tables: ["posts"],
+    existing_rows: true,
+  };
+  const apply = (stages: object[] = [], edges: string[] = []) =>
+    router.apply(JSON.stringify({
+      id: "omitted",
+      enabled: true,
+      stages: [
+        { id: "read", connector: { postgres: read } },
+        { id: "compute", function: compute },
+        {
+          id: "copy",
+          connector: { postgres: { url: moving.targetUrl, mirror: true } },
+        },
+        ...stages,
+      ],
+      edges: ["read -> compute -> copy", ...edges],
+    }));
+  const rowsOf = async (sql: typeof source, size: string) =>
+    JSON.stringify(
+      await sql.unsafe(
+        `select id, views, md5(body), tags::text, ${size} as size from posts order by id`,
+      ),
+    );
+  const arrival = async () => {
+    const wanted = await rowsOf(source, "coalesce(length(body), 0) + views");
+    await until(async () => await rowsOf(target, "size") === wanted);
+  };
+  const warnings = () =>
+    router.process.lines.filter((line) => line.includes("omits"));
+  await apply();
+  await arrival();
+
+  await t.step("of more rows than one answer holds", async () => {
+    await source`update posts set views = 1`;
+    await arrival();
+  });
+
+  await t.step("of rows that have changed, moved or gone since", async () => {
+    await source.unsafe(`update posts set views = 2;
+      update posts set body = repeat('b', 9000), initial = 'b' where id = 1;
+      update posts set body = null where id = 2;
+      update posts set id = -id where id in (3, 4);
+      insert into posts values (3, 0, repeat('c', 9000), 'c');
+      delete from posts where id > 300`);
+    await arrival();
+  });
+
+  await t.step("of a table that was altered since", async () => {
+    await source.unsafe(
+      "update posts set views = 3 where id < 9; alter table posts rename initial to letter",
+    );
+    await arrival();
+    assertEquals(warnings(), []);
+  });
+
+  await t.step("after a long lock", async () => {
+    await source.unsafe("begin; update posts set views = 4 where id < 9");
+    // The commit grants the waiting lock, before the source can read.
+    const locked = moving.sourceAdmin.unsafe("begin; lock posts").execute();
+    await until(async () =>
+      (await source`select from pg_locks where not granted`).length > 0
+    );
+    await source`commit`;
+    await locked;
+    await until(() => warnings().length === 1);
+    await moving.sourceAdmin`commit`;
+    await arrival();
+  });
+
+  await t.step("beside another sink, after the advised statement", async () => {
+    const log = { url: moving.targetUrl, table: "log", create: true };
+    await apply([{ id: "log", connector: { postgres: log } }], ["read -> log"]);
+    const warning = () => warnings().find((it) => it.includes("is no mirror"));
+    await until(async () => {
+      await source`update posts set views = views + 1 where id = 1`;
+      return warning() !== undefined;
+    });
+    const [advice] = /alter table .* identity full/.exec(warning()!)!;
+    await source.unsafe(advice.replaceAll("\\", ""));
+    await source`update posts set views = 0 where id = 1`;
+    await arrival();
+  });
+});
