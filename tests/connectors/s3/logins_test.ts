@@ -200,13 +200,10 @@ Deno.test("copy writes a public bucket that refuses the role of its container", 
   for (const token of ["identity", "refused"]) {
     await cloud.sh(
       `export AWS_CONTAINER_CREDENTIALS_FULL_URI=${cloud.url}/task AWS_CONTAINER_AUTHORIZATION_TOKEN=${token}
-      conveyor copy in.jsonl s3://shop/${token}.jsonl`,
-    );
-    assertEquals(
-      cloud.bucket.objects.get(`${token}.jsonl`)?.body,
-      bytesOf(rows),
+      conveyor copy in.jsonl s3://shop/${token}/ --format jsonl --append`,
     );
   }
+  assertEquals(cloud.bucket.texts().slice(1), [rows, rows]);
 });
 
 Deno.test("copy takes the role of its container, and still reads a public bucket", async () => {
