@@ -34,8 +34,8 @@ export interface MirrorStore extends Disposable {
   targetOf(table: TableName): string;
   /** The text that the target gives back for the source's text of a value. */
   storedText(column: SourceColumn, text: string): string;
-  /** Throws if the server or the login cannot work. */
-  check(source: SourceTables | undefined): Promise<void>;
+  /** Throws if the server or the login cannot work. Returns warnings. */
+  check(source: SourceTables | undefined): Promise<readonly string[] | void>;
   /** Undefined if the target is missing, or belongs to no mirror. */
   claimOf(target: string): Promise<Claim | undefined>;
   /** Undefined if the target is missing or empty. A row without a version counts as 0. */

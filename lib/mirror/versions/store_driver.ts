@@ -109,7 +109,7 @@ export class StoreTarget implements MirrorTarget {
     return `the ${store.noun} ${JSON.stringify(store.targetOf(table))}`;
   }
 
-  check(source: SourceTables | undefined): Promise<void> {
+  check(source: SourceTables | undefined): Promise<readonly string[] | void> {
     return this.store.check(source);
   }
 

@@ -21,6 +21,19 @@ testOrSkip(pythonMissing ?? postgresMissing, "clickhouse mirror", async (t) => {
   const trial = await trialOf(clickHouseSink, target), { sql } = target;
   const { open, check, rows } = trial;
 
+  await t.step("apply names the materialized views of its tables", async () => {
+    await using sink = await open("watched");
+    await sink.write(new Changes("watched").start());
+    await sql(
+      "CREATE MATERIALIZED VIEW audit ENGINE = Memory AS SELECT id FROM public_watched",
+    );
+    assertMatch(
+      `${await trial.check("watched")}`,
+      /: audit on public_watched\. They see/i,
+    );
+    assertEquals(await trial.check("unwatched"), []);
+  });
+
   await t.step("stops at a refused change, and goes on", async () => {
     const c = new Changes("refused");
     await using sink = await open("refused");

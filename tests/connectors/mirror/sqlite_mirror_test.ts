@@ -17,6 +17,19 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
   const trial = await trialOf(sqliteSink, target), { file } = target;
   const { open, rows } = trial;
 
+  await t.step("apply names the triggers of its tables", async () => {
+    await using sink = await open("watched");
+    await sink.write(new Changes("watched").start());
+    file.exec(
+      "create trigger audit after insert on PUBLIC_watched begin select 1; end",
+    );
+    assertMatch(
+      `${await trial.check("watched")}`,
+      /: audit on public_watched\. They see/i,
+    );
+    assertEquals(await trial.check("unwatched"), []);
+  });
+
   await t.step("writes nothing of a refused batch, and goes on", async () => {
     const c = new Changes("refused");
     await using sink = await open("refused");

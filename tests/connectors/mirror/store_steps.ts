@@ -39,7 +39,7 @@ export async function trialOf<T>(spec: Spec<T>, target: StoreTarget) {
     check: (id: string, more = {}) =>
       driver.check!(options(more), stageOf(id), {
         database: "",
-        tables: [],
+        tables: [{ schema: "public", name: id }],
         patterns: [],
         excluded: [],
         hasRun: false,

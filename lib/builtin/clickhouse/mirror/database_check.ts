@@ -1,4 +1,5 @@
 /** The checks of a ClickHouse mirror at `apply`. */
+import { listed } from "../../../mirror/name_list.ts";
 import { mirrorStop } from "../../../mirror/stops.ts";
 import { identifier, literal } from "./layout.ts";
 import type { MirrorServer } from "./server.ts";
@@ -41,4 +42,25 @@ export async function checkDatabase(
       `The user lacks a right to ${table}. Grant it: CREATE TABLE, ALTER, INSERT, SELECT ON ${all}`,
     );
   }
+}
+
+/** A materialized view is a trigger for inserts, and a mirror writes each change as an insert. */
+export async function viewWarnings(
+  server: MirrorServer,
+  database: string,
+  targets: readonly string[],
+): Promise<string[]> {
+  const views = await server.rows<[string, string]>(
+    `SELECT name, arrayJoin(dependencies_table) FROM system.tables WHERE database = ${
+      literal(database)
+    }`,
+  );
+  const labels = views!.filter(([table]) => targets.includes(table)).map((
+    [table, view],
+  ) => `${view} on ${table}`);
+  if (labels.length === 0) return [];
+  return [
+    `The target has materialized views: ${listed(labels)}. ` +
+    "They see each update, delete and copy of a row as a further row, so their counts and sums differ from the source's",
+  ];
 }

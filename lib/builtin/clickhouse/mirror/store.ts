@@ -25,7 +25,7 @@ import type {
 } from "../../../connector/contract.ts";
 import type { ClickHouseOptions } from "../definition.ts";
 import { type Columns, readColumns } from "./columns.ts";
-import { checkDatabase } from "./database_check.ts";
+import { checkDatabase, viewWarnings } from "./database_check.ts";
 import { ClickHouseEditor } from "./editor.ts";
 import {
   commonType,
@@ -81,9 +81,10 @@ export class ClickHouseStore implements MirrorStore {
     return `${identifier(this.#options.database)}.${identifier(target)}`;
   }
 
-  check(source: SourceTables | undefined): Promise<void> {
+  async check(source: SourceTables | undefined): Promise<string[]> {
     const targets = source?.tables.map((table) => this.targetOf(table)) ?? [];
-    return checkDatabase(this.server, this.#options.database, targets);
+    await checkDatabase(this.server, this.#options.database, targets);
+    return await viewWarnings(this.server, this.#options.database, targets);
   }
 
   async claimOf(target: string): Promise<Claim | undefined> {

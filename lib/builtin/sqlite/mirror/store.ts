@@ -24,6 +24,7 @@ import type {
 import { storeDriver } from "../../../mirror/versions/store_driver.ts";
 import type {
   SinkDriver,
+  SourceTables,
   StageContext,
   TableName,
 } from "../../../connector/contract.ts";
@@ -46,6 +47,7 @@ import {
   versionText,
 } from "./layout.ts";
 import { shelfIn } from "./shelf.ts";
+import { triggerWarnings } from "./own_triggers.ts";
 
 export const driver: SinkDriver<SinkOptions> = storeDriver(
   (options, stage) => new SqliteStore(options, stage),
@@ -104,8 +106,9 @@ export class SqliteStore implements MirrorStore {
     }).catch((error) => Promise.reject(database.fault(error)));
   }
 
-  async check(): Promise<void> {
-    await this.#ifThere("sqlite_schema", () => {});
+  check(source: SourceTables | undefined): Promise<string[] | undefined> {
+    const targets = source?.tables.map((it) => this.targetOf(it)) ?? [];
+    return this.#ifFile(() => triggerWarnings(this.database, targets));
   }
 
   claimOf(target: string): Promise<Claim | undefined> {
@@ -354,13 +357,17 @@ export class SqliteStore implements MirrorStore {
   }
 
   /** Undefined if the file or the table is missing. */
-  async #ifThere<T>(target: string, work: () => T): Promise<T | undefined> {
+  #ifThere<T>(target: string, work: () => T): Promise<T | undefined> {
+    return this.#ifFile(() =>
+      this.affinities(target).size > 0 ? work() : undefined
+    );
+  }
+
+  async #ifFile<T>(work: () => T): Promise<T | undefined> {
     const { database } = this;
     try {
       if (!database.exists) return undefined;
-      return await database.read(() =>
-        this.affinities(target).size > 0 ? work() : undefined
-      );
+      return await database.read(work);
     } catch (error) {
       throw database.fault(error);
     }
