@@ -58,7 +58,11 @@ function tablesOfDocument({ members, tables }: JsonOutline): FoundTable[] {
       : each.names.join("_");
     return arrays.has(each)
       ? tableOf(name, each.path, { records_at: each.path })
-      : { name: each.path, part: each.path };
+      : {
+        name: each.path,
+        part: each.path,
+        isScalar: each.kind === "value" && !Array.isArray(each.value),
+      };
   });
 }
 

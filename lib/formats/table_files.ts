@@ -14,6 +14,8 @@ export interface FoundTable {
   readonly part: string;
   /** The options with which the source reads only this table. Absent for a part that is no table. */
   readonly options?: object;
+  /** True for a member of a document that is no array. */
+  readonly isScalar?: boolean;
 }
 
 /** `optionsFor` gets the name of a file, or that of a subfolder with its "/", and its paths. Throws DamagedFile. */

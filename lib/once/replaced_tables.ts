@@ -17,7 +17,7 @@ export interface ReplacedTable {
   readonly table: string;
   /** As in the facts of the sink. */
   readonly kind?: string;
-  readonly is_new?: boolean;
+  is_new?: boolean;
   /** With `unknown`, the server did not confirm the commit. The table has all old or all new rows. */
   outcome: "failed" | "no input" | "replaced" | "unknown";
   /** The new rows. */
@@ -81,7 +81,10 @@ export class ReplacedTables {
       for (const { result, draft } of own) {
         result.outcome = "replaced";
         result.rows = draft.rows;
-        if (!draft.parts) continue;
+        if (!draft.parts) {
+          if (draft.wasMissing) result.is_new = true;
+          continue;
+        }
         this.results.splice(
           this.results.indexOf(result),
           1,

@@ -41,6 +41,8 @@ const names = {
     /(total(_?(count|results|items|records|rows|elements|entries|size|hits|features)|\.value)?|matched|found|hits)$/,
   count: /(^|\.)(\w*(result|record|row|item)s?_)?count$/,
   position: /page|offset|next|prev|cursor|link|count|total|more|last|size/,
+  paging:
+    /(^|[._])(next|prev|previous|page|paging|pagination|links|offset|limit|has_more)($|[._])/,
   noCount: /status|code|took|time|ms$|id$|year|version|limit|size|per_|max/,
 };
 
@@ -52,6 +54,14 @@ function nameOf({ path }: PageFact): string {
 /** NaN unless the value is a whole number. Headers and some documents have it as a text. */
 function countOf({ value }: PageFact): number {
   return /^\d+$/.test(`${value}`) ? Number(value) : NaN;
+}
+
+/** True if a member with this path says where its page lies among the others. */
+export function isAboutPages(path: string): boolean {
+  const { link, token, last, pages, total, count, paging } = names;
+  return [link, token, last, pages, total, count, paging].some((pattern) =>
+    pattern.test(nameOf({ path }))
+  );
 }
 
 export function headerFacts(headers: Headers): PageFact[] {

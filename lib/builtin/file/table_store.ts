@@ -12,10 +12,11 @@ import { diskError, readAt } from "./disk.ts";
 import { FileLake } from "./file_lake.ts";
 import { withFolderPath } from "./folder_path.ts";
 import { failOn, openFound, slashed } from "./listing.ts";
+import { isAboutPages } from "./page_facts.ts";
 import { baseFolder } from "./path_pattern.ts";
 import { type Stream, StreamBytes } from "./stream_bytes.ts";
 import { streamFormat } from "./stream_format.ts";
-import { streamName } from "./stream_path.ts";
+import { isUrl, streamName } from "./stream_path.ts";
 import { openStream, StreamReader } from "./stream_source.ts";
 
 /** `open` reads the files on a disk. It is undefined for a stream. */
@@ -46,7 +47,8 @@ function streamStore(
           ...options,
           format: options.format ?? "auto",
         });
-        return { file: file = await bytes.seekable(stack) };
+        file = await bytes.seekable(stack);
+        return { file, ...isUrl(options.path) && { isAboutPages } };
       } catch (error) {
         if (!stream && hasCode(error, Code.Unavailable)) throw error;
         throw new DamagedFile(messageOf(error));

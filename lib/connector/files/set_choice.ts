@@ -29,7 +29,11 @@ export interface SetOptions extends ReadOptions {
 
 /** What a store finds at a path: one file, or the files of a folder or a pattern. `folder` is empty or ends with "/". */
 export type Found =
-  | { readonly file: BinaryInput }
+  | {
+    readonly file: BinaryInput;
+    /** For a download: true if this member only describes its pages. */
+    readonly isAboutPages?: (path: string) => boolean;
+  }
   | { readonly folder: string; readonly sizes: ReadonlyMap<string, number> };
 
 /** Throws DamagedFile if a pattern stands for no table, or if two tables have one name. */
@@ -62,7 +66,11 @@ export async function chosenTables(
     );
   }
   const isAskedFor = nameTest(options.tables!);
-  const others = all.filter((it) => !it.options && isAskedFor(it.name));
+  const isAboutPages = ({ isScalar, part }: FoundTable) =>
+    isScalar && "file" in found && found.isAboutPages?.(part);
+  const others = all.filter((it) =>
+    !it.options && !isAboutPages(it) && isAskedFor(it.name)
+  );
   if (others.length > 0) {
     const parts = listOf(others.map(({ part }) => part));
     log.warn(

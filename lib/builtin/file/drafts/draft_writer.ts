@@ -19,6 +19,7 @@ import { diskError, ifFound } from "../disk.ts";
 import { namedTargets } from "../named_targets.ts";
 import {
   type Destination,
+  hasData,
   type NewFile,
   oldParts,
   type Retry,
@@ -117,6 +118,12 @@ export async function draftWriter(
       unchecked.delete(target);
     }
   };
+  const hasOldData = async (): Promise<boolean> => {
+    for (const target of targets) {
+      if (await hasData(destination, root + target, options)) return true;
+    }
+    return false;
+  };
   let rows = 0, waitMs = 0;
   const retry: Retry = (work) => despiteOutage(waitMs, work);
   return {
@@ -152,7 +159,17 @@ export async function draftWriter(
         const last = filesOf(target).map(({ draft }) => draft).sort().at(-1);
         await former?.report(root + target, last);
       }
-      return { table, name: drafts, rows, create: true, skipsConflicts: false };
+      // A login may have only the right to write.
+      const wasMissing = options.replace &&
+        !await hasOldData().catch(() => true);
+      return {
+        table,
+        name: drafts,
+        rows,
+        wasMissing,
+        create: true,
+        skipsConflicts: false,
+      };
     },
     async swap() {
       const old: (readonly string[])[] = [];
