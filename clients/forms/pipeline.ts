@@ -2083,6 +2083,8 @@ export type PipelineConnector = {
     keep_values?: boolean | undefined;
     /** Tables to leave out of `snapshot`. */
     exclude?: ReadonlyArray<string> | undefined;
+    /** Marks the hex text of each blob, so that a SQLite sink with `mixed_columns` can tell it from a text. Default: `false`. */
+    mark_blobs?: boolean | undefined;
     /** What happens if the server no longer has unread data. With `stop`, the source waits for `conveyor gaps accept`. Some gaps, such as those of a mirror, stop it by default. Default: `continue`. */
     on_gap?: "stop" | "continue" | undefined;
   } | {

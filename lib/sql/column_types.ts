@@ -6,6 +6,7 @@ import { textIn } from "../../proto/text_cache.ts";
 import { otherColumns } from "../formats/cells/given_types.ts";
 import {
   type DataType,
+  decimalType,
   isFloat,
   isSameType,
   typeAt,
@@ -13,6 +14,7 @@ import {
 } from "../table/data_type.ts";
 import { fits, isAbsent } from "../table/fitting.ts";
 import { TypeSample, widened } from "../table/inference.ts";
+import { inferredDigitsMax } from "../table/limits.ts";
 import { numberIn } from "../table/number_text.ts";
 import { joined } from "../table/widening.ts";
 import {
@@ -108,6 +110,7 @@ export class ColumnValues {
       ...{ spelling, isTextToBeExact },
       ...!usual && shown.kind === "mixed" && this.#hidesNumbers() &&
         { hidesNumbers: true },
+      ...!usual && isFloat(type) && { decimalScale: this.#decimalScale() },
       ...isDoubtful && { wanted: fresh },
     };
   }
@@ -126,13 +129,28 @@ export class ColumnValues {
   #mixes(stored: DataType, wanted: DataType): boolean {
     const { mixesValues, keyColumns, versionColumn } = this.#rows.table;
     if (!mixesValues || wanted.kind !== "string") return false;
-    if (stored.kind === "bytes" || this.#column === versionColumn) return false;
+    if (this.#column === versionColumn) return false;
     if (stored.kind === "string" && keyColumns.includes(this.#column)) {
       return false;
     }
     return [stored, this.jsonType()].some(({ kind }) =>
       !/^(null|string|json)$/.test(kind)
     );
+  }
+
+  /** The digits after the point, if all values have as many, as prices do, and if the database has such decimals. */
+  #decimalScale(): number | undefined {
+    if (isFloat(this.#announced)) return undefined;
+    const scales = new Set<number>();
+    this.#each((bytes, start, end, isCell) => {
+      if (isAbsent(bytes, start, end, isCell)) return false;
+      const digits = floatDigits.exec(textIn(bytes, start, end))?.[1] ?? "";
+      return scales.add(digits.length).size > 1;
+    });
+    const [scale = 0] = scales;
+    if (scales.size > 1 || scale < 2) return undefined;
+    const exact = this.#columnType(decimalType(inferredDigitsMax, scale));
+    return exact.kind === "decimal" ? scale : undefined;
   }
 
   /** True if most values are numbers, and no source has judged the column, as after a function. */

@@ -1,7 +1,8 @@
 /** The changes that a sink makes to its table, and what a database must do for them. */
 import type { Log } from "../base/log.ts";
-import { changed, widenedTo } from "../base/problem.ts";
+import { changed, guess, ofSource, widenedTo } from "../base/problem.ts";
 import { type DataType, isFloat, isSameType } from "../table/data_type.ts";
+import { inferredDigitsMax } from "../table/limits.ts";
 import { staysText } from "../table/usual_type.ts";
 import type { NameRules } from "./column_names.ts";
 import type { CopiedTable, Declared } from "./definitions/copied_table.ts";
@@ -46,6 +47,8 @@ export interface FirstType extends ChosenType {
   readonly isTextToBeExact?: boolean;
   /** True if the column is text because of a few values among numbers. */
   readonly hidesNumbers?: boolean;
+  /** Set if a column of doubles has got values that look like decimals with this scale. */
+  readonly decimalScale?: number | undefined;
   /** The type in a new table, if the user should know that a draft's column stays text. */
   readonly wanted?: DataType;
 }
@@ -161,6 +164,7 @@ export function reportChange(
       }, respells(from.type, type) ? undefined : widenedTo(type.kind));
     }
   }
+  reportDecimals([...added, ...widened], table, log);
   const versions = [...added, ...widened].find(({ name }) => name === version);
   if (versions && /^(string|mixed|json)$/.test(versions.type.kind)) {
     log.warn(
@@ -168,6 +172,30 @@ export function reportChange(
       { table, column: version },
     );
   }
+}
+
+/** A file of text does not say that its numbers were decimals, and a sum of doubles is not exact. */
+function reportDecimals(
+  columns: readonly (NewColumn | Widening)[],
+  table: string,
+  log: Log,
+): void {
+  const rules = columns.filter((it) => it.decimalScale).map((it) => [
+    "field" in it ? it.field : it.name,
+    `decimal(${inferredDigitsMax},${it.decimalScale})`,
+  ]);
+  if (rules.length === 0) return;
+  log.info(
+    "Assumed that numbers with a fixed count of decimals are doubles, so round their sums",
+    { table },
+    guess(
+      ofSource(
+        "For exact sums in a new table, set",
+        "types",
+        Object.fromEntries(rules),
+      ),
+    ),
+  );
 }
 
 function respells(from: DataType, to: DataType): boolean {

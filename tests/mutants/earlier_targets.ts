@@ -49,6 +49,15 @@ export const earlierTargetMutants: readonly Mutant[] = [{
     to: "mixed_columns: false",
   }],
 }, {
+  name: "a query between SQLite files makes hex of blobs",
+  job,
+  filter: "keeps blobs",
+  edits: [{
+    file: "lib/command/copy/copy_pipeline.ts",
+    from: "mark_blobs: true",
+    to: "mark_blobs: false",
+  }],
+}, {
   name: "copy abandons the table of an encoded name",
   job,
   filter: "encoded name",

@@ -67,6 +67,11 @@ const sourceOptions = group({
   path,
   ...queryFields,
   exclude: excludeField,
+  mark_blobs: optional(
+    flag,
+    "Marks the hex text of each blob, so that a SQLite sink with `mixed_columns` can tell it from a text.",
+    { unset: "`false`", since: 7 },
+  ),
 }, selectConflict);
 
 const lookupOptions = group({ path, query: queryField });

@@ -17,6 +17,7 @@ import { type Cells, char, hasEscape } from "../../sql/cells.ts";
 import { conflictClause, keptColumns, namesOf } from "../../sql/clauses.ts";
 import type { Rows } from "../../sql/rows.ts";
 import type { Column, Table } from "../../sql/table.ts";
+import { markedBlobStart } from "./blob_mark.ts";
 import type { Database } from "./database.ts";
 import { sqliteStatementValues } from "./limits.ts";
 import { exactNumber } from "./numbers.ts";
@@ -105,6 +106,14 @@ export class Inserts {
     }
   }
 
+  /** In a key of text, a blob would not find the row that an earlier run has written as hex. */
+  #takesBlobs(column: Column<SqliteColumn>): boolean {
+    const { mixesValues = false, keyColumns } = this.#table;
+    return mixesValues &&
+      (column.affinity === "blob" ||
+        !!column.chosen && !keyColumns.includes(column));
+  }
+
   #valueOf(column: Column<SqliteColumn>, i: number): SQLInputValue {
     const cells = this.#cells, cell = cells.cell(column, i);
     const start = cells.ranges[cell]!, end = cells.ranges[cell + 1]!;
@@ -126,7 +135,14 @@ export class Inserts {
       quotes && flags & JsonFlag.Escapes && hasEscape(source.view, start, size)
     ) {
       const text = fieldJson(source, start, size) as string;
-      return column.isBytes && hexBytes(text) || wellFormed(text, column);
+      const mayBeBlob = column.isBytes ||
+        this.#takesBlobs(column) &&
+          textIn(
+              source.bytes,
+              start,
+              Math.min(size, start + markedBlobStart.length),
+            ) === markedBlobStart;
+      return mayBeBlob && hexBytes(text) || wellFormed(text, column);
     }
     const text = end < 0 || flags & JsonFlag.NonAscii
       ? textIn(source.bytes, start + quotes, size - quotes)

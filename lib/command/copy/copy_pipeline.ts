@@ -60,11 +60,13 @@ export function copyOf(from: Address, to: Address, given: CopyOptions): Copy {
     );
   }
   const sink = table ? tableSink(to, table, given) : fileSink(to, given);
+  const mixesValues = given.query && keepsLooseValues(from, to, given);
   return {
     source: {
       name: from.connector,
       options: {
         ...connectionsAt(from, given),
+        ...mixesValues && { mark_blobs: true },
         ...sourceOptions(from, to, given),
         ...setOptions(from, given, !to.database),
       },
@@ -76,7 +78,7 @@ export function copyOf(from: Address, to: Address, given: CopyOptions): Copy {
         ...connectionsAt(to, given),
         ...to.place !== "-" &&
           earlierData(given, !keepsLooseValues(from, to, given)),
-        ...given.query && keepsLooseValues(from, to, given) &&
+        ...mixesValues &&
           { mixed_columns: true },
         ...given.write,
       },

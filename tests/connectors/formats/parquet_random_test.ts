@@ -52,16 +52,40 @@ function randomValues(chance: Chance, depth = 0): () => string {
   };
 }
 
-/** A missing field counts as null. A number or a boolean counts by its value, also in a column of text. */
+/** A missing field counts as null. A number counts by its value, also in a column of text. */
 function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain);
-  if (typeof value === "boolean") return `${value}`;
   if (!isMembers(value)) {
     return value === "007" ? value : unscaledOf(value, 400) ?? value;
   }
   return Object.fromEntries(
     Object.entries(value).filter(([, each]) => each !== null)
       .map(([name, each]) => [name, plain(each)]),
+  );
+}
+
+/** Puts the booleans back that have become text. That is right only in a column with other scalars. */
+function withBooleans(found: unknown, sent: unknown[]): unknown {
+  if (found === "true" || found === "false") {
+    const isMixed = sent.some((it) => it != null && typeof it !== "boolean");
+    return isMixed ? found === "true" : found;
+  }
+  if (Array.isArray(found)) {
+    return found.map((it) => withBooleans(it, sent.flat()));
+  }
+  if (!isMembers(found)) return found;
+  const objects = sent.filter(isMembers);
+  // Objects with numbers as names can be maps, whose values share a column.
+  const isMap = objects.some((it) =>
+    Object.keys(it).some((name) => /^\d*$/.test(name))
+  );
+  return Object.fromEntries(
+    Object.entries(found).map(([name, value]) => {
+      const column = objects.flatMap((it) =>
+        isMap ? Object.values(it) : [it[name]]
+      );
+      return [name, withBooleans(value, column)];
+    }),
   );
 }
 
@@ -111,6 +135,11 @@ Deno.test("random JSON keeps its values in Parquet over several runs", () =>
         .sort((a, b) => JSON.parse(a).id - JSON.parse(b).id);
       const values = (rows: string[]) =>
         rows.map((row) => plain(exactJson(bytesOf(row))));
-      assertEquals(values(found), values(sent), `SEED ${seed}`);
+      const wanted = values(sent);
+      assertEquals(
+        values(found).map((row) => withBooleans(row, wanted)),
+        wanted,
+        `SEED ${seed}`,
+      );
     }
   }));

@@ -27,7 +27,9 @@ const chains = Number(Deno.args[0] ?? 3),
 const files = ["csv", "jsonl", "parquet"] as const;
 const stations = [...engines, ...files, "bucket"] as const;
 /** A run does not say that CSV and JSON lack these types. Their values must still arrive. */
-const lostInText = /^c_(money|wide|moment|clock|doc|bytes)_$/;
+const lostInText = /^c_(moment|clock|doc|bytes)_$/;
+/** SQLite has no decimals, and a file of text does not say that it had some. */
+const decimals = /^c_(money|wide)_$/;
 const addresses = {
   postgres: '"$PG_URL"',
   mysql: '"$MYSQL_URL"',
@@ -69,6 +71,7 @@ testOrSkip(
         );
       },
     };
+    await assertExactSums(folder, clients.mysql);
     const faults: string[] = [];
     let columns = 0, changed = 0;
     for (let seed = firstSeed; seed < firstSeed + chains; seed++) {
@@ -84,6 +87,26 @@ testOrSkip(
     );
   },
 );
+
+/** A load into MySQL names the decimals of a file, and its advice keeps them. */
+async function assertExactSums(
+  folder: CopyFolder,
+  client: Client,
+): Promise<void> {
+  folder.write("prices.csv", "price,ratio\n0.10,0.5\n,1\n0.20,0.125\n");
+  folder.write("prices.jsonl", '{"price":0.10}\n{"price":0.20}\n');
+  for (const format of ["csv", "jsonl"]) {
+    const line = `conveyor copy prices.${format} "$MYSQL_URL" --into ${format}`;
+    const { stderr } = await folder.sh(`${line}_1`);
+    const advice = /round their sums.* (--types .*)/.exec(stderr)?.[1];
+    assert(advice && !advice.includes("ratio"), stderr);
+    await folder.sh(`${line}_2 ${advice}`);
+    assertEquals(
+      await client(`select cast(sum(price) as char) from ${format}_2`),
+      ["0.30"],
+    );
+  }
+}
 
 async function followChain(
   seed: number,
@@ -147,8 +170,13 @@ async function followChain(
     if (first === last) continue;
     changed++;
     if (said.includes(column.name)) continue;
-    const hasText = places.some(({ to }) => /\.(csv|jsonl)$/.test(to));
-    if (hasText && lostInText.test(column.name)) {
+    const textAt = places.findIndex(({ to }) => /\.(csv|jsonl)$/.test(to));
+    const meetsSqlite = places.slice(textAt).some(({ to }) =>
+      to.startsWith(addresses.sqlite)
+    );
+    const isTypeLost = lostInText.test(column.name) ||
+      meetsSqlite && decimals.test(column.name);
+    if (textAt >= 0 && isTypeLost) {
       assertEquals(
         await values(lines.length, column),
         await values(0, column),

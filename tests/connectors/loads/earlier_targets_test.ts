@@ -54,6 +54,63 @@ Deno.test("a query between SQLite files keeps numbers beside texts", async () =>
   }
 });
 
+Deno.test("a query between SQLite files keeps blobs beside other values", async () => {
+  for (const mode of [replace, { key: "id" }]) {
+    using folder = new CopyFolder();
+    const rows = (file: string) =>
+      folder.rows(file, "select quote(a), quote(b), quote(c), quote(d) from t");
+    folder.rows("a.db", "create table t (id int, a, b blob, c text, d int)");
+    for (
+      const values of [
+        "(1, x'00ff', x'01', 'a', 1), (2, 7, x'', 'b', 2)",
+        "(3, '\\x00ff', 'word', x'02', x'03'), (4, x'', 2.5, '\\x02', null)",
+      ]
+    ) {
+      folder.rows("a.db", `insert into t values ${values}`);
+      const { warnings } = await copy(
+        `${folder.path}/a.db`,
+        `${folder.path}/b.db`,
+        { query: "select * from t", table: "t", ...mode },
+      );
+      assertEquals([rows("b.db"), warnings], [rows("a.db"), []]);
+    }
+  }
+});
+
+Deno.test("a file or a folder is new only in its first run", async () => {
+  using folder = new CopyFolder();
+  folder.write("in.csv", "id\n1\n");
+  for (const target of ["out.jsonl", "out/ --format jsonl"]) {
+    const line = `conveyor copy in.csv ${target} --replace`;
+    await folder.sh(`${line}\n${line}`, 0, /was written[^]*was replaced/);
+  }
+});
+
+Deno.test("a set of tables does not miss the members that describe its pages", async () => {
+  using folder = new CopyFolder();
+  await using server = Deno.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    onListen: () => {},
+  }, ({ url }) => {
+    const next = url.includes("?") ? null : "?page=2";
+    return Response.json({
+      users: [{ id: next ? 1 : 2 }],
+      next,
+      count: 2,
+      account: "a",
+      pages: [],
+    });
+  });
+  const { warnings } = await copy(
+    `http://127.0.0.1:${server.addr.port}/all`,
+    `${folder.path}/a.db`,
+    { tables: ["*"] },
+  );
+  assertEquals(folder.rows("a.db", "select id from users"), [[1], [2]]);
+  assertMatch(`${warnings}`, /parts=\W+account\W+pages\W+$/);
+});
+
 Deno.test("a column of numbers from release 6 takes a text, and keeps its numbers", async () => {
   using folder = new CopyFolder();
   folder.rows("a.db", "create table t (id int primary key, v, p real)");

@@ -10,6 +10,7 @@ import type { TableDefinition } from "../../../connector/table_definition.ts";
 import type { ListedTable } from "../../../sql/query/dialect.ts";
 import { queryEventBytes, queryEventRows } from "../../../sql/query/limits.ts";
 import type { QueryOptions } from "../../../sql/query/options.ts";
+import { markedBlobStart } from "../blob_mark.ts";
 import { Database, resultColumns } from "../database.ts";
 import { exactNumber } from "../numbers.ts";
 import { definitionOf } from "./definitions.ts";
@@ -29,6 +30,7 @@ interface Setup
   readonly path: string;
   /** The FROM clause with the user's query. */
   readonly from: string;
+  readonly mark_blobs: boolean | undefined;
 }
 
 export interface ThreadData {
@@ -194,10 +196,11 @@ export class Result {
     const database = this.#database, { key, cursor } = this.#setup;
     const columns = this.#copied[n]!, names = columns.map(({ name }) => name);
     const copyOf = (name: string) => `c${names.indexOf(name)}`;
+    const blobStart = this.#setup.mark_blobs ? markedBlobStart : undefined;
     const cells = new Map(
       columns.map((
         { name, declared },
-      ) => [name, cellOf(copyOf(name), declared)]),
+      ) => [name, cellOf(copyOf(name), declared, blobStart)]),
     );
     const object = (names: readonly string[]) =>
       objectOf(names.map((name) => [name, cells.get(name)!]));

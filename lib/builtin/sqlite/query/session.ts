@@ -100,8 +100,15 @@ class Session implements QuerySession {
   }
 
   async describe(): Promise<Described> {
-    const { path, key, cursor } = this.#options;
-    const setup = { path, key, cursor, dirs: this.#dirs, from: this.#from };
+    const { path, key, cursor, mark_blobs } = this.#options;
+    const setup = {
+      path,
+      key,
+      cursor,
+      mark_blobs,
+      dirs: this.#dirs,
+      from: this.#from,
+    };
     return {
       origin: resolve(path),
       names: await this.#own.call("open", setup),

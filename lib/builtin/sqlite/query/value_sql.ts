@@ -3,6 +3,7 @@ import { type DataType, unknownType } from "../../../table/data_type.ts";
 import { joined } from "../../../table/widening.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { LooseType } from "../../../sql/query/dialect.ts";
+import { plainBlobStart } from "../blob_mark.ts";
 
 /** The name of `realJson` in SQL. SQLite's own text of a real has too few digits, or too many. */
 export const realFunction = "conveyor_real";
@@ -25,10 +26,13 @@ export function literalOf(json: string): string {
 }
 
 /** A blob becomes hex text with `\x`, as in PostgreSQL. */
-export function jsonOf(value: string): string {
+export function jsonOf(
+  value: string,
+  blobStart: string = plainBlobStart,
+): string {
   return `case typeof(${value})
     when 'real' then ${realFunction}(${value})
-    when 'blob' then '"\\\\x' || lower(hex(${value})) || '"'
+    when 'blob' then '${blobStart}' || lower(hex(${value})) || '"'
     else json_quote(${value}) end`;
 }
 
@@ -38,12 +42,16 @@ function hasBooleans(declared: string): boolean {
 }
 
 /** Like `jsonOf`, for a column with this declared type. */
-export function cellOf(value: string, declared: string): string {
+export function cellOf(
+  value: string,
+  declared: string,
+  blobStart?: string,
+): string {
   return hasBooleans(declared)
     ? `case ${value} when 1 then 'true' when 0 then 'false' else ${
-      jsonOf(value)
+      jsonOf(value, blobStart)
     } end`
-    : jsonOf(value);
+    : jsonOf(value, blobStart);
 }
 
 /** The text of a JSON object with these names and values. */
