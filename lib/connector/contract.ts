@@ -279,6 +279,8 @@ export interface Draft {
   readonly isNew?: boolean;
   /** True if the table did not exist before the run. */
   readonly wasMissing?: boolean | undefined;
+  /** The copied columns that the source has dropped. The run names them after the swap, so the swap does not. */
+  readonly lostColumns?: readonly string[] | undefined;
   /** A MySQL sink notes the table's version here, if the draft has new column types. */
   readonly madeFrom?: string | undefined;
   /** For an SQL sink: the draft of each of its tables. `rows` is their sum. */

@@ -11,12 +11,15 @@ import type { SinkDriver, Writer } from "../connector/contract.ts";
 import { withSnapshot } from "../connector/names/snapshot_writer.ts";
 import {
   openTargetSet,
-  type TargetSet,
   type TargetSetup,
 } from "../connector/names/target_set.ts";
 import { type Targets, withTargets } from "../connector/names/target_writer.ts";
 import { hasPlaceholder } from "../connector/names/template.ts";
-import { type OpenBuilder, withCompletion } from "./definitions/completion.ts";
+import {
+  type OpenBuilder,
+  type OpenSet,
+  withCompletion,
+} from "./definitions/completion.ts";
 import { OutOfTime } from "./halves.ts";
 import { optionsForTable } from "./options.ts";
 import {
@@ -43,7 +46,7 @@ export function tableDriver<Options extends ReplaceOptions>(
     const open = (each: readonly TargetSetup<Options>[]) =>
       openTargetSet(own.share(options, stage), each);
     const tables = setups.map((it) => it.options);
-    const completed = (openSet: () => Promise<TargetSet>) =>
+    const completed = (openSet: OpenSet) =>
       withCompletion(
         openSet,
         tables,
@@ -53,9 +56,14 @@ export function tableDriver<Options extends ReplaceOptions>(
       );
     if (draftOption(options)) {
       await checkDrafts(drafts, tables, stage);
-      return await completed(() => openDrafts(drafts, setups, open));
+      return await completed((loosen) =>
+        openDrafts(drafts, setups, open, loosen)
+      );
     }
-    const set = await completed(() => open(setups));
+    const set = await completed(async (loosen) => {
+      await loosen?.();
+      return await open(setups);
+    });
     if (options.on_conflict !== "error") return set;
     // Before the run, `once` could ask only about a table without placeholders.
     const full = options.require_empty === undefined &&

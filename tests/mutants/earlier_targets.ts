@@ -18,7 +18,7 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   filter: "values have typed",
   edits: [{
     file: "lib/sql/upkeep/upkeep.ts",
-    from: "if (isMadeFromValues(wanted, found)) continue;",
+    from: "if (isMadeFromValues(wanted, found, editor)) continue;",
     to: "",
   }],
 }, {
@@ -38,6 +38,42 @@ export const earlierTargetMutants: readonly Mutant[] = [{
     file: "lib/sql/upkeep/upkeep.ts",
     from: "(builder, add).catch(asRefusal)",
     to: "(builder, add)",
+  }],
+}, {
+  name: "a later copy rounds in a column that cannot change",
+  job: "connectors/upkeep/others",
+  filter: "outlasts",
+  edits: [{
+    file: "lib/sql/upkeep/upkeep.ts",
+    from: "if (task.isRequired)",
+    to: "if (false)",
+  }],
+}, {
+  name: "a later copy drops the rule of a view",
+  job: "connectors/upkeep/others",
+  filter: "outlasts",
+  edits: [{
+    file: "lib/builtin/postgres/sink/views.ts",
+    from: "deptype = 'a'",
+    to: "false",
+  }],
+}, {
+  name: "a later copy changes a table that another run replaces",
+  job: "connectors/upkeep/runs",
+  filter: "sqlite",
+  edits: [{
+    file: "lib/builtin/sqlite/replace/drafts.ts",
+    from: "for (const { table } of tables) this",
+    to: "await prepare?.(); for (const { table } of tables) this",
+  }],
+}, {
+  name: "a later copy lets a unique index refuse an appended row",
+  job: "connectors/upkeep/runs",
+  filter: "sqlite",
+  edits: [{
+    file: "lib/sql/upkeep/steps.ts",
+    from: "&& primary)",
+    to: "&& false)",
   }],
 }, {
   name: "a query between SQLite files makes text of numbers",

@@ -30,7 +30,9 @@ import {
   numberTextFunction,
   rowFault,
 } from "./database.ts";
+import { noInventoryYet } from "../../sql/upkeep/inventory.ts";
 import type { SinkOptions } from "./definition.ts";
+import { withInventory } from "./inventory.ts";
 import { recreate } from "./recreate.ts";
 import {
   creationOf,
@@ -92,7 +94,7 @@ function forSource(
 
 function add(
   database: Database,
-  { table, version }: SinkOptions,
+  { table, version, copied }: SinkOptions & TableOptions,
   { key, isTyped, added }: TableChange,
 ): void {
   const columns = added.map((column) => {
@@ -104,7 +106,12 @@ function add(
       : plainDefinition(column, column.name === version);
     return isKey ? `${definition} not null` : definition;
   });
-  if (key) return database.exec(creationOf(table, columns, key));
+  if (key) {
+    const sql = creationOf(table, columns, key);
+    return database.exec(
+      copied && isTyped ? withInventory(sql, noInventoryYet) : sql,
+    );
+  }
   for (const column of columns) {
     database.exec(`alter table ${identifier(table)} add column ${column}`);
   }

@@ -1,4 +1,4 @@
-/** Reads and changes the table of an earlier copy. Its inventory is a comment after its name in its CREATE statement. */
+/** Reads and changes the table of an earlier copy. */
 import { messageOf } from "../../base/errors.ts";
 import { identifier } from "../../sql/clauses.ts";
 import type { Target } from "../../sql/definitions/completion.ts";
@@ -20,7 +20,6 @@ import {
   type Refused,
   type TableEditor,
 } from "../../sql/upkeep/editor.ts";
-import { withoutInventory } from "../../sql/upkeep/inventory.ts";
 import {
   columnType,
   declaredType,
@@ -30,6 +29,7 @@ import {
   typeName,
 } from "./column_types.ts";
 import { type Database, isFailedExpression, rowFault } from "./database.ts";
+import { withInventory } from "./inventory.ts";
 import { keysOf } from "./query/definitions.ts";
 import { dependentsOf, recreate } from "./recreate.ts";
 import {
@@ -96,12 +96,14 @@ export function tableEditor(database: Database): TableEditor {
       attempt(() => addPrimaryKey(database, table, columns)),
     save: (inventories) =>
       database.write(() =>
-        database.redefineAll(Array.from(inventories, ([table, text]) => {
-          const sql = tableSqlOf(database, table);
-          const { head } = partsOf(sql);
-          const name = withoutInventory(head).replace("/* */ ", "");
-          return [table, `${name}/* ${text} */ ${sql.slice(head.length)}`];
-        }))
+        database.redefineAll(
+          Array.from(
+            inventories,
+            (
+              [table, text],
+            ) => [table, withInventory(tableSqlOf(database, table), text)],
+          ),
+        )
       ).catch(fail),
   };
 }

@@ -77,9 +77,11 @@ const leftOutTexts: Record<LossKind, string | undefined> = {
   zerofill: undefined,
 };
 
-/** `openSet` opens the writers, after the tables have become loose enough for their rows. */
+/** Opens the writers. Before that, and with the lock of `replace`, it awaits `loosen`, which lets the tables take their rows. */
+export type OpenSet = (loosen?: () => Promise<void>) => Promise<TargetSet>;
+
 export async function withCompletion<Options extends TableOptions>(
-  openSet: () => Promise<TargetSet>,
+  openSet: OpenSet,
   tables: readonly Options[],
   hasDrafts: boolean,
   openBuilder: OpenBuilder<Options>,
@@ -96,8 +98,10 @@ export async function withCompletion<Options extends TableOptions>(
   );
   await using opened = new AsyncDisposableStack();
   opened.defer(() => upkeep.close());
-  await upkeep.loosen();
-  const set = opened.adopt(await openSet(), async (it) => await it.close?.());
+  const set = opened.adopt(
+    await openSet(() => upkeep.loosen()),
+    async (it) => await it.close?.(),
+  );
   const resources = opened.move();
   return {
     ...completed(set, new Completion(tables, open, upkeep), stage),

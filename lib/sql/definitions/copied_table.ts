@@ -15,6 +15,8 @@ export interface CopiedTable extends TableName {
   readonly definition: PlannedTable;
   /** Set if an earlier copy has created the table, so that each run brings it to the plan. */
   isFollowed?: boolean;
+  /** The columns of that table which the source has dropped since. */
+  lostColumns?: readonly string[];
   /** Set once the sink creates the table. */
   created?: {
     /** The columns that get another type than at the source, in words. */

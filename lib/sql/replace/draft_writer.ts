@@ -35,8 +35,13 @@ export interface Drafts<Options> {
   /**
    * Takes the right to replace the tables, drops the drafts of killed runs, and makes new ones. If a table
    * is missing, the writer makes its draft. Throws Unavailable while another run has that right.
+   * `prepare` can change the tables: it runs with the right, and before the drafts are made.
    */
-  open(tables: readonly Options[], stage: StageContext): Promise<OpenDrafts>;
+  open(
+    tables: readonly Options[],
+    stage: StageContext,
+    prepare?: () => Promise<void>,
+  ): Promise<OpenDrafts>;
 }
 
 export interface OpenDrafts {
@@ -148,13 +153,14 @@ export async function openDrafts<Options extends ReplaceOptions>(
   drafts: Drafts<Options>,
   setups: readonly TargetSetup<Options>[],
   openSet: (setups: readonly TargetSetup<Options>[]) => Promise<TargetSet>,
+  prepare?: () => Promise<void>,
 ): Promise<TargetSet> {
   const { stage } = setups[0]!, { memory } = stage;
   // A new driver would know nothing of the records that the last one has acknowledged.
   if (await memory?.load(memoryName)) throw lostDraft("the sink has restarted");
   await using opened = new AsyncDisposableStack();
   const tables = setups.map(({ options }) => options);
-  const open = await drafts.open(tables, stage);
+  const open = await drafts.open(tables, stage, prepare);
   opened.defer(() => open.close());
   const words = open.drafts.map(({ name }, n) =>
     new TableWords(name, tables[n]!.table)
@@ -214,6 +220,7 @@ async function finished(
     ...{ table: tables[n]!.table, name, rows: counts[n]! },
     ...{ create, skipsConflicts, isNew, madeFrom },
     wasMissing,
+    lostColumns: tables[n]!.copied?.lostColumns,
   }));
   return { ...parts[0]!, rows, parts };
 }

@@ -14,7 +14,7 @@ export interface DraftedTable {
   readonly draft: string;
   /** The columns of the draft, without computed ones. */
   readonly columns: readonly string[];
-  /** The table's columns before the swap. */
+  /** The columns that get a warning if the swap takes all their values. */
   readonly oldColumns: readonly string[];
   /** The table's type for each column that has got no type in the draft, and so is text there. */
   readonly blank?: ReadonlyMap<string, string>;

@@ -10,6 +10,14 @@ const integerDigits: Readonly<Record<string, number>> = {
   bigint: 20,
 };
 
+/** The other types whose values a type never changes. */
+const exactFor: Readonly<Record<string, readonly string[]>> = {
+  double: ["real", "float"],
+  datetime: ["date"],
+  timestamp: ["date"],
+  enum: ["enum"],
+};
+
 /** The type that holds the values of both. Undefined if only the values can show that. */
 export function commonType(found: string, wanted: string): string | undefined {
   const old = partsOf(found);
@@ -34,6 +42,19 @@ export function commonType(found: string, wanted: string): string | undefined {
     return old.size > now.size ? found : wanted;
   }
   return undefined;
+}
+
+/** False if a column of the type `found` stores each value of `wanted` as it is, or refuses it. */
+export function canChangeValues(found: string, wanted: string): boolean {
+  const old = partsOf(found);
+  const now = partsOf(wanted);
+  if (old.isNumber && now.isNumber) return now.scale > old.scale;
+  if (old.name === "double" && now.name in integerDigits) {
+    return now.name === "bigint";
+  }
+  const isText = /(text|varchar| varying)$/.test(old.name);
+  if (isText || exactFor[old.name]?.includes(now.name)) return false;
+  return found !== wanted && commonType(found, wanted) !== found;
 }
 
 function partsOf(type: string) {

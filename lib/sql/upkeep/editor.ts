@@ -57,6 +57,8 @@ export interface FoundColumn {
   readonly mark: "copied" | "chosen" | "lost" | undefined;
   /** A copied column has the `copiedComment` of its declared type in it. */
   readonly comment: string;
+  /** True if a view keeps the swap of `replace` from changing the type. */
+  readonly isInView?: boolean | undefined;
 }
 
 /** In the order in which they can be dropped. */

@@ -10,6 +10,9 @@ const idChars = 6;
 const originChars = 4;
 const stored = /Conveyor copied these parts: \[([\w-]*)\]/;
 
+/** Stands in the place of the inventory of a new table of SQLite, whose columns can look like those of a pipeline. */
+export const noInventoryYet = "Conveyor is copying this table";
+
 export function entryId(...words: readonly string[]): string {
   return Uint8Array.fromHex(digest(words)).toBase64({ alphabet: "base64url" })
     .slice(0, idChars);
@@ -35,5 +38,8 @@ export function inventoryText(inventory: Inventory): string {
 }
 
 export function withoutInventory(comment: string): string {
-  return comment.replace(new RegExp(` ?${stored.source}`), "");
+  return comment.replace(
+    new RegExp(` ?(${stored.source}|${noInventoryYet})`),
+    "",
+  );
 }

@@ -3,14 +3,14 @@
  * knows that. In a table without one, these count as copied:
  *
  *   - a part that the plan has too, and a foreign key with a mark;
- *   - the rules of a marked column that the source has lost;
- *   - a NOT NULL of a marked column. It may be the user's, so it stays until the source has a NULL.
+ *   - the rules of a marked column that the source has lost.
  */
 import { ruleNameBytesMax } from "../limits.ts";
 import type {
   FoundColumn,
   FoundPart,
   FoundTable,
+  TableEditor,
   TablePart,
 } from "./editor.ts";
 import {
@@ -18,6 +18,7 @@ import {
   type Inventory,
   inventoryIn,
   inventoryText,
+  noInventoryYet,
   originOf,
 } from "./inventory.ts";
 import type { WantedColumn, WantedPart, WantedTable } from "./wanted_table.ts";
@@ -49,7 +50,6 @@ export interface PartPair {
 /** These stand in the place of an origin. A missing part is due from before it is added, so a kill loses nothing. */
 const due = originOf("due");
 const refused = originOf("refused");
-const doubtful = originOf("doubtful");
 const gone = originOf("gone");
 
 /** True if a sink has created the table. */
@@ -58,16 +58,46 @@ export function isOwnTable({ columns, comment }: FoundTable): boolean {
     columns.some(({ mark }) => mark === "copied" || mark === "chosen");
 }
 
-/** True for the table of a pipeline, a file or release 5: values have typed a column that a copy would have declared. */
+/**
+ * True for the table of a pipeline, a file or release 5: values have typed a column that a copy would have declared.
+ * In SQLite, a copy often declares none. Then only its rules show a table of release 6.
+ */
 export function isMadeFromValues(
   wanted: WantedTable,
   found: FoundTable,
+  { hasStrictTypes }: Pick<TableEditor, "hasStrictTypes">,
 ): boolean {
-  if (inventoryIn(found.comment)) return false;
-  if (found.columns.some(({ mark }) => mark === "copied")) return false;
-  return columnPairs(wanted, found, undefined).some(({ wanted: column }) =>
-    column?.source.type && column.type && !column.type.chosen
+  const { comment, columns } = found;
+  if (inventoryIn(comment) || comment.includes(noInventoryYet)) return false;
+  if (columns.some(({ mark }) => mark === "copied")) return false;
+  const declared = columnPairs(wanted, found, undefined).flatMap((it) =>
+    it.wanted ?? []
+  )
+    .filter(({ type }) => type && !type.chosen);
+  if (declared.length > 0) return declared.some(({ source }) => source.type);
+  return !hasStrictTypes && !hasCopiedRule(found);
+}
+
+/** A pipeline gives rules only to its key, and a user of SQLite would have to rebuild the table for these. */
+function hasCopiedRule({ columns, parts }: FoundTable): boolean {
+  const key = parts.find(({ kind }) => kind === "primary key")?.columns;
+  const others = columns.filter(({ name, mark }) =>
+    mark && !key?.includes(name)
   );
+  return parts.some(({ kind, isMarked, columns: [column] }) =>
+    isMarked ||
+    (kind === "not null" || kind === "default") &&
+      others.some(({ name }) => name === column)
+  );
+}
+
+/** The copied columns that the source has dropped. */
+export function lostColumnsOf(
+  wanted: WantedTable,
+  found: FoundTable,
+): readonly string[] {
+  return columnPairs(wanted, found, inventoryIn(found.comment))
+    .filter((it) => !it.wanted).map((it) => it.found.name);
 }
 
 /** The foreign keys that a copy has made, as far as the table shows that without its source. */
@@ -85,13 +115,9 @@ export function placeOf({ kind, columns }: TablePart): string {
 export function pairingOf(wanted: WantedTable, found: FoundTable): Pairing {
   const inventory = inventoryIn(found.comment);
   const columns = columnPairs(wanted, found, inventory);
-  const lost = columns.filter((it) => !it.wanted).map((it) => it.found.name);
-  const all = [
-    ...wanted.parts,
-    ...doubtfulParts(columns, wanted, found, inventory),
-  ];
-  const byPlace = Map.groupBy(all, placeOf);
-  const free = new Set(all);
+  const lost = lostColumnsOf(wanted, found);
+  const byPlace = Map.groupBy(wanted.parts, placeOf);
+  const free = new Set(wanted.parts);
   const take = (part: FoundPart, fits: (it: WantedPart) => boolean) => {
     const match = byPlace.get(placeOf(part))?.find((it) =>
       free.has(it) && fits(it)
@@ -140,6 +166,8 @@ export function nextInventory(
   const isEnd = when === "end";
   const entries = new Map<string, string>();
   for (const { found, wanted, origin } of columns) {
+    // Such a column has its own comment, and MySQL has little room for the list.
+    if (found.mark === "copied") continue;
     const now = wanted ? originOf(wanted.source.shown) : gone;
     entries.set(columnId(found), isEnd ? now : origin ?? now);
   }
@@ -150,9 +178,7 @@ export function nextInventory(
     if (wasRefused || isEnd && (part.rule || part.kind !== "foreign key")) {
       entries.set(refusalId(part), refused);
     }
-    if (isEnd) continue;
-    entries.set(entryId(placeOf(part)), due);
-    if (part.origin === doubtful) entries.set(partId(part), doubtful);
+    if (!isEnd) entries.set(entryId(placeOf(part)), due);
   }
   return inventoryText(entries);
 }
@@ -173,28 +199,6 @@ function columnPairs(
   });
 }
 
-/** The NOT NULLs that the source lacks, and that are older than the inventory. */
-function doubtfulParts(
-  columns: readonly ColumnPair[],
-  wanted: WantedTable,
-  found: FoundTable,
-  inventory: Inventory | undefined,
-): readonly WantedPart[] {
-  const planned = new Set(wanted.parts.map(placeOf));
-  const present = new Set(found.parts.map(placeOf));
-  return columns.flatMap(({ wanted: column }) => {
-    if (!column) return [];
-    const { name, source } = column;
-    const part = { kind: "not null", columns: [name], name: "" } as const;
-    const isOld = inventory
-      ? inventory.get(partId(part)) === doubtful
-      : present.has(placeOf(part));
-    if (!isOld || planned.has(placeOf(part))) return [];
-    const rule = { kind: part.kind, name, column: { ...source, name } };
-    return { ...part, origin: doubtful, rule, mayRefuse: true };
-  });
-}
-
 /** A copied name can begin with that of its table, and can be cut. */
 function hasNameOf({ name }: FoundPart, wanted: WantedPart): boolean {
   return name.includes(wanted.name) ||
@@ -209,6 +213,6 @@ function refusalId(part: WantedPart): string {
   return entryId(placeOf(part), part.origin, refused);
 }
 
-function columnId({ name, mark }: FoundColumn): string {
-  return entryId(name, mark === "copied" ? mark : "chosen");
+function columnId({ name }: FoundColumn): string {
+  return entryId(name, "chosen");
 }

@@ -9,7 +9,7 @@
  */
 import { copiedComment } from "../definitions/copied_table.ts";
 import type { Rule } from "../definitions/rules.ts";
-import { commonType } from "./common_type.ts";
+import { canChangeValues, commonType } from "./common_type.ts";
 import type {
   ColumnType,
   FoundColumn,
@@ -34,6 +34,8 @@ export type UpkeepStep =
     readonly kind: "retype";
     readonly column: FoundColumn;
     readonly types: readonly ColumnType[];
+    /** True if the old type could round or respell a new value, so no row may come before the change. */
+    readonly isRequired?: boolean;
   }
   | { readonly kind: "drop column"; readonly column: FoundColumn }
   /** With `wasRefused`, an earlier run has told the user. */
@@ -50,7 +52,7 @@ export interface LiftStep {
   readonly kind: "lift";
   readonly part: FoundPart;
   readonly rule: Rule;
-  /** True if the step waits until the table refuses a row. An update can write its batch again. */
+  /** True if the step waits until the table refuses a row. */
   readonly waits: boolean;
 }
 
@@ -75,7 +77,7 @@ export function stepsBefore(
     // In a draft, the values type a chosen column. A text holds them all.
     const followsRows = column.mark === "chosen"
       ? wanted.mode === "replace" || column.type === types.textType
-      : wanted.mode === "replace" && types.swapsTypes;
+      : wanted.mode === "replace" && types.swapsTypes && !column.isInView;
     const holding = followsRows
       ? []
       : holdingTypes(column, pair.wanted!.type!, types);
@@ -83,7 +85,13 @@ export function stepsBefore(
       holding.length > 0;
     if (!changes) continue;
     changing.add(column.name);
-    retypes.push({ kind: "retype", column, types: holding });
+    // If only the old rows refuse the type, the draft of a replace still gets it.
+    const hasOtherWay = wanted.mode === "replace" && !column.isInView &&
+      !holding[0]?.isWider;
+    // The sink checks each value of a chosen column.
+    const isRequired = !hasOtherWay && column.mark !== "chosen" &&
+      canChangeValues(column.type, pair.wanted!.type!.sql);
+    retypes.push({ kind: "retype", column, types: holding, isRequired });
   }
   return [
     ...pairing.parts.flatMap((it) =>
@@ -157,20 +165,22 @@ function holdingTypes(
 
 function partStep(
   { found: part, wanted, isOwn }: PartPair,
-  { parts, hasInventory }: Pairing,
+  { parts, hasInventory, columns: ownColumns }: Pairing,
   { mode, usedKey }: WantedTable,
   changing: ReadonlySet<string>,
 ): UpkeepStep | undefined {
   const { kind, columns } = part;
+  const primary = parts.find(({ found }) => found.kind === "primary key");
+  const isInKey = primary?.found.columns.includes(columns[0]!);
   if (!isOwn) {
-    const canRefuse = kind === "unique index" || kind === "foreign key";
-    const isUnknown = !hasInventory && !wanted && canRefuse &&
+    const mayBeCopied = kind === "not null"
+      ? !isInKey && ownColumns.some(({ found }) => found.name === columns[0])
+      : kind === "unique index" || kind === "foreign key";
+    const isUnknown = !hasInventory && !wanted && mayBeCopied &&
       !isSame(columns, usedKey);
     return isUnknown ? { kind: "keep unknown", part } : undefined;
   }
-  const primary = parts.find(({ found }) => found.kind === "primary key");
   const losesKey = primary?.isOwn && !primary.wanted && !usedKey;
-  const isInKey = primary?.found.columns.includes(columns[0]!);
   if (kind === "not null" && isInKey && !losesKey) return undefined;
   if (kind === "primary key" && usedKey) {
     return wanted || usedKey.length > 0
@@ -192,8 +202,9 @@ function partStep(
   const waits = mode === "update";
   if (wanted.mayRefuse) return { kind: "lift", part, rule, waits };
   // Two rows can exchange their values, or a new row can take that of a deleted one.
-  return kind === "unique index" && waits
-    ? { kind: "lift", part, rule: { ...rule, name: part.name }, waits }
+  // But without a primary key, only this index keeps a repeated append from doubling the rows.
+  return kind === "unique index" && (waits || mode === "append" && primary)
+    ? { kind: "lift", part, rule: { ...rule, name: part.name }, waits: true }
     : undefined;
 }
 

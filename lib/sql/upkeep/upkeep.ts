@@ -9,14 +9,18 @@ import type { Rule } from "../definitions/rules.ts";
 import type { TableOptions } from "../options.ts";
 import {
   type FoundTable,
+  hasValues,
   partKinds,
+  type Refused,
   type TableEditor,
   type TablePart,
 } from "./editor.ts";
+import { Notes, oldTypeError, type Task } from "./notes.ts";
 import {
   copiedKeysOf,
   isMadeFromValues,
   isOwnTable,
+  lostColumnsOf,
   nextInventory,
   placeOf,
 } from "./pairing.ts";
@@ -42,31 +46,13 @@ interface OwnTable {
   readonly wanted: WantedTable;
 }
 
-type Task<Step = UpkeepStep> = Step & { readonly target: Target };
-
-const texts = {
-  dropped:
-    "These are dropped, because the source no longer has them in this form",
-  broken: "Copied rules are dropped, because the rows no longer allow them",
-  stuck: "The source no longer has these, but the target cannot drop them",
-  type:
-    "Columns keep their old type, although that of their source has changed",
-  postponed:
-    "The rows have arrived, but changes to the definitions must wait for a later run",
-  key: "Tables lack the primary key of their source",
-  "keep unknown":
-    "The source lacks these rules. They stay, because they may be yours. If they refuse rows, drop them",
-  "keep key":
-    "The source has another primary key now, so the old key can merge rows. Replace the table once",
-};
-
 export class Upkeep {
   readonly #tables: readonly TableOptions[];
   readonly #targets: readonly Target[];
   readonly #mode: WantedTable["mode"];
   readonly #open: () => Promise<Builder>;
   readonly #log: Log;
-  readonly #notes = new Map<string, string[]>();
+  readonly #notes: Notes;
   readonly #waiting: Task<LiftStep>[] = [];
   readonly #lifted = new Set<Task<LiftStep>>();
   #isPostponed = false;
@@ -84,6 +70,7 @@ export class Upkeep {
     this.#mode = hasDrafts ? "replace" : isUpdate ? "update" : "append";
     this.#open = open;
     this.#log = log;
+    this.#notes = new Notes(log);
   }
 
   /** Before the rows. */
@@ -98,12 +85,13 @@ export class Upkeep {
     tasks.push(...await this.#inboundLifts(editor, tables, tasks));
     for (const task of tasks.sort((a, b) => rankOf(a) - rankOf(b))) {
       if (task.kind === "lift" && task.waits) this.#waiting.push(task);
+      else if (task.kind === "retype") await this.#widen(editor, task);
       else await this.#perform(editor, task);
     }
-    this.#report();
+    this.#notes.report({ awaitsColumns: this.#mode === "replace" });
   }
 
-  /** If table `n` refuses a row, its waiting rules are lifted, and the batch is written again. */
+  /** If table `n` refuses a row, its waiting rules are lifted, and the row is written again. */
   guarded(write: Writer["write"], n: number): Writer["write"] {
     const tasks = this.#waiting.filter((it) => it.target === this.#targets[n]);
     if (tasks.length === 0) return write;
@@ -121,7 +109,13 @@ export class Upkeep {
       if (!isLifted) {
         await (lifting ??= lift().finally(() => lifting = undefined));
       }
-      return await write(batch, call);
+      if (this.#mode === "update") return await write(batch, call);
+      // An append must not repeat the other rows. A range without an error comes again.
+      return failures.map((it) =>
+        hasCode(it.error, Code.InvalidArgument)
+          ? { from: it.from, to: it.to }
+          : it
+      );
     };
   }
 
@@ -129,9 +123,15 @@ export class Upkeep {
   async tighten(add: AddRules): Promise<void> {
     await using builder = await this.#open();
     const reason = await this.#tighten(builder, add).catch(asRefusal);
-    this.#isPostponed = !!reason;
-    if (reason) this.#log.warn(texts.postponed, { reason }, leftOut);
-    this.#report();
+    this.#isPostponed ||= !!reason;
+    if (reason) {
+      this.#log.warn(
+        "The rows have arrived, but changes to the definitions must wait for a later run",
+        { reason },
+        leftOut,
+      );
+    }
+    this.#notes.report();
   }
 
   /** Foreign keys come last, because they need the indexes of their parents. */
@@ -177,17 +177,14 @@ export class Upkeep {
 
   /** Gives back what a failed run has lifted. If that fails too, the next run of these tables does it. */
   async close(): Promise<void> {
-    if (this.#lifted.size === 0) return;
+    if (this.#lifted.size === 0) return this.#notes.report();
     try {
       await using builder = await this.#open();
       await this.#restore(builder, [...this.#lifted].reverse());
     } catch {
-      const names = Array.from(this.#lifted, labelOf).join("; ");
-      this.#log.warn("Copied rules are missing until a later run adds them", {
-        names,
-      }, leftOut);
+      for (const task of this.#lifted) this.#notes.add("missing", task);
     }
-    this.#report();
+    this.#notes.report();
   }
 
   async #read(editor: TableEditor): Promise<readonly OwnTable[]> {
@@ -209,8 +206,9 @@ export class Upkeep {
         declared,
         editor.choose,
       );
-      if (isMadeFromValues(wanted, found)) continue;
+      if (isMadeFromValues(wanted, found, editor)) continue;
       target.source.isFollowed = true;
+      target.source.lostColumns = lostColumnsOf(wanted, found);
       tables.push({ target, found, wanted });
     }
     return tables;
@@ -258,41 +256,62 @@ export class Upkeep {
   async #perform(editor: TableEditor, task: Task): Promise<void> {
     const { target } = task;
     switch (task.kind) {
-      case "drop":
+      case "drop": {
+        const reason = await editor.drop(target, task.part).catch(asRefusal);
+        return this.#notes.add(reason ? "stuck" : "dropped", task, reason);
+      }
       case "drop column": {
-        const reason = task.kind === "drop"
-          ? await editor.drop(target, task.part).catch(asRefusal)
-          : await editor.dropColumn(target.table, task.column.name);
-        return this.#note(reason ? texts.stuck : texts.dropped, task, reason);
+        const reason = await editor.dropColumn(target.table, task.column.name);
+        const kept = reason === hasValues ? "stuck" : "emptied";
+        return this.#notes.add(reason ? kept : "dropped", task, reason);
       }
       case "lift":
         if (!await editor.drop(target, task.part).catch(asRefusal)) {
           this.#lifted.add(task);
         }
         return;
-      case "retype":
-        return await this.#retype(editor, task);
+      case "retype": {
+        const reason = await this.#retype(editor, task);
+        if (reason) this.#notes.add("type", task, reason);
+        return;
+      }
       case "add": {
         if (task.part.kind !== "primary key") return;
         const reason = await editor.addPrimaryKey(
           target.table,
           task.part.columns,
         );
-        if (reason && !task.wasRefused) this.#note(texts.key, task, reason);
+        if (reason && !task.wasRefused) this.#notes.add("key", task, reason);
         return;
       }
       case "keep unknown":
       case "keep key":
-        return this.#note(texts[task.kind], task);
+        return this.#notes.add(task.kind, task);
       default:
         return task satisfies never;
     }
   }
 
-  async #retype(
+  /** If the type cannot change, the rows still come, unless the old type could change them. */
+  async #widen(
     editor: TableEditor,
     task: Task & { kind: "retype" },
   ): Promise<void> {
+    let isLocked = false;
+    const reason = await this.#retype(editor, task).catch((error) => {
+      isLocked = true;
+      return asRefusal(error);
+    });
+    if (!reason) return;
+    if (task.isRequired) throw oldTypeError(task, reason, isLocked);
+    this.#isPostponed = true;
+    this.#notes.add("type", task, reason);
+  }
+
+  async #retype(
+    editor: TableEditor,
+    task: Task & { kind: "retype" },
+  ): Promise<Refused> {
     const { target: { table }, column, types } = task;
     let reason;
     for (const type of types) {
@@ -306,7 +325,7 @@ export class Upkeep {
       }
       return;
     }
-    if (reason) this.#note(texts.type, task, reason);
+    return reason;
   }
 
   async #restore(
@@ -316,7 +335,7 @@ export class Upkeep {
     for (const task of tasks) {
       const reason = await builder.add(task.target, [task.rule]);
       this.#lifted.delete(task);
-      if (reason) this.#note(texts.broken, task, reason);
+      if (reason) this.#notes.add("broken", task, reason);
     }
   }
 
@@ -324,23 +343,6 @@ export class Upkeep {
     return this.#lifted.values().some((it) =>
       it.target === target && placeOf(it.part) === placeOf(part)
     );
-  }
-
-  #note(text: string, task: Task, reason?: string): void {
-    this.#notes.getOrInsert(text, []).push(
-      labelOf(task) + (reason ? `: ${reason}` : ""),
-    );
-  }
-
-  #report(): void {
-    for (const [text, names] of this.#notes) {
-      this.#log.warn(
-        text,
-        { names: names.join("; ") },
-        text === texts.dropped ? undefined : leftOut,
-      );
-    }
-    this.#notes.clear();
   }
 }
 
@@ -384,11 +386,4 @@ function outsideTarget(table: string): Target {
 
 function rankOf(step: UpkeepStep): number {
   return "part" in step ? partKinds.indexOf(step.part.kind) : partKinds.length;
-}
-
-function labelOf(task: Task): string {
-  const table = task.target.bareName;
-  return "part" in task
-    ? `${task.part.kind} of ${table} (${task.part.columns.join(", ")})`
-    : `column ${table}.${task.column.name}`;
 }

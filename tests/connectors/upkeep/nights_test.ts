@@ -1,6 +1,7 @@
 /**
  * Goal: a nightly copy stays right while its source migrates. Method: a seed draws ten nights of migrations and stopped
  * runs, for each mode and target. After a replace, the target equals a fresh copy. In each mode, it has each row exactly.
+ * MySQL and MariaDB share the situations between them, except with the argument `long`.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { copy, type CopyOptions } from "../../../mod.ts";
@@ -110,12 +111,11 @@ const situations: Record<string, Situation> = {
     await to.query("create unique index mine on loans (zip)");
     await to.query("create index mine_too on loans (code)");
     await from.query(
-      `alter table banks drop fax; alter table loans drop code, alter memo drop not null;
-      update loans set memo = null`,
+      `alter table banks drop fax; alter table loans drop code, alter memo drop not null`,
     );
     assertMatch(
       await run(from, to, replace),
-      /may be yours.*unique index of loans .zip/,
+      /may be yours.*unique index of loans .zip.*not null of loans .memo/,
     );
     await assertRows(from, to, true);
     await run(from, to, update);
@@ -175,7 +175,12 @@ for (const target of ["postgres", "sqlite", ...flavors] as const) {
             : target === "sqlite"
             ? sqliteSite(folder)
             : postgresSite(postgres);
-        for (const [name, situation] of Object.entries(situations)) {
+        for (
+          const [n, [name, situation]] of Object.entries(situations).entries()
+        ) {
+          const isTurn = !flavor ||
+            flavor === flavors[(n + testSeed) % flavors.length];
+          if (!isTurn && !Deno.args.includes("long")) continue;
           await t.step(name, async () => {
             const from = await postgresSite(postgres);
             await from.query(schema);

@@ -74,9 +74,9 @@ export const drafts: Drafts<SinkOptions> = {
       {},
       true,
     ),
-  async open(tables, { log }) {
+  async open(tables, { log }, prepare) {
     const drafts = new MySqlDrafts(tables[0]!, log);
-    await drafts.open(tables).catch(async (error) => {
+    await drafts.open(tables, prepare).catch(async (error) => {
       await drafts.close();
       throw serverFault(tables[0]!, error);
     });
@@ -136,9 +136,14 @@ class MySqlDrafts implements OpenDrafts {
     }, true);
   }
 
-  async open(tables: readonly SinkOptions[]): Promise<void> {
+  async open(
+    tables: readonly SinkOptions[],
+    prepare?: () => Promise<void>,
+  ): Promise<void> {
     await this.#connection.ready();
     void this.#beat();
+    for (const options of tables) await this.#lock(options);
+    await prepare?.();
     for (const options of tables) {
       if (options.replace && !this.options.copied) {
         await refuseChildren(this.#connection, options, tables, false);
@@ -147,13 +152,17 @@ class MySqlDrafts implements OpenDrafts {
     }
   }
 
+  async #lock(options: SinkOptions): Promise<void> {
+    const { database, name } = placeOf(options);
+    const lock = draftPrefix(quoted(database, name));
+    const held = await this.#connection.lists(`select get_lock('${lock}', 0)`);
+    if (Number(held) !== 1) throw otherRun(options.table);
+  }
+
   async #make(options: SinkOptions): Promise<OpenDraft> {
     const connection = this.#connection,
       { database, name: bare } = placeOf(options);
     const table = quoted(database, bare), prefix = draftPrefix(table);
-    if (
-      Number(await connection.lists(`select get_lock('${prefix}', 0)`)) !== 1
-    ) throw otherRun(options.table);
     for (
       const [name] of await connection.lists<string[]>(
         `show tables from ${quoted(database)} like '${prefix}%'`,
@@ -266,7 +275,7 @@ class MySqlDrafts implements OpenDrafts {
 
   /** Gives a table the columns of its draft, unless the draft will take its name. */
   async #prepare(
-    { table, name, create, isNew, madeFrom }: Draft,
+    { table, name, create, isNew, madeFrom, lostColumns }: Draft,
   ): Promise<Swap> {
     const connection = this.#connection,
       options = { ...this.options, table },
@@ -320,7 +329,8 @@ class MySqlDrafts implements OpenDrafts {
           : [];
       },
     );
-    const oldColumns = before.columns.map(({ name }) => name);
+    const oldColumns = before.columns.map(({ name }) => name)
+      .filter((name) => !lostColumns?.includes(name));
     const followed = after.columns.filter(({ name, comment }) =>
       before.columns.some((old) =>
         old.name === name && old.comment.startsWith(copiedMark) &&

@@ -1,4 +1,5 @@
 /** Reads and changes the table of an earlier copy. Its inventory is at the end of its comment. */
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import { digest } from "../../../connector/digest.ts";
 import type { Index } from "../../../connector/table_definition.ts";
 import type { DataType } from "../../../table/data_type.ts";
@@ -29,7 +30,7 @@ import {
 import { type Connection, quoted } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
 import { isServerError, isTemporary, serverFault, wordsOf } from "../faults.ts";
-import { mysqlTableCommentChars } from "../limits.ts";
+import { mysqlSetupTimeoutMs, mysqlTableCommentChars } from "../limits.ts";
 import { type Column, type Definition, definitionOf } from "../shown_table.ts";
 import { chosenIn, columnType, commentOf, sqlTypeOf } from "./column_types.ts";
 import { declaredTypes, exactText, typeAtStart } from "./declared_types.ts";
@@ -216,8 +217,19 @@ export class MySqlEditor implements TableEditor {
   ): Promise<boolean> {
     const connection = this.#connection;
     const { database } = placeOf({ ...this.#options, table });
-    const trial = quoted(database, `_conveyor_trial_${digest([table])}`);
+    // With a fixed name, the next run drops the table of a killed one. So runs take turns.
+    const lock = `_conveyor_trial_${digest([table])}`;
+    const trial = quoted(database, lock);
     const column = quoted(name);
+    const held = await connection.lists(
+      `select get_lock('${lock}', ${mysqlSetupTimeoutMs / 1_000})`,
+    );
+    if (Number(held) !== 1) {
+      throw new ConveyorError(
+        Code.Unavailable,
+        `Another run is changing a type of the table ${table}`,
+      );
+    }
     try {
       await connection.query(`drop table if exists ${trial};
         create table ${trial} (n bigint auto_increment primary key, was ${from} null, there ${to} null, back ${from} null);
@@ -228,7 +240,9 @@ export class MySqlEditor implements TableEditor {
       );
       return changed.length > 0;
     } finally {
-      await connection.query(`drop table if exists ${trial}`);
+      await connection.query(
+        `drop table if exists ${trial}; do release_lock('${lock}')`,
+      );
     }
   }
 

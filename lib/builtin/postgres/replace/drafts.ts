@@ -20,6 +20,7 @@ import {
   swapRows,
   type TableColumns,
 } from "../../../sql/replace/swap.ts";
+import type { TableOptions } from "../../../sql/options.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
 import { printSettings } from "../sink/column_types.ts";
 import { copyIn } from "../wire/copy_in.ts";
@@ -56,14 +57,14 @@ export const drafts: Drafts<SinkOptions> = {
     withDatabase(tables[0]!, (sql) => firstWithRows(sql, tables)),
   check: (tables) =>
     withDatabase(tables[0]!, (sql) => checkTables(sql, tables)),
-  async open(tables, { log }) {
+  async open(tables, { log }, prepare) {
     const options = tables[0]!;
     const planned = await withDatabase(
       options,
       (sql) => planDrafts(sql, tables),
     );
     const drafts = new PostgresDrafts(options, planned, log);
-    await drafts.open().catch(async (error) => {
+    await drafts.open(prepare).catch(async (error) => {
       await drafts.close();
       throw serverFault(options, error);
     });
@@ -89,9 +90,9 @@ const readSql = [lockSql, swapSql, ...printSettings].join(";");
 class PostgresDrafts implements OpenDrafts {
   readonly drafts: readonly PlannedDraft[];
   readonly #log: Log;
-  readonly #options: SinkOptions;
+  readonly #options: SinkOptions & TableOptions;
   readonly #client: Sql;
-  readonly #beating = new AbortController();
+  #beating = new AbortController();
   /** A client that is not reserved could reconnect, and then go on without the lock. */
   #held!: postgres.ReservedSql;
   #lost: ConveyorError | undefined;
@@ -106,7 +107,7 @@ class PostgresDrafts implements OpenDrafts {
     this.#client = connect(options);
   }
 
-  async open(): Promise<void> {
+  async open(prepare?: () => Promise<void>): Promise<void> {
     const options = this.#options;
     await answerOf(
       serverOf(options),
@@ -114,6 +115,7 @@ class PostgresDrafts implements OpenDrafts {
       this.#lock(),
     );
     void this.#beat();
+    await prepare?.();
     this.#mayExist = true;
     await withDatabase(
       options,
@@ -206,6 +208,7 @@ class PostgresDrafts implements OpenDrafts {
     );
     this.#mayExist = false;
     reportEmptied(emptied, this.#log);
+    if (this.#options.copied) await this.#lockAgain();
     return true;
   };
 
@@ -224,10 +227,22 @@ class PostgresDrafts implements OpenDrafts {
   }
 
   async #lock(): Promise<void> {
-    const sql = this.#held = await this.#client.reserve();
+    const sql = this.#held ??= await this.#client.reserve();
     await sql.unsafe(lockSql).simple();
     const taken = await firstTaken(sql, this.drafts);
     if (taken) throw otherRun(taken.options.table);
+  }
+
+  /** A copy changes its tables after the swap too. Its rows have arrived, so it goes on even without the lock. */
+  async #lockAgain(): Promise<void> {
+    this.#beating = new AbortController();
+    this.#isBusy = false;
+    await answerOf(
+      serverOf(this.#options),
+      postgresSetupTimeoutMs,
+      this.#lock(),
+    )
+      .then(() => void this.#beat(), () => {});
   }
 
   /** Each side learns if the other has gone silent. A simple query also ends the last snapshot. */

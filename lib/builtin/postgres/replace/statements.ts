@@ -87,7 +87,7 @@ export function draftStatements(
 export function draftedTable(
   table: Relation,
   draft: Relation,
-  { create, skipsConflicts, isNew = false }: Draft,
+  { create, skipsConflicts, isNew = false, lostColumns }: Draft,
 ): DraftedTable {
   const namesOf = (
     { columns }: Relation,
@@ -109,7 +109,10 @@ export function draftedTable(
     name: table.name,
     draft: draft.name,
     columns,
-    oldColumns: namesOf(table, ({ name }) => columns.includes(name)),
+    oldColumns: namesOf(
+      table,
+      ({ name }) => columns.includes(name) && !lostColumns?.includes(name),
+    ),
     blank,
     isNew,
     automatic: namesOf(table, ({ isAutomatic }) => isAutomatic)

@@ -32,6 +32,7 @@ import {
   printSettings,
 } from "./column_types.ts";
 import { declaredTypes } from "./declared_types.ts";
+import { aroundViews } from "./views.ts";
 
 interface Entry extends Pick<FoundTable, "name" | "children" | "comment"> {
   readonly columns: readonly (Omit<FoundColumn, "mark"> & {
@@ -52,6 +53,8 @@ const tablesSql =
       select json_build_object('name', attname, 'type', format_type(atttypid, atttypmod),
         'comment', coalesce(col_description(c.oid, attnum), ''), 'isNotNull', attnotnull,
         'isCounter', attidentity <> '' or pg_get_expr(adbin, adrelid) like 'nextval(%' is true,
+        'isInView', exists(select from pg_depend
+          where classid = 'pg_rewrite'::regclass and refobjid = c.oid and refobjsubid = attnum),
         'default', pg_get_expr(adbin, adrelid))
       from pg_attribute left join pg_attrdef on adrelid = attrelid and adnum = attnum
       where attrelid = c.oid and attnum > 0 and not attisdropped order by attnum)) as columns,
@@ -130,9 +133,10 @@ export function tableEditor(
 function foundTable({ columns, indexes, keys, ...rest }: Entry): FoundTable {
   return {
     ...rest,
-    columns: columns.map(({ name, type, comment }) => ({
+    columns: columns.map(({ name, type, comment, isInView }) => ({
       name,
       type,
+      isInView,
       comment,
       mark: comment.includes(copiedMark)
         ? "copied"
@@ -187,12 +191,14 @@ function dropStatement(
 /** A value is unchanged if it comes back from the new type. */
 function retypeStatements(
   table: string,
-  { name, type, comment }: FoundColumn,
+  { name, type, comment, isInView }: FoundColumn,
   { sql, chosen, isWider }: ColumnType,
 ): readonly string[] {
   const column = identifier(name);
   const value = `${column}::text::${sql}`;
-  const alter = `alter table ${table} alter ${column} type ${sql}`;
+  const change = `alter table ${table} alter ${column} type ${sql}` +
+    (isWider ? "" : ` using ${value}`);
+  const alter = isInView ? aroundViews(table, name, change) : change;
   const mark = chosen
     ? commentOf({ type: chosen })
     : withMark(comment, copiedComment(sql));
@@ -202,7 +208,7 @@ function retypeStatements(
       `select from ${table} where ${value}::text::${type}::text <> ${column}::text`,
       changesValues,
     ),
-    `${alter} using ${value}`,
+    alter,
   ];
   return [
     ...printSettings,

@@ -59,9 +59,9 @@ export const drafts: Drafts<SinkOptions> = {
       }" needs a table, and this is a view or a virtual table`,
     );
   },
-  async open(tables, stage) {
+  async open(tables, stage, prepare) {
     const drafts = new SqliteDrafts(tables[0]!, stage);
-    await drafts.open(tables);
+    await drafts.open(tables, prepare);
     return drafts;
   },
 };
@@ -91,10 +91,14 @@ class SqliteDrafts implements OpenDrafts {
     this.#database = connect(options, stage);
   }
 
-  async open(tables: readonly SinkOptions[]): Promise<void> {
+  async open(
+    tables: readonly SinkOptions[],
+    prepare?: () => Promise<void>,
+  ): Promise<void> {
     const database = this.#database;
     try {
       for (const { table } of tables) this.#locks.defer(this.#lock(table));
+      await prepare?.();
       this.drafts = await database.write(() =>
         tables.map((options) => this.#make(options))
       );

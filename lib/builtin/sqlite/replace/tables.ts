@@ -164,7 +164,8 @@ export function draftedTable(
     name,
     draft: draft.name,
     columns: columns.map(({ name }) => name),
-    oldColumns: table.columns.map(({ name }) => name),
+    oldColumns: table.columns.map(({ name }) => name)
+      .filter((name) => !draft.lostColumns?.includes(name)),
     isNew: draft.isNew ?? false,
     automatic: table.columns.filter(({ isIdentity }) => isIdentity)
       .map(({ name }) => name),

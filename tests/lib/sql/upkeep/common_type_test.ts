@@ -1,5 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { commonType } from "../../../../lib/sql/upkeep/common_type.ts";
+import {
+  canChangeValues,
+  commonType,
+} from "../../../../lib/sql/upkeep/common_type.ts";
 
 Deno.test("commonType() holds the values of both types", () => {
   for (
@@ -16,5 +19,23 @@ Deno.test("commonType() holds the values of both types", () => {
   ) {
     assertEquals(commonType(one, other), common);
     assertEquals(commonType(other, one), common);
+  }
+});
+
+Deno.test("canChangeValues() tells a type that rounds from one that refuses", () => {
+  const pairs = [
+    ["numeric(9,2)", "numeric(9,3)", true],
+    ["integer", "numeric", true],
+    ["integer", "text", true],
+    ["real", "double precision", true],
+    ["datetime(3)", "datetime(6)", true],
+    ["datetime(6)", "date", false],
+    ["integer", "bigint", false],
+    ["numeric(9,2)", "numeric(12,2)", false],
+    ["character varying(3)", "text", false],
+    ["enum('a')", "enum('a','b')", false],
+  ] as const;
+  for (const [found, wanted, can] of pairs) {
+    assertEquals(canChangeValues(found, wanted), can, `${found} for ${wanted}`);
   }
 });
