@@ -60,7 +60,7 @@ export function copyOf(from: Address, to: Address, given: CopyOptions): Copy {
     );
   }
   const sink = table ? tableSink(to, table, given) : fileSink(to, given);
-  const mixesValues = given.query && keepsLooseValues(from, to, given);
+  const mixesValues = keepsLooseValues(from, to, given);
   return {
     source: {
       name: from.connector,

@@ -77,6 +77,23 @@ Deno.test("a query between SQLite files keeps blobs beside other values", async 
   }
 });
 
+Deno.test("a table between SQLite files keeps blobs beside other values", async () => {
+  for (const mode of [replace, { key: "id" }]) {
+    using folder = new CopyFolder();
+    const rows = (file: string) =>
+      folder.rows(file, "select quote(a), quote(b) from t");
+    folder.rows("a.db", "create table t (id int primary key, a, b)");
+    for (const values of ["(1, x'00', 1), (2, 7, 'a')", "(3, 'a', x'01')"]) {
+      folder.rows("a.db", `insert into t values ${values}`);
+      await copy(`${folder.path}/a.db`, `${folder.path}/b.db`, {
+        table: "t",
+        ...mode,
+      });
+      assertEquals(rows("b.db"), rows("a.db"));
+    }
+  }
+});
+
 Deno.test("a file or a folder is new only in its first run", async () => {
   using folder = new CopyFolder();
   folder.write("in.csv", "id\n1\n");
