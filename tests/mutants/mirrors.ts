@@ -28,7 +28,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   }],
 }, {
   name: "mirror writes an omitted value of a later time",
-  job: "connectors/mirror/omitted_values",
+  job: "lib/builtin/postgres/backfill/partial_updates",
   edits: [{
     file: "lib/mirror/changes/rows.ts",
     from: "crc32(json) !== checksum",
