@@ -60,11 +60,11 @@ export const earlierTargetMutants: readonly Mutant[] = [{
 }, {
   name: "a later copy changes a table that another run replaces",
   job: "connectors/upkeep/runs",
-  filter: "sqlite",
+  filter: "postgres",
   edits: [{
-    file: "lib/builtin/sqlite/replace/drafts.ts",
-    from: "for (const { table } of tables) this",
-    to: "await prepare?.(); for (const { table } of tables) this",
+    file: "lib/builtin/postgres/replace/drafts.ts",
+    from: "await drafts.open(prepare)",
+    to: "await prepare?.(); await drafts.open()",
   }],
 }, {
   name: "a later copy lets a unique index refuse an appended row",

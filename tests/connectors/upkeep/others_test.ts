@@ -5,6 +5,7 @@ import { copy, type CopyOptions } from "../../../mod.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { assertRefusesRows } from "./refused_run.ts";
 import { postgresSite, type Site, sqliteSite } from "./sites.ts";
 
 const update = { table: "t", key: "id" };
@@ -121,7 +122,7 @@ testOrSkip(
       await to.query("alter table t alter memo set not null");
       assertMatch(await run(replace), /may be yours.*not null of t .memo/);
       await from.query("update t set memo = null");
-      await assertRejects(() => run(replace), Error, "memo");
+      await assertRefusesRows(run(replace), "memo");
       await to.query("alter table t alter memo drop not null");
       await run(replace);
       assertEquals(await to.query("select memo from t"), [{ memo: null }]);

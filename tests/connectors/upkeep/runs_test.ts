@@ -6,6 +6,7 @@ import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { assertRefusesRows } from "./refused_run.ts";
 import { mysqlSite, postgresSite, type Site, sqliteSite } from "./sites.ts";
 
 const replace = { table: "t", replace: true };
@@ -79,7 +80,7 @@ async function laterRuns(
     "a repeated append is refused, and leaves the unique index",
     async () => {
       const shape = await to.shape("t");
-      await assertRejects(() => run(append));
+      await assertRefusesRows(run(append));
       assertEquals(await to.shape("t"), shape);
     },
   );
