@@ -99,7 +99,7 @@ export type PipelineStage = {
     /** Only services with all of these labels. A sink stage with the label "conveyor/delivery" = "pull" selects no service: consumers pull its records. */
     labels?: { [name: string]: string } | undefined;
     /** How calls are balanced between instances. */
-    load_balance?: "round_robin" | "least_connections" | "weighted_random" | "consistent_hash" | undefined;
+    load_balance?: "round_robin" | "least_connections" | "weighted_random" | "consistent_hash" | "partition" | undefined;
   } | undefined;
   /** Rules that replace its edges. If the conditions of several rules hold, the one with the highest priority is used. */
   routing_rules?: ReadonlyArray<{
@@ -141,7 +141,7 @@ export type PipelineStage = {
       server_name?: string | undefined;
     } | undefined;
     name?: string | undefined;
-    load_balance?: "round_robin" | "least_connections" | "weighted_random" | "consistent_hash" | undefined;
+    load_balance?: "round_robin" | "least_connections" | "weighted_random" | "consistent_hash" | "partition" | undefined;
   } | string | undefined;
   /** How failed records are retried; absent: the router's default. */
   retry?: {
@@ -276,7 +276,7 @@ export type PipelineAddress = {
   /** Sent as transform_id, lookup_id, sink_id or source_id; empty: "<pipeline_id>/<stage_id>". */
   name?: string | undefined;
   /** How calls are balanced between replicas; unspecified: least connections. */
-  load_balance?: "round_robin" | "least_connections" | "weighted_random" | "consistent_hash" | undefined;
+  load_balance?: "round_robin" | "least_connections" | "weighted_random" | "consistent_hash" | "partition" | undefined;
   /** For a source: the number of its partitions, which the routers then share. 0: one router pulls all. */
   partitions?: number | `\${${string}}` | undefined;
 };

@@ -16,6 +16,7 @@ import {
   ServiceType,
 } from "../../proto/messages/common.ts";
 import type {
+  JoinGroupRequest,
   RouterCommand,
   ServiceMetadata,
 } from "../../proto/messages/registry.ts";
@@ -54,6 +55,10 @@ export interface RegisterOptions {
    * @default `service.serviceId`
    */
   readonly sourceId?: string;
+  /** The group that the service joins after each registration, to get partitions. @default none */
+  readonly group?: Omit<MessageInit<JoinGroupRequest>, "serviceId"> & {
+    readonly groupId: string;
+  };
   /** Host that the router dials. @default the host of `address`, if it names one */
   readonly host?: string;
   /** Port that the router dials. @default the port that the server listens on */
@@ -99,6 +104,9 @@ export function resolveRegisterOptions(
   }
   requiredString("register.service.serviceId", options.service?.serviceId);
   requiredString("register.service.name", options.service.name);
+  if (options.group !== undefined) {
+    requiredString("register.group.groupId", options.group?.groupId);
+  }
   if (options.host !== undefined) {
     formOption("register.host", options.host, dialledHostForm);
   }

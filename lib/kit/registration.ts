@@ -121,6 +121,12 @@ export class Registration {
       metadata,
       heartbeatInterval: durationOf(heartbeatIntervalMs),
     }, { signal: this.#leaving.signal });
+    const { group } = this.#options;
+    if (group) {
+      await registry.joinGroup({ ...group, serviceId: service.serviceId }, {
+        signal: this.#leaving.signal,
+      });
+    }
     this.#registrationId = registrationId;
   }
 

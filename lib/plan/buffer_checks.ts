@@ -5,6 +5,7 @@ import { buffers } from "../builtin/connectors.ts";
 import { sourceIdsOf } from "../records/pipeline/buffer_stages.ts";
 import { ConditionCompiler } from "../records/pipeline/condition.ts";
 import { Faults } from "../records/pipeline/faults.ts";
+import { routesByPartition } from "../records/pipeline/partition_settings.ts";
 import type { Plan } from "./plan.ts";
 import { Ids } from "./shown_ids.ts";
 
@@ -128,4 +129,14 @@ function layoutChange(before: Plan, after: Plan): string | undefined {
     `source stage ${
       quote(Ids.showing(before.config).stage(gone))
     } is renamed or removed`;
+}
+
+/** A buffer deals the records into its own partitions. */
+export function bufferWarnings({ config }: Plan): readonly string[] {
+  if (!config.buffer) return [];
+  return config.stages.flatMap((stage, at) =>
+    routesByPartition(stage)
+      ? `stages[${at}] has load_balance: partition, so its members get the partitions of the buffer, not those of the source`
+      : []
+  );
 }

@@ -141,10 +141,10 @@ function checkStage(stage: CompiledStage, why: string, faults: Faults): void {
       onUnavailable,
     );
   }
-  if (selector.loadBalance === "consistent_hash") {
+  if (["consistent_hash", "partition"].includes(selector.loadBalance)) {
     faults.addDescription(
       `${at}.service_selector.load_balance`,
-      `must not be consistent_hash ${inOrder}`,
+      `must not be ${selector.loadBalance} ${inOrder}`,
     );
   }
 }

@@ -9,6 +9,7 @@ import {
 } from "../connector/references/secret_references.ts";
 import { hostedLevel } from "../metadata/state/command_levels.ts";
 import { isHosted } from "../metadata/state/pipeline_outline.ts";
+import { routesByPartition } from "../records/pipeline/partition_settings.ts";
 import { readsField } from "../records/pipeline/route.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
@@ -31,6 +32,8 @@ const addressLevel = 6;
 const renameLevel = 7;
 /** The level from which routers know the `rate` of a stage. */
 const rateLevel = 7;
+/** The level from which routers know `load_balance: partition`. */
+const partitionLevel = 7;
 
 export function pipelineLevel({ running }: Plan): number {
   const own = running.reading.letterSink ? letterSinkLevel : 0;
@@ -56,6 +59,7 @@ function stageLevel({ config: stage, spec, facts }: PlannedStage): number {
     stage.replacesBy?.length ? replacesByLevel : 0,
     stage.address || stage.autoParallelism !== undefined ? addressLevel : 0,
     stage.rate ? rateLevel : 0,
+    routesByPartition(stage) ? partitionLevel : 0,
     facts.level ?? 0,
     valueLevel(optionsIn(stage), spec?.options.type),
   );

@@ -10,7 +10,7 @@ import type { PipelineResult } from "../records/pipeline/pipeline.ts";
 import type { CompiledPipeline } from "../records/pipeline/types.ts";
 import { addressFaults } from "./address_checks.ts";
 import { batchWarnings } from "./batch_checks.ts";
-import { bufferFaults } from "./buffer_checks.ts";
+import { bufferFaults, bufferWarnings } from "./buffer_checks.ts";
 import { compileWithFacts } from "./compile.ts";
 import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 import { letterSinkFaults } from "./letter_checks.ts";
@@ -122,6 +122,7 @@ export class Plan {
   get warnings(): readonly string[] {
     return [
       ...batchWarnings(this),
+      ...bufferWarnings(this),
       ...edgeWarnings(this),
       ...lateWriteWarnings(this),
       ...lookupWarnings(this),

@@ -135,3 +135,8 @@ export const leaderlessTimeoutsMax = 2;
 export const dismissAgainMs = 250;
 /** Start cursors that a reset stores at the same time. Those of further partitions wait. */
 export const startSavesAtOnce = 256;
+
+/** Pause between two questions for the open calls of a group whose partitions move. */
+export const groupAskPauseMs = 50;
+/** A partition that waits longer for its next member is a trouble of its stage. */
+export const groupMoveMs = 30_000;

@@ -86,6 +86,7 @@ import type { RouterPlacement } from "../hosting/placement/router_placement.ts";
 import { ClusterLetterHandler } from "./letters/cluster_letter_handler.ts";
 import { LetterMover, type LetterMoverParts } from "./letters/letter_mover.ts";
 import type { Presence } from "./members/presence.ts";
+import type { GroupRoutes } from "./groups/group_routes.ts";
 import type { ClusterRates } from "./cluster_rates.ts";
 import type { ClusterTraces } from "./cluster_traces.ts";
 import {
@@ -116,6 +117,7 @@ export interface PublicServicesParts extends LetterMoverParts {
   /** Absent for a router without ports. */
   readonly placement: Pick<RouterPlacement, "handlers"> | undefined;
   readonly rates: Pick<ClusterRates, "reserveRate">;
+  readonly groups: Pick<GroupRoutes, "getGroupCalls">;
   readonly traces: ClusterTraces;
   readonly sidecars: HoldingSidecars;
   readonly producers: ClusterProducers;
@@ -224,9 +226,13 @@ export class PublicServices {
       .add(tailService, shownTails(replicated, this.#parts.tails))
       .add(backupService, new BackupHandler(replicated, backups, caughtUp))
       .add(clusterService, this.#cluster());
-    const { placement, rates: { reserveRate } } = this.#parts;
+    const { placement, rates: { reserveRate }, groups } = this.#parts;
     if (placement) {
-      server.add(placementService, { ...placement.handlers, reserveRate });
+      server.add(placementService, {
+        ...placement.handlers,
+        reserveRate,
+        getGroupCalls: groups.getGroupCalls,
+      });
     }
     this.health.addTo(server);
     for (const service of reflectionServices) {

@@ -30,6 +30,7 @@ import { AddressedSources } from "../hosting/addresses/addressed_sources.ts";
 import { clusterLags } from "./cluster_lags.ts";
 import { DistantProducers } from "./distant_producers.ts";
 import { FlowActivity } from "./flow_activity.ts";
+import { GroupRoutes } from "./groups/group_routes.ts";
 import { AdminHandler } from "./handlers/admin_handler.ts";
 import { SourceResets } from "./handlers/source_resets.ts";
 import { TroubleLog } from "./handlers/trouble_log.ts";
@@ -81,6 +82,7 @@ export interface StartedRecords {
   readonly counts: LetterCounts;
   readonly producers: DistantProducers;
   readonly rates: ClusterRates;
+  readonly groups: GroupRoutes;
   readonly hosted: HostedLifecycle;
   readonly resets: SourceResets;
   readonly peers: Peers;
@@ -121,10 +123,14 @@ export async function startRecords(
   const { channels, directory, letters, keys, placement } = targets;
   const producers = new DistantProducers(node, channels, dial);
   const rates = started.add(new ClusterRates(node, targets.peers));
+  const groups = started.add(
+    new GroupRoutes(replicated, directory, targets.peers),
+  );
   const spans = exporterOf("router", nodeId);
   const flow: Flow = new Flow({
     ...time,
     services: directory,
+    groups,
     deadLetters: letters,
     keys,
     producers,
@@ -228,6 +234,7 @@ export async function startRecords(
     counts: countsOf(options, node, targets),
     producers,
     rates,
+    groups,
     lags,
     hosted: targets.lifecycle,
     resets: new SourceResets(replicated, targets.host),

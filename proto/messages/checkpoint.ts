@@ -7,7 +7,8 @@ import type { Timestamp } from "./google.ts";
 export interface CheckpointServiceMethods {
   /**
    * Raises the offset of a partition. A lower one is refused and changes
-   * nothing.
+   * nothing. GetSourceOffset returns the next number: 10 reads back as 11.
+   * After CommitGroupOffset, 10 reads back as 10.
    */
   commitOffset: {
     request: CommitOffsetRequest;
@@ -31,7 +32,7 @@ export interface CheckpointServiceMethods {
     response: NoteTurnResponse;
     kind: "unary";
   };
-  /** Where a source resumes. */
+  /** Where a source resumes: 11 after a CommitOffset of 10. */
   getSourceOffset: {
     request: GetOffsetRequest;
     response: GetOffsetResponse;
@@ -94,7 +95,7 @@ export interface CheckpointServiceMethods {
     response: GetCheckpointResponse;
     kind: "unary";
   };
-  /** Committed offsets of a group. */
+  /** Committed offsets of a group: 10 after a CommitGroupOffset of 10. */
   getGroupOffsets: {
     request: GetGroupOffsetsRequest;
     response: GetGroupOffsetsResponse;
@@ -103,7 +104,8 @@ export interface CheckpointServiceMethods {
   /**
    * Raises the offset of a group in a partition. A lower offset, or a commit
    * under an outdated generation, is refused and changes nothing. NOT_FOUND if
-   * the group has no members.
+   * the group has no members. GetGroupOffsets returns the same number: 10 reads
+   * back as 10. After CommitOffset, 10 reads back as 11.
    */
   commitGroupOffset: {
     request: CommitGroupOffsetRequest;
@@ -126,7 +128,9 @@ export interface CommitOffsetRequest {
   partition: number;
   /** Every record up to this sequence number, itself included, is settled. */
   offset: bigint;
-  /** When the offset was reached, by the caller's clock. */
+  /**
+   * When the offset was reached, by the caller's clock. The router ignores it.
+   */
   timestamp?: Timestamp | undefined;
   /**
    * Refused records that hold the offset back from now on. Only used if `epoch`
@@ -473,7 +477,9 @@ export interface CommitGroupOffsetRequest {
    * included.
    */
   offset: bigint;
-  /** When the offset was reached, by the caller's clock. */
+  /**
+   * When the offset was reached, by the caller's clock. The router ignores it.
+   */
   timestamp?: Timestamp | undefined;
   /**
    * Id of the committing member. Empty if the caller is no member: its

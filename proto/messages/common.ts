@@ -86,8 +86,8 @@ export interface RecordBatch {
    */
   records: Record[];
   /**
-   * Progress of the source after this batch, if known. The router neither sends
-   * nor stores this field. It takes watermarks from
+   * Progress of the source after this batch, if known. The router ignores it,
+   * and never sends it. It takes watermarks from
    * CheckpointService.ReportWatermark and SourceService.GetWatermark.
    */
   watermark?: Watermark | undefined;
@@ -190,7 +190,10 @@ export interface ServiceIdentity {
    * Additional capabilities: "pull" for a source that the router may pull from.
    */
   capabilities: string[];
-  /** Group in which the instance shares partitions; empty: none. */
+  /**
+   * Group by which selectors find the instance; empty: none. It gets partitions
+   * only by JoinGroup.
+   */
   groupId: string;
 }
 

@@ -53,7 +53,7 @@ export interface LookupResponse {
   lookupData: { [key: string]: Uint8Array };
   /** Reason of an error or a timeout, else empty. */
   errorMessage: string;
-  /** Duration in microseconds. */
+  /** Duration in microseconds. The router ignores it. */
   latencyUs: bigint;
   /**
    * Whether the lookup held the record back without trying it, for example
@@ -103,7 +103,7 @@ export interface BatchLookupRequest {
 
 /** Results of a batch. */
 export interface BatchLookupResponse {
-  /** Id of the batch, chosen by the service. The router does not use it. */
+  /** Id of the batch, chosen by the service. The router ignores it. */
   batchId: string;
   /**
    * One response for each record, in any order. original_id says which. A
@@ -111,7 +111,7 @@ export interface BatchLookupResponse {
    * differ. Results for other ids are ignored.
    */
   results: LookupResponse[];
-  /** Statistics of the batch. The router does not use them. */
+  /** Statistics of the batch. The router ignores them. */
   stats?: BatchStats | undefined;
   /**
    * How many records the lookup answered from its own cache. They do not count
@@ -137,8 +137,7 @@ export interface Capabilities {
   /** Id of the lookup. */
   lookupId: string;
   /**
-   * Kinds of keys that it accepts, for people to read. The router knows no
-   * kinds of keys.
+   * Kinds of keys that it accepts, for people to read. The router ignores them.
    */
   supportedKeyTypes: string[];
   /**
@@ -148,7 +147,10 @@ export interface Capabilities {
   supportsBatch: boolean;
   /** Largest number of records in one batch; 0: no limit. */
   maxBatchSize: number;
-  /** Typical duration of one lookup in microseconds, for people to read. */
+  /**
+   * Typical duration of one lookup in microseconds, for people to read. The
+   * router ignores it.
+   */
   avgLatencyUs: bigint;
   /**
    * Whether it may get the records of a key in any order. Then a lane can have

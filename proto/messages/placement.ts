@@ -65,6 +65,15 @@ export interface StagePlacementMethods {
     response: ReserveRateResponse;
     kind: "unary";
   };
+  /**
+   * The called router's open calls to the members of a group. A partition moves
+   * after they have ended.
+   */
+  getGroupCalls: {
+    request: GetGroupCallsRequest;
+    response: GetGroupCallsResponse;
+    kind: "unary";
+  };
 }
 
 /** A pipeline to check. */
@@ -276,4 +285,31 @@ export interface ReserveRateResponse {
   sharers: number;
   /** The reserved time, on a clock that only the leader knows. */
   atMs: number;
+}
+
+/** Selects a group. */
+export interface GetGroupCallsRequest {
+  /** Id of the group. Never empty. */
+  groupId: string;
+}
+
+/** The open calls of a router to the members of a group. */
+export interface GetGroupCallsResponse {
+  /**
+   * The router's later calls follow the assignment at this index of the log, or
+   * a newer one.
+   */
+  appliedIndex: bigint;
+  /** The calls. Records that a sink has not flushed count as a call. */
+  calls: GroupCall[];
+}
+
+/** A call to a member of a group. */
+export interface GroupCall {
+  /** The member. */
+  serviceId: string;
+  /** The group's partition to which the records belong. */
+  partition: number;
+  /** The number of partitions that the group had when the call began. */
+  partitions: number;
 }

@@ -57,7 +57,10 @@ export interface ServiceRegistryMethods {
     response: GetServiceEndpointsResponse;
     kind: "unary";
   };
-  /** Adds a service to a group, whose partitions are then distributed again. */
+  /**
+   * Adds a service to a group, whose partitions are then distributed again.
+   * Records follow them only at a stage with LOAD_BALANCE_PARTITION.
+   */
   joinGroup: {
     request: JoinGroupRequest;
     response: JoinGroupResponse;
@@ -82,8 +85,8 @@ export interface RegisterRequest {
   /** Time between its heartbeats; absent: the router's default. */
   heartbeatInterval?: Duration | undefined;
   /**
-   * Sidecar of the service; empty: none. The router only stores it, and calls
-   * the endpoint itself.
+   * Sidecar of the service; empty: none. The router ignores it, and calls the
+   * endpoint itself.
    */
   sidecarId: string;
 }
@@ -117,7 +120,7 @@ export interface RegisterResponse {
    * service_id replaces it.
    */
   registrationId: string;
-  /** Id of the lease. */
+  /** Id of the lease, for people to read. No request needs it. */
   leaseId: string;
   /** How long the lease lasts without a heartbeat. */
   leaseTtl?: Duration | undefined;
@@ -160,7 +163,7 @@ export interface HeartbeatRequest {
   registrationId: string;
   /** Its health; absent: unchanged. */
   health?: ServiceHealth | undefined;
-  /** Its load; absent: unchanged. */
+  /** Its load. The router ignores it, and measures its own calls. */
   load?: ServiceLoad | undefined;
 }
 
@@ -170,7 +173,10 @@ export interface ServiceHealth {
   status: HealthStatus;
   /** Reason, as text for people. */
   message: string;
-  /** Health of its parts, by name. */
+  /**
+   * Health of its parts, by name. The router lists them, and ignores them for
+   * routing.
+   */
   components: { [key: string]: ComponentHealth };
 }
 
@@ -184,7 +190,7 @@ export interface ComponentHealth {
   message: string;
 }
 
-/** Load of a service. */
+/** Load of a service. The router ignores it. */
 export interface ServiceLoad {
   /** CPU use, as a share of its limit: 0 to 1. */
   cpuUsage: number;

@@ -421,6 +421,12 @@ export enum LoadBalanceStrategy {
    * move.
    */
   ConsistentHash = 4,
+  /**
+   * The member of the selector's group that has the record's partition, modulo
+   * the number of the group's partitions. Needs a group_id. The stage's
+   * parallelism is that number, by default 16.
+   */
+  Partition = 5,
 }
 
 /** Sends records of a stage to selected stages. */

@@ -161,11 +161,11 @@ export interface LocalServiceHealth {
   serviceName: string;
   /** Whether it works. */
   healthy: boolean;
-  /** Requests in flight to it. */
+  /** Requests in flight to it. The router ignores it. */
   activeRequests: bigint;
 }
 
-/** Load of a sidecar. */
+/** Load of a sidecar. The router ignores it. */
 export interface SidecarLoad {
   /** CPU use, as a share of its limit: 0 to 1. */
   cpuUsage: number;
@@ -183,7 +183,7 @@ export interface SidecarHeartbeatRequest {
   sidecarId: string;
   /** Health of its services, one entry for each. */
   serviceHealth: LocalServiceHealth[];
-  /** Its load; absent: unchanged. */
+  /** Its load. The router ignores it, and asks GetActivity for the status. */
   load?: SidecarLoad | undefined;
   /** Id of its registration; empty: the present one. */
   registrationId: string;

@@ -80,7 +80,9 @@ export enum DeliveryGuarantee {
 
 /** Results of a batch. */
 export interface WriteBatchResponse {
-  /** The batch_id of the request's batch. May be empty. */
+  /**
+   * The batch_id of the request's batch. May be empty. The router ignores it.
+   */
   batchId: string;
   /**
    * Result of the batch as a whole. If there are no results at all, the router
@@ -218,9 +220,12 @@ export interface CapacityResponse {
    * RESOURCE_EXHAUSTED.
    */
   availableCapacity: bigint;
-  /** Records that are accepted but not written yet. */
+  /** Records that are accepted but not written yet. The router ignores it. */
   currentQueueDepth: bigint;
-  /** Expected milliseconds to write a batch. */
+  /**
+   * Expected milliseconds to write a batch. The router ignores it, and measures
+   * its own calls.
+   */
   estimatedLatencyMs: number;
   /**
    * Name of the sink. A sidecar that discovers the service offers it to
@@ -251,6 +256,6 @@ export interface FlushResponse {
    * has started.
    */
   success: boolean;
-  /** Number of records that the flush made durable. */
+  /** Number of records that the flush made durable. The router ignores it. */
   flushedRecords: bigint;
 }

@@ -122,7 +122,7 @@ export interface PushResponse {
 
 /** A heartbeat. */
 export interface Heartbeat {
-  /** Send time, by the producer's clock. */
+  /** Send time, by the producer's clock. The router ignores it. */
   timestamp?: Timestamp | undefined;
 }
 
@@ -209,7 +209,7 @@ export interface CreditRequest {
   pipelineId: string;
   /** Number of records to send. The grant may be smaller, or zero. */
   requestedCredits: bigint;
-  /** Priority of the records. The router treats all priorities alike. */
+  /** Priority of the records. The router ignores it. */
   priority: CreditPriority;
   /**
    * Id of the producer, as in PushRequest. Routers also use this request among
@@ -226,7 +226,7 @@ export interface CreditRequest {
   numberedPartition?: number | undefined;
 }
 
-/** Priority of a request for credit. */
+/** Priority of a request for credit. The router ignores it. */
 export enum CreditPriority {
   /** The default. */
   Normal = 0,

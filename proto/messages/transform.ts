@@ -175,7 +175,10 @@ export interface Capabilities {
    * becomes a dead letter.
    */
   supportedRecordTypes: string[];
-  /** Whether ProcessStream is supported. */
+  /**
+   * Whether ProcessStream is supported. The router ignores it, and always calls
+   * ProcessBatch.
+   */
   supportsStreaming: boolean;
   /** Largest number of records in one batch; 0: no limit. */
   maxBatchSize: number;

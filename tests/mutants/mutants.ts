@@ -21,6 +21,7 @@ import { rateMutants } from "./rates.ts";
 import { recordMutants } from "./records.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
+import { groupMutants } from "./groups.ts";
 import { schedulingMutants } from "./scheduling.ts";
 import { wholeMutants } from "./whole.ts";
 
@@ -31,6 +32,7 @@ export const mutants: readonly Mutant[] = [
   ...diskMutants,
   ...recordMutants,
   ...schedulingMutants,
+  ...groupMutants,
   ...replicaMutants,
   ...rateMutants,
   ...handoverMutants,

@@ -110,6 +110,8 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.router.DiscardResult",
     "conveyor.router.GetDeadLetterRequest",
     "conveyor.router.ListDeadLettersRequest",
+    // Routing by the partitions of a group.
+    "conveyor.router.LoadBalanceStrategy",
     "conveyor.router.ReplayDeadLettersRequest",
     "conveyor.router.ReplayResult",
     "conveyor.router.ReplayStatus",

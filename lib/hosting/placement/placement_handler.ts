@@ -34,7 +34,7 @@ export interface PlacementParts {
 
 export type PlacementHandlers = Omit<
   Required<Handlers<StagePlacementMethods>>,
-  "reserveRate"
+  "reserveRate" | "getGroupCalls"
 >;
 
 export function placementHandlers(

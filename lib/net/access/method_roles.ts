@@ -126,6 +126,7 @@ export const methodRoles: Readonly<
     GetKeys: nodes,
     FetchKeys: nodes,
     ReserveRate: nodes,
+    GetGroupCalls: nodes,
   },
   "conveyor.cluster.Founding": { Greet: nodes, Join: nodes },
   "conveyor.cluster.RaftTransport": { Exchange: nodes, SendSnapshot: nodes },

@@ -17,6 +17,7 @@ import type { CallHold } from "./call_hold.ts";
 import type { CallLedger } from "./call_ledger.ts";
 import type {
   DeadLetterPort,
+  GroupsPort,
   KeyPort,
   OffsetPort,
   ServiceDirectory,
@@ -56,6 +57,8 @@ export interface ProducersPort {
 /** The services, storage and time that a flow uses. */
 export interface FlowPorts {
   readonly services: ServiceDirectory;
+  /** Only routers know the groups. */
+  readonly groups?: GroupsPort;
   readonly deadLetters: DeadLetterPort;
   readonly offsets: OffsetPort;
   /** Without this port, each version of a dedupe stage starts without keys. */

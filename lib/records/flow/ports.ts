@@ -130,7 +130,7 @@ export interface ServedStage<Kind extends ServedKind = ServedKind> {
 /** Describes the call that needs an instance. */
 export interface InstanceRequest<Kind extends ServedKind = ServedKind>
   extends ServedStage<Kind> {
-  /** Hash of the record's key, for consistent hashing. */
+  /** Hash of the record's key, for consistent hashing. For a group, the record's partition. */
   readonly keyHash: number;
   /** Returns true for instances to avoid, as their calls failed recently. */
   readonly leaveOut: (instanceId: string) => boolean;
@@ -168,6 +168,19 @@ export interface ServiceDirectory {
   replicas?(stage: ServedStage): Replicas | undefined;
   /** The registered service with the source's id. */
   source(sourceId: string): RegisteredSource | undefined;
+}
+
+/** The choice for a partition, or why no member takes it. */
+export interface PickedMember {
+  readonly picked?: Picked<ServedKind>;
+  readonly absence?: string;
+}
+
+/** Chooses for the stages with `load_balance: partition`. */
+export interface GroupsPort {
+  /** The number of partitions. Undefined if the group has no members. */
+  partitionsOf(groupId: string): number | undefined;
+  pick(request: InstanceRequest): PickedMember;
 }
 
 /** A record that could not be processed. */

@@ -75,6 +75,10 @@ export class RecordBuffer {
     return typeof lineage === "number" ? lineage : lineage[index]!;
   }
 
+  partition(index: number): number {
+    return this.view.ids.partitions[index]!;
+  }
+
   /**
    * A 32-bit hash of the record's key, or of its source and partition if it has no key. Records with the same hash
    * keep their order.

@@ -47,6 +47,7 @@ const balances = [
   "least_connections",
   "weighted_random",
   "consistent_hash",
+  "partition",
 ] as const;
 
 /** With `isAuto`, each lane should find the replica that no other lane calls. */

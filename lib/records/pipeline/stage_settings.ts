@@ -8,12 +8,16 @@ import {
   ratePerSecondMax,
   ratePerSecondMin,
 } from "../limits.ts";
-import { serviceLabelsMax } from "../../metadata/limits.ts";
+import { groupPartitions, serviceLabelsMax } from "../../metadata/limits.ts";
 import { isHosted } from "../../metadata/state/pipeline_outline.ts";
 import type { ServiceSelector, Stage } from "../../../proto/messages/router.ts";
 import { addressSelection } from "./address_settings.ts";
 import type { Faults } from "./faults.ts";
 import { hostedSelection } from "./hosted_settings.ts";
+import {
+  checkPartitionRouting,
+  routesByPartition,
+} from "./partition_settings.ts";
 import { SettingReader } from "./setting_reader.ts";
 import {
   loadBalanceOf,
@@ -57,6 +61,7 @@ export function stageSettings(
   }
   checkFit(stage, kind, path, faults);
   const delivery = deliveryOf(stage.serviceSelector, path, faults);
+  checkPartitionRouting(stage, delivery === "pull", path, faults);
   const settings = {
     index,
     id: stage.id,
@@ -74,7 +79,7 @@ export function stageSettings(
     parallelism: read.count(
       `${path}.parallelism`,
       stage.parallelism,
-      1,
+      routesByPartition(stage) ? groupPartitions : 1,
       parallelismMax,
     ),
     ...rateSetting(stage, kind, `${path}.rate`, faults),

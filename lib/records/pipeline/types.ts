@@ -119,7 +119,8 @@ export interface ServiceSelection {
     | "round_robin"
     | "least_connections"
     | "weighted_random"
-    | "consistent_hash";
+    | "consistent_hash"
+    | "partition";
   /** Set if the router hosts the service itself. */
   readonly hosted?: ConnectorSettings | FunctionSettings | DedupeSettings;
   /** Set if the service needs no registration. Its texts have references. */

@@ -11,6 +11,8 @@ const strategies = {
   least_connections: LoadBalanceStrategy.LeastConnections,
   weighted_random: LoadBalanceStrategy.WeightedRandom,
   consistent_hash: LoadBalanceStrategy.ConsistentHash,
+  // The request leaves out all replicas but the member.
+  partition: LoadBalanceStrategy.RoundRobin,
 } as const;
 
 export class ReplicaSet {

@@ -40,6 +40,8 @@ export const placementWalks: readonly Walk[] = [{
       sharers: 3,
     });
     await here.refuses(Code.InvalidArgument, methods.reserveRate, stage);
+    await there.answers(methods.getGroupCalls, { groupId: "g" }, { calls: [] });
+    await here.refuses(Code.InvalidArgument, methods.getGroupCalls, {});
     Deno.removeSync(JSON.parse(options).path.replace("/a.jsonl", ""));
   },
 }];

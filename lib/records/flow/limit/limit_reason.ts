@@ -42,7 +42,7 @@ export function idleAdvice(stage: StageFacts): string | undefined {
   if (stage.isPaced || stage.isAtRate) return undefined;
   const { kind, advice } = ofService(stage);
   if (kind === "idle_replicas") return `${idleText(stage)}. ${advice}`;
-  if (kind !== "order") return undefined;
+  if (kind !== "order" || advice === partitions.advice) return undefined;
   const keys =
     '"parallelism" keeps the order of each key, or of each partition without keys: give the records more keys';
   const hasLanes = allowedCalls(stage) >= healthyOf(stage);
@@ -105,7 +105,17 @@ const room: StageLimit = {
   advice: 'Raise "queue_records" of the next stage',
 };
 
+const partitions: StageLimit = {
+  kind: "order",
+  reason: "each partition has one call at a time, at its member of the group",
+  option: "",
+  advice: "Spread the records over more partitions and members",
+};
+
 function ofService(stage: StageFacts): StageLimit {
+  if (stage.settings.selector.loadBalance === "partition") {
+    return stage.lacksRoom ? room : partitions;
+  }
   const held = heldCalls(stage), allowed = allowedCalls(stage);
   if (held) return held;
   if (stage.replicas?.isFull) {

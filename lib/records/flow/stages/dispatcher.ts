@@ -7,7 +7,7 @@ import { lanesForCall } from "../../limits.ts";
 import type { ChosenCall } from "../scheduling/scheduler.ts";
 import type { BatchRun, Callee } from "./batch_run.ts";
 import { Lane } from "./lane.ts";
-import { isAutomatic, isByKey } from "./lane_rules.ts";
+import { isAutomatic, isByKey, isByPartition } from "./lane_rules.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { Lanes } from "./lanes.ts";
 import { chooseFor } from "./next_call.ts";
@@ -118,6 +118,8 @@ export class Dispatcher {
   #isReady(lane: Lane, nowMs: number): boolean {
     const { queue } = lane;
     if (queue.count === 0 || this.lanes.mustDeal(lane)) return false;
+    // If the member dies, this batch would reach the next one before the pending records.
+    if (isByPartition(this.#stage.settings) && lane.holder) return false;
     const hasPlace = lane.isShared
       ? lane.working < this.lanes.calls && lane.hasRoom
       : lane.open === 0 || this.#mayOverlap(lane);

@@ -11,17 +11,22 @@ export function isAutomatic(
 
 /**
  * True if records without a key can be in several calls at once. A target must get the records of a partition in
- * order, and so must a function, which can keep state, and the replica that a hash chooses.
+ * order, and so must a function, which can keep state, and the replica that a hash or a group chooses.
  */
 export function sharesKeyless(stage: CompiledStage): boolean {
   const { kind, selector, targetKey, stopsAtFailure } = stage;
   return (kind === "lookup" || kind === "transform" && !selector.hosted) &&
-    !targetKey && !stopsAtFailure && !isByKey(stage);
+    !targetKey && !stopsAtFailure && !isByKey(stage) && !isByPartition(stage);
 }
 
 /** True if a service with `any_order` may get several batches of a lane. A number in `parallelism` is the number of calls. */
 export function allowsOverlap(stage: CompiledStage): boolean {
   return sharesKeyless(stage) && !stage.hasFixedLanes;
+}
+
+/** True if each partition of a group has its own lane, so that it waits only for its own member. */
+export function isByPartition({ selector }: CompiledStage): boolean {
+  return selector.loadBalance === "partition";
 }
 
 export function isByKey({ selector }: CompiledStage): boolean {

@@ -14,7 +14,7 @@ import type { CompiledStage } from "../../pipeline/types.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { Lane } from "./lane.ts";
 import { byLane, type LaneQueue } from "./lane_queue.ts";
-import { sharesKeyless } from "./lane_rules.ts";
+import { isByPartition, sharesKeyless } from "./lane_rules.ts";
 
 export class Lanes {
   /** Empty until the first records arrive, as there may be thousands of idle pipelines. */
@@ -81,7 +81,7 @@ export class Lanes {
   }
 
   divide(): void {
-    this.#isDivided = true;
+    this.#isDivided = !isByPartition(this.#settings);
   }
 
   /** Hands keys over as far as the lanes can now. An automatic stage passes the number of its healthy replicas. */
@@ -138,9 +138,10 @@ export class Lanes {
     this.#open(this.#settings.parallelism);
     const lanes = this.#numbered, owners = this.#owners, shared = this.#shared;
     if (lanes.length === 1) return each(lanes[0]!.queue, records);
+    const byPartition = isByPartition(this.#settings);
     const laneOf = (i: number): number => {
       if (shared && buffer.view.key(i).length === 0) return lanes.length;
-      const hash = buffer.orderHash(i);
+      const hash = byPartition ? buffer.partition(i) : buffer.orderHash(i);
       return owners ? owners[hash % owners.length]! : hash % lanes.length;
     };
     byLane(buffer, records, lanes.length + 1, laneOf, (at, part) => {

@@ -6,7 +6,7 @@ import type { RecordBuffer } from "../record_buffer.ts";
 import type { Choice, ChosenCall } from "../scheduling/scheduler.ts";
 import type { NextStep } from "./batch_retries.ts";
 import type { CallQueue } from "./call_queue.ts";
-import { isByKey } from "./lane_rules.ts";
+import { isByKey, isByPartition } from "./lane_rules.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import type { StageService } from "./stage_service.ts";
 
@@ -42,7 +42,11 @@ export function chooseFor(
   { buffer, index, records, share, only, holder }: Wish,
   nowMs: number,
 ): Choice {
-  const keyHash = isByKey(settings) ? buffer.orderHash(index) : 0;
+  const keyHash = isByKey(settings)
+    ? buffer.orderHash(index)
+    : isByPartition(settings)
+    ? buffer.partition(index)
+    : 0;
   const recordType = buffer.view.recordTypes[index]!;
   const demand = { records, share, keyHash, recordType, only };
   const choice = scheduler.choose(demand, nowMs);
@@ -89,7 +93,7 @@ export function nextCall(
 
 /** How many of the planned records the call gets. 0 if the `rate` of the stage allows none. */
 function countFor(
-  { stage, service: { bytesMax }, batch, calls }: CallingBatch,
+  { stage, service: { bytesMax, partitions }, batch, calls }: CallingBatch,
   { instance: { recordsMax = Infinity, accepts }, records }: ChosenCall,
   nowMs: number,
 ): number {
@@ -103,6 +107,12 @@ function countFor(
   }
   for (let n = 1; accepts && n < count; n++) {
     if (!accepts(typeAt(batch, positions[n]!))) count = n;
+  }
+  // A lane has several partitions if their number differs from the stage's parallelism, as during an update.
+  for (let n = 1; partitions && n < count; n++) {
+    const step = partitionAt(batch, positions[n]!) -
+      partitionAt(batch, positions[0]!);
+    if (step % partitions !== 0) count = n;
   }
   for (let n = 0, bytes = 0; bytesMax < Infinity && n < count; n++) {
     bytes += batch.bytesAt(positions[n]!);
@@ -148,6 +158,10 @@ function groupByKey(calls: CallQueue, choose: (at: number) => Choice): void {
   const later = groups.get(undefined);
   groups.delete(undefined);
   calls.group([...groups.values()], later);
+}
+
+function partitionAt(batch: LaneBatch, position: number): number {
+  return batch.buffer(position).partition(batch.indexes[position]!);
 }
 
 function typeAt(batch: LaneBatch, position: number): string {

@@ -13,6 +13,8 @@ import {
 } from "../../limits.ts";
 import type { Failure } from "../failure.ts";
 import type {
+  InstanceRequest,
+  Picked,
   Replicas,
   ServedKind,
   ServedStage,
@@ -23,7 +25,7 @@ import { Refusals } from "../scheduling/refusals.ts";
 import type { Call, ReplicaModel } from "../scheduling/replica_model.ts";
 import { type NoCall, StageScheduler } from "../scheduling/scheduler.ts";
 import { type CallRecords, fencedCall } from "./fenced_call.ts";
-import { allowsOverlap } from "./lane_rules.ts";
+import { allowsOverlap, isByPartition } from "./lane_rules.ts";
 import { type OverdueWatch, watchOverdue } from "./overdue_call.ts";
 import type { StageScope } from "./stage_scope.ts";
 
@@ -65,6 +67,8 @@ export class StageService {
   readonly #stage: StageScope;
   readonly #served: ServedStage;
   #requests = 0;
+  /** Why the latest choice has found no member of the group. */
+  #noMember: string | undefined;
   /** How often in a row there was no instance, and when to look again. */
   #outages = 0;
   #outageUntilMs = 0;
@@ -92,7 +96,7 @@ export class StageService {
     this.scheduler = new StageScheduler(
       settings,
       ({ keyHash, recordType }, leaveOut) =>
-        context.ports.services.pick({
+        this.#pick({
           kind,
           pipelineId,
           stageId,
@@ -109,6 +113,13 @@ export class StageService {
 
   get replicas(): Replicas | undefined {
     return this.#stage.run.context.ports.services.replicas?.(this.#served);
+  }
+
+  /** The number of partitions of the group, if the stage routes by them. */
+  get partitions(): number | undefined {
+    const { run, settings } = this.#stage;
+    if (!isByPartition(settings)) return undefined;
+    return run.context.ports.groups?.partitionsOf(settings.selector.groupId);
   }
 
   /** True while the stage keeps to the quota of a service that answers "busy". */
@@ -258,6 +269,17 @@ export class StageService {
     return this.#stage.run.context.ports.clock.monotonicMs();
   }
 
+  #pick(request: InstanceRequest): Picked<ServedKind> {
+    const { run: { context: { ports } }, settings } = this.#stage;
+    if (!isByPartition(settings)) return ports.services.pick(request);
+    const { picked, absence } = ports.groups?.pick(request) ??
+      {
+        absence: "only a router can send partitions to the members of a group",
+      };
+    this.#noMember = absence;
+    return picked;
+  }
+
   /** Undefined if no other replica could take the call. */
   #watch(call: ServiceCall): OverdueWatch | undefined {
     if ((this.replicas?.healthy ?? 1) < 2) return undefined;
@@ -279,7 +301,7 @@ export class StageService {
     const { serviceName } = this.#served.selector;
     this.trouble = this.replicas?.absence ?? {
       code: "UNAVAILABLE",
-      message:
+      message: this.#noMember ??
         `no healthy instance of service "${serviceName}" is registered for the stage`,
     };
     return this.#countOutage();

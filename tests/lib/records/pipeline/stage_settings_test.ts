@@ -125,7 +125,7 @@ Deno.test("stageSettings() refuses an unknown stage type, policy or load balanci
       serviceSelector: { ...selector, loadBalance: 9 as LoadBalanceStrategy },
     })),
     [
-      "stages[0].service_selector.load_balance: must be a value of its enum, 0 to 4, found 9",
+      "stages[0].service_selector.load_balance: must be a value of its enum, 0 to 5, found 9",
       "stages[0].on_unavailable: must be a value of its enum, 0 to 2, found 3",
     ],
   );

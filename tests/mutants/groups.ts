@@ -1,0 +1,33 @@
+/** Bugs in the routing of partitions to the members of a group. */
+import type { Mutant } from "./mutant.ts";
+
+const job = "integration/groups";
+
+export const groupMutants: readonly Mutant[] = [{
+  name: "a group's partition moves during another router's call",
+  job,
+  filter: "call to its old member",
+  edits: [{
+    file: "lib/router/groups/group_routes.ts",
+    from: ", ...answers.flat()",
+    to: "",
+  }],
+}, {
+  name: "a group's partition shares a call with that of another member",
+  job,
+  filter: "no call mixes members",
+  edits: [{
+    file: "lib/records/flow/stages/next_call.ts",
+    from: "step % partitions !== 0",
+    to: "false",
+  }],
+}, {
+  name: "a group's partition overtakes its pending records",
+  job,
+  filter: "waits for the flush",
+  edits: [{
+    file: "lib/records/flow/stages/dispatcher.ts",
+    from: " && lane.holder",
+    to: " && false",
+  }],
+}];
