@@ -15,6 +15,7 @@ import { invalidArgument } from "../base/errors.ts";
 import { drainTimeoutMs } from "../net/limits.ts";
 import { serviceHeartbeatMs } from "../router/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
+import { producerWaitMs } from "../sidecar/limits.ts";
 import type { PodService, SidecarOptions } from "../sidecar/sidecar_options.ts";
 import type { Configuration } from "./configuration.ts";
 import { omitUndefined } from "./omit_undefined.ts";
@@ -148,6 +149,16 @@ export const sidecarSettings: readonly Setting[] = [
     fallback: drainTimeoutMs,
     help: "time for records in flight to settle when the sidecar stops",
   },
+  {
+    key: "grpc.producer_wait_ms",
+    flag: "producer-wait-ms",
+    variable: "PRODUCER_WAIT_MS",
+    option: "settings.producerWaitMs",
+    rule: { kind: "integer", min: 0, max: timeoutMsMax, unit: "ms" },
+    fallback: producerWaitMs,
+    help:
+      "longest wait for the last records of the pod's producers, before the drain",
+  },
   ...logSettings,
 ];
 
@@ -201,6 +212,7 @@ export async function toSidecarOptions(
     settings: omitUndefined({
       heartbeatIntervalMs: heartbeatSecs && heartbeatSecs * 1_000,
       drainTimeoutMs: config.number("grpc.drain_timeout_ms"),
+      producerWaitMs: config.numberOrDefault("grpc.producer_wait_ms"),
       grpc: omitUndefined({ tls }),
       dialTls,
       access: await accessOf(config, read),

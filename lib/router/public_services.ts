@@ -70,6 +70,7 @@ import {
   SourceHandler,
 } from "./handlers/source_handler.ts";
 import { type TailHandler, tailService } from "./handlers/tail_handler.ts";
+import { addSourceNeeds } from "./source_needs.ts";
 import manifest from "../../deno.json" with { type: "json" };
 import type {
   GetActivityRequest,
@@ -226,6 +227,7 @@ export class PublicServices {
       .add(tailService, shownTails(replicated, this.#parts.tails))
       .add(backupService, new BackupHandler(replicated, backups, caughtUp))
       .add(clusterService, this.#cluster());
+    addSourceNeeds(server, replicated);
     const { placement, rates: { reserveRate }, groups } = this.#parts;
     if (placement) {
       server.add(placementService, {

@@ -14,6 +14,7 @@ import { Code, ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { sameBytes } from "../base/same_bytes.ts";
 import type { Scheduler } from "../base/scheduler.ts";
+import { hasRouterWork } from "../plan/pod_share.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
 import { assumedKey } from "../records/pipeline/assumed_key.ts";
@@ -86,6 +87,13 @@ export class AssignedPipelines {
     return [...this.#running]
       .filter(([, { sources }]) => sources.includes(sourceId))
       .map(([id]) => id);
+  }
+
+  /** True if a pipeline has a connector, a function or a url, so that its sources go to a router. */
+  hasRouterWork(pipelineId: string): boolean {
+    const running = this.#running.get(pipelineId);
+    return running !== undefined &&
+      hasRouterWork(configCodec.decode(running.config));
   }
 
   /** Applies a command of the cluster. */

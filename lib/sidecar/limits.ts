@@ -28,3 +28,16 @@ export const healthFailuresMax = 2;
 
 /** Time for a router to ask all routers and sidecars on behalf of a sidecar. */
 export const clusterAskTimeoutMs = 3_000;
+
+/** Time for which the command takes the last records of producers after SIGTERM. Then it drains. */
+export const producerWaitMs = 10_000;
+/** That wait ends early if the producers have gone, and none has come for this time. */
+export const producerQuietMs = 2_000;
+/** Connections of producers that a sidecar waits for between their streams. The oldest ones are forgotten. */
+export const producersKeptMax = 64;
+/** Time between checks whether records have settled, while a source moves or the sidecar stops. */
+export const restLookMs = 50;
+/** Credit of a stream that has not named its source yet. More follows after its first record. */
+export const advancedCreditRecords = 2_000;
+/** Bytes of a pulled source that wait for the acks of a router. Then the sidecar stops reading. */
+export const passedPullBytesMax = 16 * 1024 * 1024;

@@ -1,12 +1,16 @@
 /**
- * Pulls from the sources of a pod that have a URL, while a pipeline that runs here takes their
+ * Pulls from the sources of a pod that have a URL, while a pipeline takes their
  * records. Each pod has its own sources, so no other sidecar pulls from these.
  */
 import { ServiceType } from "../../proto/messages/sidecar.ts";
 import type { Metric } from "../monitor/sample.ts";
+import type { Transport } from "../net/transport.ts";
+import type { PullListener } from "../records/pull/pull_attempt.ts";
 import { pullMetrics } from "../records/pull/pull_metrics.ts";
 import { type PullPorts, SourcePull } from "../records/pull/source_pull.ts";
 import type { KnownService } from "./known_service.ts";
+import { PassedPull } from "./passed_pull.ts";
+import type { Place } from "./source_places.ts";
 
 export interface PodPullsParts extends PullPorts {
   readonly sidecarId: string;
@@ -14,15 +18,20 @@ export interface PodPullsParts extends PullPorts {
   readonly services: () => readonly KnownService[];
   /** Names of the sources whose records a pipeline takes here. */
   readonly wanted: () => ReadonlySet<string>;
+  /** Where the records of a source go. Undefined while that is open. */
+  readonly placeOf: (sourceId: string) => Place | undefined;
+  readonly routers: Transport;
   /** Largest number of records in flight per source. */
   readonly inFlightMax: number;
 }
 
 export class PodPulls {
   readonly #parts: PodPullsParts;
-  /** By name and URL. */
+  /** By place, URL and name. */
   readonly #pulls: Map<string, SourcePull> = new Map();
   readonly #ending: Set<SourcePull> = new Set();
+  /** The latest session of each pull whose records go to a router. */
+  readonly #passed: Map<SourcePull, PassedPull> = new Map();
   #over = false;
 
   constructor(parts: PodPullsParts) {
@@ -32,27 +41,57 @@ export class PodPulls {
   /** Starts and stops pulls after a change of services or pipelines. */
   look(): void {
     if (this.#over) return;
-    const { services, wanted, sidecarId, inFlightMax } = this.#parts;
-    const names = wanted();
-    const sources = new Map(
-      services().filter((service) =>
-        isPulled(service) && names.has(service.serviceName)
-      ).map((service) => [keyOf(service), service]),
+    const { placeOf } = this.#parts;
+    const sources = new Map<string, KnownService>(
+      this.wanted.flatMap((service) => {
+        const place = placeOf(service.serviceName);
+        return place ? [[`${place} ${keyOf(service)}`, service] as const] : [];
+      }),
     );
     for (const [key, pull] of this.#pulls) {
       if (!sources.has(key)) this.#end(key, pull);
     }
-    for (const [key, { serviceName, localEndpoint }] of sources) {
-      if (this.#pulls.has(key)) continue;
-      const target = {
-        sourceId: serviceName,
-        partition: undefined,
-        url: localEndpoint,
-        consumerId: `conveyor-${sidecarId}`,
-        inFlightMax,
-      };
-      this.#pulls.set(key, new SourcePull(target, this.#parts));
+    for (const pull of this.#ending) this.#passed.get(pull)?.endIfRefused();
+    for (const [key, service] of sources) {
+      if (!this.#pulls.has(key)) this.#pulls.set(key, this.#start(service));
     }
+  }
+
+  #start(
+    { serviceName: sourceId, localEndpoint: url }: KnownService,
+  ): SourcePull {
+    const { sidecarId, inFlightMax, placeOf, routers } = this.#parts;
+    const openSession = (listener: PullListener): PassedPull => {
+      const session = new PassedPull(routers, sourceId, listener);
+      this.#passed.set(pull, session);
+      return session;
+    };
+    const target = {
+      sourceId,
+      partition: undefined,
+      url,
+      consumerId: `conveyor-${sidecarId}`,
+      inFlightMax,
+      ...placeOf(sourceId) === "router" && { openSession },
+    };
+    // This flow does not know the records that are still in flight at a router.
+    const earlier = [...this.#passed.keys()].filter((each) =>
+      each.isEnding && each.target.sourceId === sourceId
+    );
+    const pull = new SourcePull(target, this.#parts, earlier);
+    return pull;
+  }
+
+  /** The sources with a URL whose records a pipeline takes. */
+  get wanted(): readonly KnownService[] {
+    const pulled = this.#parts.services().filter(isPulled);
+    const names = pulled.length > 0 ? this.#parts.wanted() : undefined;
+    return pulled.filter(({ serviceName }) => names?.has(serviceName));
+  }
+
+  /** True while a pull sends its records to a router. */
+  get isPassing(): boolean {
+    return this.#passed.size > 0;
   }
 
   /** Names of the sources that the sidecar pulls. */
@@ -91,11 +130,19 @@ export class PodPulls {
   #end(key: string, pull: SourcePull): void {
     this.#pulls.delete(key);
     this.#ending.add(pull);
-    pull.drain().then(() => this.#ending.delete(pull));
+    pull.drain().then(async () => {
+      this.#ending.delete(pull);
+      await this.#passed.get(pull)?.close();
+      this.#passed.delete(pull);
+    });
   }
 }
 
 /** A source without a URL pushes. */
+export function pushes(service: KnownService): boolean {
+  return service.serviceType === ServiceType.Source && !isPulled(service);
+}
+
 function isPulled({ serviceType, localEndpoint }: KnownService): boolean {
   return serviceType === ServiceType.Source &&
     /:\/\/|^unix:/.test(localEndpoint);

@@ -14,7 +14,6 @@ import { hostInUrl } from "../base/address_forms.ts";
 import { systemClock } from "../base/clock.ts";
 import type { ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
-import { inTime } from "../base/pause.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { HttpServer } from "../monitor/http_server.ts";
@@ -32,13 +31,11 @@ import { releaseBytes } from "../net/runtime/release_bytes.ts";
 import { Flow } from "../records/flow/front/flow.ts";
 import { logBounds } from "../records/flow/bounds_log.ts";
 import { flowMetrics } from "../records/flow/front/flow_metrics.ts";
-import { resolveFlowOptions } from "../records/flow/flow_options.ts";
 import { serviceConnectTimeoutMs } from "../records/limits.ts";
 import {
   exporterOf,
   type SpanExporter,
 } from "../records/traces/span_exporter.ts";
-import { TraceHandler } from "../records/traces/trace_handler.ts";
 import {
   DataPlaneHandler,
   dataPlaneService,
@@ -58,12 +55,12 @@ import { replayHanded } from "./handed_letters.ts";
 import { farewellMs } from "./limits.ts";
 import { LocalServices } from "./local_services.ts";
 import { PodActivity } from "./pod_activity.ts";
-import { PodPulls } from "./pod_pulls.ts";
+import { PodSources } from "./pod_sources.ts";
+import { routerServiceNames } from "./router_services.ts";
 import { RoutingTable } from "./routing_table.ts";
 import { serviceMetrics } from "./service_metrics.ts";
 import { SidecarOffsets } from "./sidecar_offsets.ts";
 import type { ResolvedSidecarOptions } from "./sidecar_options.ts";
-import { sourceOffsets } from "./source_offsets.ts";
 import { SourceRefusals } from "./source_refusals.ts";
 
 const names = [
@@ -93,7 +90,7 @@ export class RunningSidecar {
   readonly #assigned: AssignedPipelines;
   readonly #assignments: ClusterAssignments;
   readonly #services: LocalServices;
-  readonly #pulls: PodPulls;
+  readonly #sources: PodSources;
   readonly #activity: PodActivity;
   readonly #refusals: SourceRefusals;
   readonly #troubles: TroubleLog;
@@ -145,7 +142,7 @@ export class RunningSidecar {
     const offsets = new SidecarOffsets(
       checkpoints,
       (...partition) => this.#flow.positionChanged(...partition),
-      (sourceId) => this.#pulls.restart(sourceId),
+      (sourceId) => this.#sources.pulls.restart(sourceId),
     );
     const deadLetters = new ClusterLetters(
       new DeadLetterClient(cluster),
@@ -185,15 +182,15 @@ export class RunningSidecar {
       (sourceId) =>
         this.#services.list.some((each) => each.serviceName === sourceId),
     );
-    this.#pulls = new PodPulls({
-      sidecarId,
+    this.#sources = new PodSources({
+      options,
+      cluster,
+      offsets,
+      flow: this.#flow,
+      assigned: this.#assigned,
       services: () => this.#services.list,
-      wanted: () => this.#assigned.sourceNames,
-      intake: this.#flow,
       channels: this.#pool,
       progress: new ClusterProgress(offsets, checkpoints),
-      scheduler: systemScheduler,
-      inFlightMax: resolveFlowOptions(options.flow).creditWindowRecords,
     });
     this.#assignments = new ClusterAssignments({
       coordinator: new CoordinatorClient(cluster),
@@ -206,15 +203,15 @@ export class RunningSidecar {
         return changed;
       },
       onChange: () => {
-        this.#pulls.look();
-        const { sourceIds } = this.#pulls;
+        this.#sources.look();
+        const { sourceIds } = this.#sources.pulls;
         void offsets.lookForResets(sourceIds, this.#looking.signal);
       },
       state: () => this.#state(),
       replaced,
       heartbeatIntervalMs,
     });
-    this.#server = this.#serverOf(offsets, checkpoints, deadLetters);
+    this.#server = this.#serverOf(offsets, deadLetters);
   }
 
   /** Listens and registers. Resolves with the addresses to dial. */
@@ -235,6 +232,13 @@ export class RunningSidecar {
     };
   }
 
+  /** Takes the last records of the pod's producers, unless the sidecar never took any. */
+  async lastRecords(): Promise<void> {
+    if (this.#unready !== undefined) return;
+    this.#unready = "the sidecar is draining";
+    await this.#sources.lastRecords();
+  }
+
   /** Drains records until the deadline, then stops. */
   async stop(): Promise<void> {
     const { drainTimeoutMs } = this.#options;
@@ -243,10 +247,9 @@ export class RunningSidecar {
     this.#looking.abort();
     this.#unready = "the sidecar is draining";
     this.#health.drain();
+    await this.#sources.leave(drainTimeoutMs * 0.75);
     await this.#assignments.drain(leftMs() / 4);
-    const left = this.#pulls.leave();
-    await inTime(leftMs(), Promise.all([this.#flow.drain(), left]));
-    await this.#pulls.close();
+    await this.#sources.drain(leftMs());
     await this.#assignments.close(Math.max(drainTimeoutMs / 4, leftMs()));
     this.#assigned.close();
     this.#troubles.close();
@@ -258,6 +261,7 @@ export class RunningSidecar {
     this.#metrics.close();
     this.#options.guard.close();
     await this.#pool.close();
+    await this.#sources.close();
     await this.#cluster.close();
   }
 
@@ -290,7 +294,7 @@ export class RunningSidecar {
       metrics: [
         () => this.#metrics.metrics(),
         () => flowMetrics(this.#flow),
-        () => this.#pulls.metrics(),
+        () => this.#sources.pulls.metrics(),
         () => this.#spans?.metrics() ?? [],
         () => serviceMetrics(this.#services, this.#table),
         () => this.#options.guard.metrics(),
@@ -315,7 +319,6 @@ export class RunningSidecar {
 
   #serverOf(
     offsets: SidecarOffsets,
-    checkpoints: CheckpointClient,
     deadLetters: ClusterLetters,
   ): RpcServer {
     const server = guardedServer(this.#options.guard).add(
@@ -325,6 +328,7 @@ export class RunningSidecar {
         expectSource: (...source) => offsets.expect(...source),
         pod: {
           refusals: this.#refusals,
+          push: (...stream) => this.#sources.pushes.pushToPlane(...stream),
           replay: (...letter) =>
             replayHanded(this.#flow, deadLetters, ...letter),
           watchSource: (...source) => this.#activity.watchSource(...source),
@@ -334,12 +338,14 @@ export class RunningSidecar {
           refusedSources: Object.fromEntries(this.#refusals.reasons),
         }),
       }),
-    ).add(checkpointService, sourceOffsets(checkpoints, offsets, this.#flow));
-    const process = `sidecar ${this.#options.sidecarId}`;
-    server.add(traceService, new TraceHandler(process, this.#flow));
+    );
+    this.#sources.addTo(server);
     this.#health.addTo(server);
     for (const service of reflectionServices) {
-      server.add(service, reflectionHandlers(names));
+      server.add(
+        service,
+        reflectionHandlers([...names, ...routerServiceNames]),
+      );
     }
     return server;
   }

@@ -70,7 +70,7 @@ export class Sidecar implements AsyncDisposable {
 
   /**
    * Moves its stages to other sidecars, takes no new records, waits for those in flight until the
-   * deadline, commits offsets, and closes. Idempotent.
+   * deadline, commits offsets, and closes. `settings.producerWaitMs` comes first. Idempotent.
    */
   close(): Promise<void> {
     return this.#closing ??= this.#close();
@@ -109,6 +109,7 @@ export class Sidecar implements AsyncDisposable {
   }
 
   async #close(reason?: ConveyorError): Promise<void> {
+    if (reason === undefined) await this.#running?.lastRecords();
     await this.#running?.stop();
     if (reason === undefined) this.#stopped.resolve();
     else this.#stopped.reject(reason);

@@ -103,6 +103,12 @@ export interface SidecarSettings {
   readonly heartbeatIntervalMs?: number;
   /** Time for records in flight to settle when the sidecar closes, in ms. @default 10000 */
   readonly drainTimeoutMs?: number;
+  /**
+   * Time for which a closing sidecar still takes the records of the pod's producers, in ms. The wait
+   * ends early when they have disconnected.
+   * @default 0
+   */
+  readonly producerWaitMs?: number;
   /** Limits for records in flight, and the interval of offset commits. @default {} */
   readonly flow?: FlowOptions;
   /** Message sizes, keepalive and TLS of the gRPC server. @default {} */
@@ -132,6 +138,7 @@ export interface ResolvedSidecarOptions {
   readonly discovery: DiscoveryRange | undefined;
   readonly heartbeatIntervalMs: number;
   readonly drainTimeoutMs: number;
+  readonly producerWaitMs: number;
   readonly flow: FlowOptions;
   readonly grpc: RpcServerOptions;
   readonly connect: ConnectOptions;
@@ -177,6 +184,13 @@ export function resolveSidecarOptions(
       "settings.drainTimeoutMs",
       settings.drainTimeoutMs,
       drainTimeoutMs,
+    ),
+    producerWaitMs: integerOption(
+      "settings.producerWaitMs",
+      settings.producerWaitMs,
+      0,
+      0,
+      timeoutMsMax,
     ),
     flow: flowOf(settings.flow),
     grpc: grpcOf(settings.grpc),

@@ -1,48 +1,68 @@
 /**
- * The part of CheckpointService that a sidecar serves. Sources of the pod read their offsets here,
- * as they know no other address. Routers send the refused records to skip. All other methods are
- * served by routers only.
+ * The methods of CheckpointService in which the flow of a sidecar has a part. Sources of the pod read their offsets
+ * here, and routers send the refused records to skip.
  */
-import type { CheckpointClient } from "../../clients/checkpoint_client.ts";
 import type { CheckpointServiceMethods } from "../../proto/messages/checkpoint.ts";
+import { checkpointService } from "../../proto/services.ts";
 import { abortable } from "../base/abortable.ts";
-import { progressName } from "../records/flow/admission/progress_name.ts";
-import type { OffsetsPort } from "../router/handlers/checkpoint_handler.ts";
-import type { Flow } from "../records/flow/front/flow.ts";
-import { offeredPartitionsMax } from "../records/limits.ts";
+import { requestIdKey } from "../base/metadata_keys.ts";
 import { requiredString } from "../base/options.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
+import type { Transport } from "../net/transport.ts";
+import { progressName } from "../records/flow/admission/progress_name.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
+import { offeredPartitionsMax } from "../records/limits.ts";
+import type { OffsetsPort } from "../router/handlers/checkpoint_handler.ts";
+import type { RouterPass } from "./router_pass.ts";
 import type { SidecarOffsets } from "./sidecar_offsets.ts";
+import type { SourcePlaces } from "./source_places.ts";
+
+const { getSourceOffset, skipRefusedRecords } = checkpointService.methods;
+
+export interface SourceOffsetsParts {
+  /** The connection of the passed streams. A router knows by it which stream follows an answer. */
+  readonly routers: Pick<Transport, "unary">;
+  readonly pass: Pick<RouterPass, "unary">;
+  readonly places: Pick<SourcePlaces, "find">;
+  readonly offsets: Pick<SidecarOffsets, "skipRefused">;
+  readonly flow: OffsetsPort & Pick<Flow, "skipRefused">;
+}
 
 export function sourceOffsets(
-  checkpoints: Pick<CheckpointClient, "resumePositions">,
-  offsets: Pick<SidecarOffsets, "skipRefused">,
-  flow: OffsetsPort & Pick<Flow, "skipRefused">,
+  { routers, pass, places, offsets, flow }: SourceOffsetsParts,
 ): Handlers<CheckpointServiceMethods> {
   return {
-    skipRefusedRecords: ({ sourceId, partition }) => {
+    skipRefusedRecords: (request, call) => {
+      const { sourceId, partition } = request;
       requiredString("source_id", sourceId);
+      // A client's call has an id. The router then calls each sidecar, without one.
+      if (call.metadata[requestIdKey]) {
+        return pass.unary(skipRefusedRecords, request, call);
+      }
       offsets.skipRefused(sourceId, partition);
       flow.skipRefused(sourceId, partition);
       return {};
     },
-    getSourceOffset: async (
-      { sourceId, partition, pipelineId, untracked },
-      { signal, peer },
-    ) => {
+    getSourceOffset: async (request, call) => {
+      const { sourceId, pipelineId, untracked } = request, { signal } = call;
       requiredString("source_id", sourceId);
       const name = progressName(sourceId, pipelineId);
       await abortable(flow.commitOffsets(name), signal);
-      const positions = await checkpoints.resumePositions(name, { signal });
-      const wanted = [...positions].filter(([each]) =>
-        partition === undefined || each === partition
-      );
-      for (const [each, next] of wanted) flow.resumesAt(name, each, next);
+      const isPassed = !untracked &&
+        await places.find(sourceId, pipelineId) === "router";
+      const asked = { ...request, untracked: !isPassed };
+      // Each caller that may push to this sidecar may know its offsets. Cursors can have keys of rows.
+      const answer = request.includeCursors
+        ? await pass.unary(getSourceOffset, asked, call)
+        : (await routers.unary(getSourceOffset, asked, { signal })).message;
+      const positions = Object.entries(answer.offsets)
+        .map(([partition, next]) => [Number(partition), next] as const);
+      for (const [each, next] of positions) flow.resumesAt(name, each, next);
       if (!untracked) {
-        const offered = new Map(wanted.slice(0, offeredPartitionsMax));
-        flow.turns?.offers.add(name, peer, offered);
+        const offered = new Map(positions.slice(0, offeredPartitionsMax));
+        flow.turns?.offers.add(name, call.peer, offered);
       }
-      return { offsets: Object.fromEntries(wanted) };
+      return answer;
     },
   };
 }

@@ -87,6 +87,15 @@ export interface SidecarDataPlaneMethods {
     response: GetActivityResponse;
     kind: "unary";
   };
+  /**
+   * Tells a sidecar whether it must pass the records of sources to a router.
+   * Served by routers only.
+   */
+  getSourceNeeds: {
+    request: GetSourceNeedsRequest;
+    response: GetSourceNeedsResponse;
+    kind: "unary";
+  };
 }
 
 /** Role of a local service. */
@@ -251,7 +260,8 @@ export interface PipelineAssignment {
   pipelineVersion: bigint;
   /**
    * Configuration of the pipeline, with batches, retries and edges. Absent in
-   * the replicated state, which has it already.
+   * the replicated state, which has it already. It lacks the options, code and
+   * secrets of connectors, functions and urls.
    */
   config?: PipelineConfig | undefined;
 }
@@ -547,6 +557,26 @@ export interface GetHeldPartitionsRequest {
 export interface GetHeldPartitionsResponse {
   /** Requested partitions with another connected producer. */
   partitions: number[];
+}
+
+/** Asks what the pipelines of sources need. */
+export interface GetSourceNeedsRequest {
+  /** The sources, each for one pipeline or for all. */
+  sources: PushInit[];
+}
+
+/** What the pipelines of sources need. */
+export interface GetSourceNeedsResponse {
+  /** One entry for each source, in the order of the request. */
+  needs: SourceNeeds[];
+}
+
+/** What the pipelines of one source need. */
+export interface SourceNeeds {
+  /** The enabled pipelines that take its records. */
+  pipelineIds: string[];
+  /** Whether one of them does not lie wholly in pods. */
+  needsRouter: boolean;
 }
 
 /** Requests the status of a sidecar's pipelines. */

@@ -2,7 +2,7 @@
 
 import type { Record } from "./common.ts";
 
-/** Shows records as they pass. Served by every router. */
+/** Shows records as they pass. Served by every router and sidecar. */
 export interface RecordTailMethods {
   /**
    * Sends the records that leave a stage, or arrive at a sink, on all routers,
@@ -27,7 +27,7 @@ export interface TailRequest {
    * 100.
    */
   recordsPerSecond: number;
-  /** Whether to leave out the other routers. */
+  /** Whether to leave out all other routers and sidecars. */
   thisRouterOnly: boolean;
 }
 
@@ -41,6 +41,8 @@ export interface TailResponse {
   skipped: bigint;
   /** Why the records of this router are missing for now, else empty. */
   error: string;
+  /** Set in place of node_id if the news are from a sidecar. */
+  sidecarId?: string | undefined;
 }
 
 /** A sampled record. */

@@ -46,7 +46,9 @@ async function printRecords(call: Call): Promise<void> {
     }
     hasBegun = true;
     if (news.error) {
-      note(`Records of router ${news.nodeId} are missing: ${news.error}`);
+      const { sidecarId, nodeId } = news;
+      const process = sidecarId ? `sidecar ${sidecarId}` : `router ${nodeId}`;
+      note(`Records of ${process} are missing: ${news.error}`);
     }
     for (const { record, wholeBytes } of news.records) {
       const isRead = print("stdout", lineOf(stageId, record!, wholeBytes));

@@ -33,6 +33,9 @@ export interface Credentials {
   readonly certificateNames?: () => readonly string[];
 }
 
+/** The header with which a sidecar passes on a call without a token. The sidecar's certificate then does not count. */
+export const anonymous = "None";
+
 export class Access {
   /** True if a caller without a token or a known certificate is refused. */
   readonly isRequired: boolean;
@@ -102,6 +105,7 @@ export class Access {
 
   /** The caller, or why it is unknown. If there is a token, the certificate does not count. */
   #identify({ authorization, certificateNames }: Credentials): Caller | string {
+    if (authorization === anonymous) return "it has no token";
     if (authorization !== undefined) {
       const token = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
       if (token === undefined) return 'its authorization is not "Bearer TOKEN"';

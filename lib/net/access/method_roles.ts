@@ -142,6 +142,7 @@ export const methodRoles: Readonly<
     GetPendingRecords: nodes,
     GetHeldPartitions: nodes,
     GetActivity: nodes,
+    GetSourceNeeds: nodes,
   },
   "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: allRoles },
   "grpc.reflection.v1alpha.ServerReflection": {

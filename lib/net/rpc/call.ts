@@ -18,7 +18,12 @@ import { metadataFromGrpc, statusFromError } from "../runtime/status.ts";
 import type { Method } from "../../../proto/service.ts";
 import type { CallContext } from "./handler.ts";
 import type { OpenCalls } from "./open_calls.ts";
-import { answersPing, type HandledStream, streamOf } from "./served_stream.ts";
+import {
+  answersPing,
+  connectionOf,
+  type HandledStream,
+  streamOf,
+} from "./served_stream.ts";
 import { asMalformed } from "./malformed.ts";
 
 /** Reports an error that is the fault of the server. */
@@ -246,6 +251,10 @@ class ServerCallContext implements CallContext {
   }
   readonly answersPing = (timeoutMs: number): Promise<boolean> =>
     answersPing(this.#call, timeoutMs);
+
+  get isConnected(): CallContext["isConnected"] {
+    return connectionOf(this.#call);
+  }
 
   get timeLeftMs(): number {
     return Math.max(0, Number(this.#call.getDeadline()) - systemClock.nowMs());

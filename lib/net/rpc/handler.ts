@@ -30,6 +30,8 @@ export interface CallContext {
    * connection.
    */
   readonly answersPing?: (timeoutMs: number) => Promise<boolean>;
+  /** True while the caller's connection is open, also after the call. Absent if that is not known. */
+  readonly isConnected?: (() => boolean) | undefined;
 }
 
 /** The function that implements one method. */

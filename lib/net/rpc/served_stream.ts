@@ -25,6 +25,12 @@ export function streamOf(call: object): HandledStream | undefined {
   return stream?.handlerStarted ? stream as HandledStream : undefined;
 }
 
+/** Returns a function that tells whether the connection of `call` is open. It does not keep the call. */
+export function connectionOf(call: object): (() => boolean) | undefined {
+  const session = (call as ServedCall).call?.stream?.session;
+  return session && (() => !session.destroyed);
+}
+
 /**
  * Resolves with true if the peer answers a ping within `timeoutMs`, or if it cannot be pinged. The
  * HTTP/2 layer of the peer answers pings, even if nobody reads the messages of the call.

@@ -9,13 +9,15 @@ import {
   isTransient,
   resolveRetryPolicy,
 } from "../../base/retry.ts";
-import type { InboundBatch } from "../flow/acks/inbound_batch.ts";
 import {
   asConveyorError,
   Code,
   type ConveyorError,
 } from "../../base/errors.ts";
-import { writeRecordAcks } from "../flow/acks/record_acks.ts";
+import {
+  type KnownOutcomes,
+  writeRecordAcks,
+} from "../flow/acks/record_acks.ts";
 import { pullAckBytes } from "../limits.ts";
 import { systemRandom } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
@@ -63,7 +65,7 @@ export class PullAcks {
   }
 
   /** Queues the acks of a batch with known results. */
-  add(intake: InboundBatch): void {
+  add(intake: KnownOutcomes): void {
     if (this.#closing.signal.aborted || this.#unsupported) return;
     const records = intake.freshCount;
     const writer = new WireWriter(records * 40);

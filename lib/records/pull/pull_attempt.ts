@@ -13,6 +13,7 @@ import { Code, ConveyorError, hasCode, quote } from "../../base/errors.ts";
 import { callTimeoutMs, streamWorkedMs } from "../../net/limits.ts";
 import { isProxyReset } from "../../net/reopening.ts";
 import { type InboundBatch, Outcome } from "../flow/acks/inbound_batch.ts";
+import type { KnownOutcomes } from "../flow/acks/record_acks.ts";
 import {
   isLasting,
   Rejection,
@@ -39,6 +40,16 @@ export interface PullSignals {
   readonly closing: AbortSignal;
 }
 
+/** Takes the batches of an attempt. Only a source that renumbers needs `giveUp`. */
+export type PullSession =
+  & Pick<SourceSession, "accept" | "close" | "inFlight" | "mayRead">
+  & Partial<Pick<SourceSession, "giveUp">>;
+
+/** Gets the results of a session in another process. */
+export type PullListener = Pick<PullAttempt, "acked" | "failed">;
+
+type AckedBatch = KnownOutcomes & Pick<InboundBatch, "recordAt">;
+
 /** One attempt at a pull. */
 export class PullAttempt implements Attempt, SourceListener {
   settled = 0;
@@ -47,7 +58,7 @@ export class PullAttempt implements Attempt, SourceListener {
   readonly #target: PullTarget;
   readonly #ports: PullPorts;
   readonly #signals: PullSignals;
-  readonly #session: SourceSession;
+  readonly #session: PullSession;
   readonly #acks: PullAcks;
   /** Aborts with the error that ends this attempt. */
   readonly #failing = new AbortController();
@@ -69,13 +80,14 @@ export class PullAttempt implements Attempt, SourceListener {
       changed: (failure) => this.#acksChanged(failure),
     });
     const { sourceId } = target;
-    this.#session = ports.intake.openSource(this, {
-      pulled: {
-        sourceId,
-        batchRecords: this.#batchRecords,
-        fence: target.tenure?.fence,
-      },
-    });
+    this.#session = target.openSession?.(this) ??
+      ports.intake.openSource(this, {
+        pulled: {
+          sourceId,
+          batchRecords: this.#batchRecords,
+          fence: target.tenure?.fence,
+        },
+      });
   }
 
   async run(): Promise<void> {
@@ -109,7 +121,7 @@ export class PullAttempt implements Attempt, SourceListener {
     this.#acks.close();
   }
 
-  acked(intake: InboundBatch): void {
+  acked(intake: AckedBatch): void {
     const { fresh, freshCount, outcomes } = intake;
     for (let n = 0; n < freshCount; n++) {
       const outcome = outcomes[fresh[n]!];
@@ -117,6 +129,11 @@ export class PullAttempt implements Attempt, SourceListener {
       else if (outcome === Outcome.Rejected) this.#rejected(intake, fresh[n]!);
     }
     this.#acks.add(intake);
+    this.#wake();
+  }
+
+  failed(error: unknown): void {
+    this.#failing.abort(error);
     this.#wake();
   }
 
@@ -147,7 +164,7 @@ export class PullAttempt implements Attempt, SourceListener {
     ).then(() => true, (error) => hasCode(error, Code.Unimplemented));
   }
 
-  #rejected(batch: InboundBatch, place: number): void {
+  #rejected(batch: AckedBatch, place: number): void {
     const target = this.#target;
     const reason = batch.reasons[place]!;
     if (!isLasting(reason)) this.#failing.abort(rejected(target, reason));
@@ -259,13 +276,13 @@ export class PullAttempt implements Attempt, SourceListener {
 export function freshPosition(
   { sourceId, partition = 0, consumerId }: PullTarget,
   intake: PullPorts["intake"],
-  session: SourceSession,
+  session: PullSession,
   next: bigint,
 ): bigint {
   // After a restore, this router knows numbers above the offset and above the checkpoint.
   const { lastNumber = -1n } = intake.numbers(sourceId, partition, consumerId);
   // Rejected numbers never come again, so they must not hold the offset back.
-  session.giveUp({ sourceId, partition, first: 0n, last: 2n ** 64n - 1n });
+  session.giveUp?.({ sourceId, partition, first: 0n, last: 2n ** 64n - 1n });
   return lastNumber < next ? next : lastNumber + 1n;
 }
 

@@ -20,7 +20,11 @@ import { type Random, systemRandom } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
 import { LocalAttempt, type LocalPull } from "./local_attempt.ts";
-import { PullAttempt } from "./pull_attempt.ts";
+import {
+  PullAttempt,
+  type PullListener,
+  type PullSession,
+} from "./pull_attempt.ts";
 import type { PullProgress } from "./pull_progress.ts";
 import { followWatermarks } from "./pull_watermarks.ts";
 
@@ -46,6 +50,8 @@ export interface PullTarget {
   readonly local?: LocalPull;
   /** Defined for a source with an address. It takes the place of the router's channels. */
   readonly channels?: PullChannels;
+  /** Defined if the records go to the flow of another process. */
+  readonly openSession?: (listener: PullListener) => PullSession;
   /** Defined if another router can take the share over. The pull reads nothing until it is `ready`. */
   readonly tenure?:
     | { readonly fence: Fence; readonly ready: Promise<void> }

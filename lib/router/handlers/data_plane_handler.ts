@@ -77,9 +77,20 @@ export interface ClusterProducers {
   ): Promise<ReadonlySet<number>>;
 }
 
+type PushHandler = (
+  requests: AsyncIterable<Uint8Array>,
+  call: CallContext,
+) => AsyncIterable<Uint8Array>;
+
 /** Functions that only a sidecar has. */
 export interface PodParts {
   readonly refusals: RefusalPort;
+  /** Gives a push stream to `own`, or to a router. */
+  push?(
+    requests: AsyncIterable<Uint8Array>,
+    call: CallContext,
+    own: PushHandler,
+  ): AsyncIterable<Uint8Array>;
   /** Replays the dead letter of a router. */
   replay(
     handover: Handover,
@@ -190,7 +201,15 @@ export class DataPlaneHandler implements Required<Handlers<DataPlaneMethods>> {
     this.#parts = parts;
   }
 
-  async *pushRecords(
+  pushRecords(
+    requests: AsyncIterable<Uint8Array>,
+    call: CallContext,
+  ): AsyncIterable<Uint8Array> {
+    const own: PushHandler = (...stream) => this.#push(...stream);
+    return this.#parts.pod?.push?.(requests, call, own) ?? own(requests, call);
+  }
+
+  async *#push(
     requests: AsyncIterable<Uint8Array>,
     call: CallContext,
   ): AsyncGenerator<Uint8Array, void, void> {
@@ -285,7 +304,9 @@ export class DataPlaneHandler implements Required<Handlers<DataPlaneMethods>> {
 }
 
 /** Reads the first message of a stream. Any other message is InvalidArgument. */
-function initIn(message: Uint8Array): PushRecordsRequest & { init: PushInit } {
+export function initIn(
+  message: Uint8Array,
+): PushRecordsRequest & { init: PushInit } {
   const request = readable(() => pushRequest.decode(message));
   if (request.init === undefined) {
     throw invalidArgument(

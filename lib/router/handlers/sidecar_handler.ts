@@ -32,6 +32,7 @@ import type { PendingCommands } from "../../metadata/state/assignments.ts";
 import { checkedSidecar } from "../../metadata/state/sidecar_rules.ts";
 import type { StateEvent } from "../../metadata/state/types.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
+import { configForPods } from "../../plan/pod_share.ts";
 import { configOf } from "../../plan/stored_plan.ts";
 import { isReplaced } from "./is_replaced.ts";
 import { leaseTtlOf } from "./lease_ttl.ts";
@@ -340,7 +341,7 @@ export class SidecarCoordinatorImpl {
     const pipeline = pipelines.get(assignment.pipelineId ?? "");
     return pipeline === undefined
       ? assignment
-      : { ...assignment, config: configOf(pipeline) };
+      : { ...assignment, config: configForPods(configOf(pipeline)) };
   }
 
   /** Stores the assignments sent to a sidecar, unless it has left meanwhile. */

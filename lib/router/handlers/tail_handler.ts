@@ -1,4 +1,4 @@
-/** RecordTail: merges the samples of a stage from this router and from all others. */
+/** RecordTail: merges the samples of a stage from this router and from all other routers and sidecars. */
 import type { TailRequest } from "../../../proto/messages/tail.ts";
 import { rawMethod, type Service } from "../../../proto/service.ts";
 import { recordTailService } from "../../../proto/services.ts";
@@ -54,7 +54,7 @@ export class TailHandler {
     { signal }: CallContext,
   ): AsyncGenerator<Uint8Array> {
     if (!request.thisRouterOnly) await this.#requireStage(request, signal);
-    const tap = this.#open(request);
+    const tap = openTap(this.#taps, request);
     const merged = new MergedBatches();
     const channels = new ChannelPool(this.#dial);
     const ended = new AbortController();
@@ -67,8 +67,10 @@ export class TailHandler {
     };
     try {
       await inTime(tailRetryMs, this.#followOthers(open));
-      void merged.add(this.#own(tap, open));
-      yield tail.response.encode({ nodeId: BigInt(this.#place.nodeId) });
+      const origin = { nodeId: BigInt(this.#place.nodeId) };
+      const follow = () => void this.#followOthers(open);
+      void merged.add(samples(tap, origin, open.signal, follow));
+      yield tail.response.encode(origin);
       yield* merged;
     } finally {
       this.#taps.delete(tap);
@@ -95,66 +97,47 @@ export class TailHandler {
     );
   }
 
-  #open(
-    { pipelineId, stageId, recordsPerSecond: rate }: TailRequest,
-  ): StageTap {
-    if (rate > tailRecordsPerSecondMax) {
-      throw invalidArgument(
-        "records_per_second",
-        `must be at most ${tailRecordsPerSecondMax}`,
-        rate,
-      );
+  /** The other routers, and the sidecars that have the pipeline, by URL. */
+  #others({ pipelineId }: TailRequest): ReadonlyMap<string, Origin> {
+    const { assignments, sidecars } = this.#place.replicated.state;
+    const others = new Map<string, Origin>();
+    for (const [nodeId, url] of otherRouters(this.#place)) {
+      others.set(url, { nodeId: BigInt(nodeId) });
     }
-    if (this.#taps.size >= tailsMax) {
-      throw new ConveyorError(
-        Code.ResourceExhausted,
-        `Cannot tail: the router has ${tailsMax} tails already; end one of them`,
-      );
+    for (const { sidecarId } of assignments.ofPipeline(pipelineId)) {
+      const url = sidecars.get(sidecarId)?.endpoint;
+      if (url) others.set(url, { sidecarId });
     }
-    const tap = new StageTap(pipelineId, stageId, rate || tailRecordsPerSecond);
-    this.#taps.add(tap);
-    return tap;
+    return others;
   }
 
-  async *#own(tap: StageTap, open: OpenTail): AsyncGenerator<Uint8Array> {
-    const nodeId = BigInt(this.#place.nodeId);
-    while (!open.signal.aborted) {
-      void this.#followOthers(open);
-      const { records, skipped } = tap.take(tailSendMs / 1000);
-      if (records.length > 0 || skipped > 0n) {
-        yield tail.response.encode({ nodeId, records, skipped });
-      }
-      await pause(tailSendMs, open.signal);
-    }
-  }
-
-  /** Adds the routers that are not followed yet. Resolves when each has answered or failed. */
+  /** Adds the processes that are not followed yet. Resolves when each has answered or failed. */
   async #followOthers(open: OpenTail): Promise<void> {
     if (open.request.thisRouterOnly) return;
-    const added = [...otherRouters(this.#place)].filter(([, url]) =>
+    const added = [...this.#others(open.request)].filter(([url]) =>
       !open.followed.has(url)
     );
     await Promise.all(
-      added.map(([nodeId, url]) =>
+      added.map(([url, origin]) =>
         new Promise<void>((onAnswer) => {
           open.followed.add(url);
-          void open.merged.add(this.#other(nodeId, url, open, onAnswer))
+          void open.merged.add(this.#other(origin, url, open, onAnswer))
             .then(() => open.followed.delete(url));
         })
       ),
     );
   }
 
-  /** Follows a router while it is a live member. Each outage is reported once. */
+  /** Follows a process while it can have records. Each outage is reported once. */
   async *#other(
-    nodeId: number,
+    origin: Origin,
     url: string,
     { request, channels, signal }: OpenTail,
     onAnswer: () => void,
   ): AsyncGenerator<Uint8Array> {
     const bytes = tail.request.encode({ ...request, thisRouterOnly: true });
     let isReported = false;
-    while (!signal.aborted && otherRouters(this.#place).get(nodeId) === url) {
+    while (!signal.aborted && this.#others(request).has(url)) {
       try {
         for await (
           const answer of reopened(
@@ -173,7 +156,7 @@ export class TailHandler {
           ? "its version has no tail"
           : message;
         if (!isReported) {
-          yield tail.response.encode({ nodeId: BigInt(nodeId), error });
+          yield tail.response.encode({ ...origin, error });
         }
         isReported = true;
       }
@@ -182,12 +165,68 @@ export class TailHandler {
   }
 }
 
+/** The samples of a sidecar's own flow, for the router that merges them. */
+export async function* tailOfSidecar(
+  sidecarId: string,
+  taps: Set<StageTap>,
+  request: TailRequest,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const tap = openTap(taps, request);
+  try {
+    yield tail.response.encode({ sidecarId });
+    yield* samples(tap, { sidecarId }, signal);
+  } finally {
+    taps.delete(tap);
+  }
+}
+
+function openTap(
+  taps: Set<StageTap>,
+  { pipelineId, stageId, recordsPerSecond: rate }: TailRequest,
+): StageTap {
+  if (rate > tailRecordsPerSecondMax) {
+    throw invalidArgument(
+      "records_per_second",
+      `must be at most ${tailRecordsPerSecondMax}`,
+      rate,
+    );
+  }
+  if (taps.size >= tailsMax) {
+    throw new ConveyorError(
+      Code.ResourceExhausted,
+      `Cannot tail: the router has ${tailsMax} tails already; end one of them`,
+    );
+  }
+  const tap = new StageTap(pipelineId, stageId, rate || tailRecordsPerSecond);
+  taps.add(tap);
+  return tap;
+}
+
+async function* samples(
+  tap: StageTap,
+  origin: Origin,
+  signal: AbortSignal,
+  beforeEach?: () => void,
+): AsyncGenerator<Uint8Array> {
+  while (!signal.aborted) {
+    beforeEach?.();
+    const { records, skipped } = tap.take(tailSendMs / 1000);
+    if (records.length > 0 || skipped > 0n) {
+      yield tail.response.encode({ ...origin, records, skipped });
+    }
+    await pause(tailSendMs, signal);
+  }
+}
+
+type Origin = { readonly nodeId: bigint } | { readonly sidecarId: string };
+
 /** The state of one call. */
 interface OpenTail {
   readonly request: TailRequest;
   readonly merged: MergedBatches;
   readonly channels: ChannelPool;
-  /** URLs of the other routers in `merged`. */
+  /** URLs of the other processes in `merged`. */
   readonly followed: Set<string>;
   readonly signal: AbortSignal;
 }

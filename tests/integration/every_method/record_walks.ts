@@ -175,6 +175,13 @@ export const recordWalks: readonly Walk[] = [
       const claim = { sourceId: name, partitions: [0], sidecarId: "x" };
       await here.answers(plane.getHeldPartitions, claim, { partitions: [] });
       await here.refuses(Code.InvalidArgument, plane.getHeldPartitions, {});
+      const sources = [{ sourceId: "nobody" }];
+      await here.answers(plane.getSourceNeeds, { sources }, {
+        needs: [{ needsRouter: false }],
+      });
+      await here.refuses(Code.InvalidArgument, plane.getSourceNeeds, {
+        sources: [{}],
+      });
       await here.answers(plane.getActivity, {}, { pipelines: { [name]: {} } });
       const { traceRecord } = traceService.methods;
       await here.answers(traceRecord, { sourceId: "nobody" }, { places: [] });

@@ -9,12 +9,15 @@ import { rejection } from "../../fixtures/assertions/rejection.ts";
 Deno.test("sourceOffsets() returns the positions of a source from the cluster, and skips refused records", async () => {
   const positions = new Map([[0, 7n], [3, 2n ** 64n - 1n]]);
   const steps: string[] = [];
-  const checkpoints = {
-    resumePositions: (sourceId: string) => {
+  const routers = new Loopback().add(checkpointService, {
+    getSourceOffset: ({ sourceId, partition }) => {
       steps.push(`asked for ${sourceId}`);
-      return Promise.resolve(positions);
+      const wanted = [...positions].filter(([each]) =>
+        each === (partition ?? each)
+      );
+      return { offsets: Object.fromEntries(wanted) };
     },
-  };
+  });
   const flow = {
     resumesAt: () => {},
     skipRefused: (...asked: unknown[]) => steps.push(`skipped ${asked}`),
@@ -25,11 +28,13 @@ Deno.test("sourceOffsets() returns the positions of a source from the cluster, a
   };
   const transport = new Loopback().add(
     checkpointService,
-    sourceOffsets(
-      checkpoints,
-      { skipRefused: (...asked) => steps.push(`forgot ${asked}`) },
+    sourceOffsets({
+      routers,
+      pass: { unary: () => Promise.reject(new Error("passed on")) },
+      places: { find: () => Promise.resolve("pod") },
+      offsets: { skipRefused: (...asked) => steps.push(`forgot ${asked}`) },
       flow,
-    ),
+    }),
   );
   await using client = new CheckpointClient(transport);
   assertEquals(await client.resumePositions("orders"), positions);

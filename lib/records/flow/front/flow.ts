@@ -139,6 +139,11 @@ export class Flow implements AsyncDisposable {
     return { records, bytes: bytes + waitingBytes, partitions };
   }
 
+  /** Records in flight of the source with this progress name. */
+  inFlightOf(name: string): number {
+    return this.#sources.find(name)?.account.records ?? 0;
+  }
+
   /** Opens a stream of a source. Throws Unavailable while the flow drains. */
   openSource(
     listener: SourceListener,
@@ -311,6 +316,21 @@ export class Flow implements AsyncDisposable {
       if (wasHeld && !stage.isHeld) stage.wake();
     }
     this.#flushAcks();
+  }
+
+  /** No stage of any version begins a new batch. */
+  holdAll(): void {
+    for (const stage of this.#pipelines.stages) stage.isHeld = true;
+  }
+
+  /** True while a stage that works has a call in flight. */
+  get hasCalls(): boolean {
+    return this.#pipelines.stages.some(({ busy, trouble }) => busy && !trouble);
+  }
+
+  /** Like `commitOffsets`, for all sources. */
+  async commitAll(): Promise<void> {
+    await this.#committer.commitAll();
   }
 
   /** True if no call is in flight, and only held stages have records. */

@@ -62,6 +62,11 @@ export class Pipelines {
       .map(([id]) => id);
   }
 
+  /** The stages of all versions of all pipelines. */
+  get stages(): PipelineRun["stages"] {
+    return [...this.#all()].flatMap(({ stages }) => stages);
+  }
+
   /** The version that accepts records. */
   get(pipelineId: string): PipelineRun | undefined {
     return this.#versions.get(pipelineId)?.active;

@@ -1,0 +1,81 @@
+/**
+ * The producers that push to a sidecar, and their part in its stop. The application of a pod can get SIGTERM together
+ * with its sidecar, and push its last records after that. It may open a stream for each push, so the end of a stream
+ * means nothing. A producer has gone when its connection has closed.
+ */
+import { systemClock } from "../base/clock.ts";
+import { log } from "../base/log.ts";
+import { pause } from "../base/pause.ts";
+import type { CallContext } from "../net/rpc/handler.ts";
+import { stopping } from "../records/flow/failure.ts";
+import { producerQuietMs, producersKeptMax, restLookMs } from "./limits.ts";
+import { ProducerStream } from "./producer_stream.ts";
+import type { SourcePlaces } from "./source_places.ts";
+
+export class PodProducers {
+  readonly #places: SourcePlaces;
+  readonly #streams: Set<ProducerStream> = new Set();
+  /** The connections that have pushed, by peer, the latest last. */
+  readonly #connections: Map<string, CallContext["isConnected"]> = new Map();
+  #openedMs = -Infinity;
+  #isOver = false;
+
+  constructor(places: SourcePlaces) {
+    this.#places = places;
+  }
+
+  /** True once a producer has opened a stream. */
+  get hasAny(): boolean {
+    return this.#connections.size > 0;
+  }
+
+  /** Throws Unavailable after `leave`. */
+  open(requests: AsyncIterable<Uint8Array>, call: CallContext): ProducerStream {
+    if (this.#isOver) throw stopping("open source");
+    this.#connections.delete(call.peer);
+    this.#connections.set(call.peer, call.isConnected);
+    const [oldest] = this.#connections.keys();
+    if (this.#connections.size > producersKeptMax) {
+      this.#connections.delete(oldest!);
+    }
+    this.#openedMs = systemClock.monotonicMs();
+    const stream = new ProducerStream(requests, call, this.#places);
+    this.#streams.add(stream);
+    return stream;
+  }
+
+  close(stream: ProducerStream): void {
+    stream.close();
+    this.#streams.delete(stream);
+  }
+
+  /** Waits at most `waitMs` until the producers have gone. If none is connected now, one may still come. */
+  async lastRecords(waitMs: number): Promise<void> {
+    log.info("Waiting for the last records of the pod's producers", { waitMs });
+    const startMs = systemClock.monotonicMs();
+    let lookedMs = startMs, seenMs = Infinity;
+    while (lookedMs < Math.min(startMs + waitMs, seenMs + producerQuietMs)) {
+      const wasConnected = this.#isAnyConnected;
+      await pause(restLookMs);
+      const nowMs = systemClock.monotonicMs();
+      if (wasConnected || this.#openedMs >= lookedMs) seenMs = nowMs;
+      lookedMs = nowMs;
+    }
+  }
+
+  /** Takes no more records. Each stream ends after its last ack. */
+  leave(): void {
+    this.#isOver = true;
+    for (const stream of this.#streams) stream.leave();
+  }
+
+  /** True while a stream to a router is open. */
+  get isPassing(): boolean {
+    return this.#streams.values().some(({ place }) => place === "router");
+  }
+
+  get #isAnyConnected(): boolean {
+    return this.#streams.size > 0 ||
+      this.#connections.values().some((isConnected) => isConnected?.());
+  }
+}

@@ -1,0 +1,142 @@
+/** Builds the parts by which the records of a pod's sources enter a flow, here or at a router, and stops them. */
+import { RouterChannel } from "../../clients/router_channel.ts";
+import { systemClock } from "../base/clock.ts";
+import { log } from "../base/log.ts";
+import { inTime, pause } from "../base/pause.ts";
+import { systemScheduler } from "../base/scheduler.ts";
+import { optionsFor } from "../net/options_for.ts";
+import type { ServiceHost } from "../net/rpc/handler.ts";
+import { resolveFlowOptions } from "../records/flow/flow_options.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
+import type { AssignedPipelines } from "./assigned_pipelines.ts";
+import { restLookMs } from "./limits.ts";
+import { PodProducers } from "./pod_producers.ts";
+import { PodPulls, type PodPullsParts, pushes } from "./pod_pulls.ts";
+import { PodPushes } from "./pod_pushes.ts";
+import { RouterPass } from "./router_pass.ts";
+import { addRouterServices } from "./router_services.ts";
+import type { SidecarOffsets } from "./sidecar_offsets.ts";
+import type { ResolvedSidecarOptions } from "./sidecar_options.ts";
+import { SourcePlaces } from "./source_places.ts";
+
+export interface PodSourcesParts
+  extends Pick<PodPullsParts, "services" | "channels" | "progress"> {
+  readonly options: ResolvedSidecarOptions;
+  readonly cluster: RouterChannel;
+  readonly flow: Flow;
+  readonly assigned: AssignedPipelines;
+  readonly offsets: SidecarOffsets;
+}
+
+export class PodSources {
+  readonly pulls: PodPulls;
+  readonly pushes: PodPushes;
+  readonly #parts: PodSourcesParts;
+  /** A connection of its own, so that no heartbeat waits behind records. */
+  readonly #routers: RouterChannel;
+  readonly #pass: RouterPass;
+  readonly #places: SourcePlaces;
+  readonly #producers: PodProducers;
+
+  constructor(parts: PodSourcesParts) {
+    const { options, flow, assigned } = this.#parts = parts;
+    const { sidecarId, routers, connect, guard } = options;
+    const windowRecords = resolveFlowOptions(options.flow).creditWindowRecords;
+    this.#routers = RouterChannel.open(
+      routers,
+      optionsFor(routers[0]!, { ...connect, ...guard.dial }),
+    );
+    this.#pass = new RouterPass(this.#routers, guard.access);
+    const places = this.#places = new SourcePlaces({
+      ...parts,
+      onChange: () => this.pulls.look(),
+    });
+    this.#producers = new PodProducers(places);
+    this.pushes = new PodPushes({
+      ...parts,
+      places,
+      producers: this.#producers,
+      pass: this.#pass,
+      windowRecords,
+    });
+    this.pulls = new PodPulls({
+      ...parts,
+      sidecarId,
+      wanted: () => assigned.sourceNames,
+      placeOf: (sourceId) => places.settled(sourceId),
+      intake: flow,
+      routers: this.#routers,
+      scheduler: systemScheduler,
+      inFlightMax: windowRecords,
+    });
+  }
+
+  addTo(server: ServiceHost): void {
+    addRouterServices(server, {
+      ...this.#parts,
+      sidecarId: this.#parts.options.sidecarId,
+      routers: this.#routers,
+      pass: this.#pass,
+      places: this.#places,
+      pushes: this.pushes,
+    });
+  }
+
+  /** Assignments or services may have changed. */
+  look(): void {
+    this.#places.look(this.pulls.wanted.map((each) => each.serviceName));
+    this.pulls.look();
+  }
+
+  /** Stops pulling, and goes on taking pushed records for the time that the options allow. */
+  async lastRecords(): Promise<void> {
+    const { options: { producerWaitMs }, services } = this.#parts;
+    void this.pulls.leave();
+    const mayCome = this.#producers.hasAny || services().some(pushes);
+    if (!mayCome || producerWaitMs === 0) return;
+    await this.#producers.lastRecords(producerWaitMs);
+  }
+
+  /** Takes no more records. Waits for the records at routers, which may still need the services of this pod. */
+  async leave(timeoutMs: number): Promise<void> {
+    this.#places.freeze();
+    this.#producers.leave();
+    void this.pulls.leave();
+    await during(() => this.#isPassing, timeoutMs);
+  }
+
+  /** Waits for all records. If the time is too short, the open calls still end, so that their records are not repeated. */
+  async drain(timeoutMs: number): Promise<void> {
+    const { flow, assigned, options } = this.#parts;
+    const [drained] = await Promise.all([
+      inTime(timeoutMs, Promise.all([flow.drain(), this.pulls.leave()])),
+      during(() => this.#isPassing, timeoutMs),
+    ]);
+    if (!drained || this.#isPassing) {
+      log.warn("Drain timeout reached: stopping with unsettled records");
+      // Revoked pipelines would give their open calls up.
+      assigned.close();
+      flow.holdAll();
+      await during(() => flow.hasCalls, options.drainTimeoutMs / 2);
+      await inTime(options.drainTimeoutMs / 4, flow.commitAll());
+    }
+    await this.pulls.close();
+  }
+
+  close(): Promise<void> {
+    return this.#routers.close();
+  }
+
+  get #isPassing(): boolean {
+    return this.#producers.isPassing || this.pulls.isPassing;
+  }
+}
+
+async function during(holds: () => boolean, timeoutMs: number): Promise<void> {
+  const endMs = systemClock.monotonicMs() + timeoutMs;
+  while (holds()) {
+    const leftMs = endMs - systemClock.monotonicMs();
+    if (leftMs <= 0) return;
+    await pause(Math.min(restLookMs, leftMs));
+  }
+}

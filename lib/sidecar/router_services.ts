@@ -1,0 +1,75 @@
+/** The services of a router, as a sidecar serves them to producers and commands. Most calls only pass through. */
+import type { Service } from "../../proto/service.ts";
+import {
+  adminService,
+  backupService,
+  checkpointService,
+  clusterService,
+  historyService,
+  lettersService,
+  registryService,
+  sourceAdminService,
+  traceService,
+} from "../../proto/services.ts";
+import { messageOf } from "../base/errors.ts";
+import { onlyItem } from "../net/only_item.ts";
+import type { ServiceHost } from "../net/rpc/handler.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
+import { pullService } from "../records/pull/pull_handler.ts";
+import { TraceHandler } from "../records/traces/trace_handler.ts";
+import { pushServices } from "../router/handlers/source_handler.ts";
+import { tailOfSidecar, tailService } from "../router/handlers/tail_handler.ts";
+import type { PodPushes } from "./pod_pushes.ts";
+import type { RouterPass } from "./router_pass.ts";
+import { sourceOffsets, type SourceOffsetsParts } from "./source_offsets.ts";
+
+export interface RouterServicesParts extends SourceOffsetsParts {
+  readonly sidecarId: string;
+  readonly flow: Flow;
+  readonly pass: RouterPass;
+  readonly pushes: PodPushes;
+}
+
+const passed: readonly Service<Record<never, never>>[] = [
+  adminService,
+  backupService,
+  clusterService,
+  historyService,
+  lettersService,
+  pullService,
+  registryService,
+  sourceAdminService,
+];
+
+/** For reflection only. Clients know a sidecar by its having no health for SourceRouter. */
+export const routerServiceNames: ReadonlySet<string> = new Set(
+  [...passed, ...pushServices, tailService].map(({ name }) => name),
+);
+
+export function addRouterServices(
+  server: ServiceHost,
+  parts: RouterServicesParts,
+): void {
+  const { sidecarId, flow, pushes, pass } = parts;
+  for (const service of passed) server.add(...pass.serve(service));
+  for (const service of pushServices) server.add(service, pushes);
+  server.add(...pass.serve(checkpointService, sourceOffsets(parts)));
+  const traces = new TraceHandler(`sidecar ${sidecarId}`, flow);
+  server.add(traceService, {
+    traceRecord: (name, call) =>
+      name.local
+        ? traces.traceRecord(name, call)
+        : pass.unary(traceService.methods.traceRecord, name, call).catch(
+          async (error) => ({
+            ...await traces.traceRecord(name, call),
+            unanswered: { routers: messageOf(error) },
+          }),
+        ),
+  });
+  server.add(tailService, {
+    tail: (request, call) =>
+      request.thisRouterOnly
+        ? tailOfSidecar(sidecarId, flow.taps, request, call.signal)
+        : pass.stream(tailService.methods.tail, onlyItem(request), call),
+  });
+}

@@ -1,0 +1,211 @@
+/**
+ * Decides where the records of each source go: into the flow of this sidecar if all its pipelines lie wholly in pods,
+ * and otherwise to a router. A router says what a source needs. While none answers, the last decision holds.
+ *
+ * A source that moves to a router first finishes its records here, so that none is overtaken or repeated. Records that
+ * are stuck here return to their producer.
+ */
+import type { SourceNeeds } from "../../proto/messages/sidecar.ts";
+import { sidecarDataService } from "../../proto/services.ts";
+import { Code, hasCode } from "../base/errors.ts";
+import { log } from "../base/log.ts";
+import { pause } from "../base/pause.ts";
+import type { Transport } from "../net/transport.ts";
+import { progressName } from "../records/flow/admission/progress_name.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
+import type { AssignedPipelines } from "./assigned_pipelines.ts";
+import {
+  clusterAskTimeoutMs,
+  restLookMs,
+  sidecarSourcesKeptMax,
+} from "./limits.ts";
+
+export interface SourcePlacesParts {
+  readonly cluster: Pick<Transport, "unary">;
+  readonly assigned: Pick<AssignedPipelines, "pipelinesOf" | "hasRouterWork">;
+  readonly flow: Pick<
+    Flow,
+    "commitOffsets" | "giveUpPipeline" | "inFlightOf" | "troubledIds"
+  >;
+  /** Called when `settled` may have another result. */
+  readonly onChange: () => void;
+}
+
+/** A stream that pushes records of a source. */
+export interface PlaceUser {
+  /** The source has moved: read nothing more, and end after the last ack. */
+  leave(): void;
+  /** End now, without the missing acks. */
+  abandon(): void;
+}
+
+export type Place = "pod" | "router";
+
+interface Source {
+  readonly sourceId: string;
+  /** Empty for all pipelines. */
+  readonly pipelineId: string;
+  readonly users: Set<PlaceUser>;
+  place: Place;
+  /** The number of the latest question that has ended; 0 before the first. */
+  asked: number;
+  /** Defined while the records in this flow finish. */
+  moving?: Promise<void> | undefined;
+}
+
+export class SourcePlaces {
+  readonly #parts: SourcePlacesParts;
+  /** By the name of their progress, the last used one last. */
+  readonly #sources: Map<string, Source> = new Map();
+  readonly #frozen = new AbortController();
+  #questions = 0;
+  /** The result of the last question. An older router does not know it, and cannot call the services of pods. */
+  #routers: "there" | "away" | "older" = "there";
+
+  constructor(parts: SourcePlacesParts) {
+    this.#parts = parts;
+  }
+
+  /** The place for new records. Until `release`, `user` learns if the source moves. */
+  async find(
+    sourceId: string,
+    pipelineId: string,
+    user?: PlaceUser,
+  ): Promise<Place> {
+    const source = this.#source(sourceId, pipelineId);
+    const waits = this.#routers !== "away";
+    const asking = this.#ask([source]);
+    if (waits) await asking;
+    this.#decide(source);
+    while (source.moving) await source.moving;
+    if (user) source.users.add(user);
+    return source.place;
+  }
+
+  release(sourceId: string, pipelineId: string, user: PlaceUser): void {
+    this.#sources.get(progressName(sourceId, pipelineId))?.users.delete(user);
+  }
+
+  /** The place of a pulled source. Undefined before the first question, and while the source moves. */
+  settled(sourceId: string): Place | undefined {
+    const source = this.#sources.get(sourceId);
+    return source?.asked && !source.moving ? source.place : undefined;
+  }
+
+  /** A router has answered a heartbeat. Decides again for the `pulled` sources, and for all that have records or streams. */
+  look(pulled: readonly string[]): void {
+    if (this.#routers === "away") this.#routers = "there";
+    const used = new Set(pulled.map((sourceId) => this.#source(sourceId, "")));
+    for (const [name, source] of this.#sources) {
+      const records = this.#parts.flow.inFlightOf(name);
+      if (source.users.size > 0 || records > 0) used.add(source);
+    }
+    // This does not wait for the answer: no record may enter a new version that cannot run here.
+    for (const source of used) if (source.asked) this.#decide(source);
+    if (used.size > 0) void this.#ask([...used]);
+  }
+
+  /** No source moves from now on. A sidecar that drains loses its assignments, and still finishes its records. */
+  freeze(): void {
+    this.#frozen.abort();
+  }
+
+  #source(sourceId: string, pipelineId: string): Source {
+    const name = progressName(sourceId, pipelineId);
+    const source = this.#sources.get(name) ??
+      { sourceId, pipelineId, users: new Set(), place: "pod", asked: 0 };
+    this.#sources.delete(name);
+    if (this.#sources.size >= sidecarSourcesKeptMax) {
+      const idle = this.#sources.entries().find(([, { users }]) => !users.size);
+      if (idle) this.#sources.delete(idle[0]);
+    }
+    this.#sources.set(name, source);
+    return source;
+  }
+
+  async #ask(sources: readonly Source[]): Promise<void> {
+    const question = ++this.#questions;
+    const needs = await this.#needsOf(sources);
+    for (const [at, source] of sources.entries()) {
+      if (source.asked > question) continue;
+      source.asked = question;
+      this.#decide(source, needs[at]);
+    }
+    this.#parts.onChange();
+  }
+
+  /** Empty if no router can say. */
+  async #needsOf(asked: readonly Source[]): Promise<readonly SourceNeeds[]> {
+    const sources = asked.map(({ sourceId, pipelineId }) => ({
+      sourceId,
+      pipelineId,
+    }));
+    try {
+      const { message } = await this.#parts.cluster.unary(
+        sidecarDataService.methods.getSourceNeeds,
+        { sources },
+        {
+          signal: this.#frozen.signal,
+          timeoutMs: clusterAskTimeoutMs,
+          retry: { maxAttempts: 2 },
+        },
+      );
+      this.#routers = "there";
+      return message.needs;
+    } catch (error) {
+      // With roles, an older router keeps unknown methods for operators.
+      const isOlder = hasCode(error, Code.Unimplemented, Code.PermissionDenied);
+      if (this.#routers !== "older") this.#routers = isOlder ? "older" : "away";
+      return [];
+    }
+  }
+
+  #decide(source: Source, needs?: SourceNeeds): void {
+    const place = this.#placeOf(source, needs);
+    if (place === source.place || this.#frozen.signal.aborted) return;
+    source.place = place;
+    log.info(
+      place === "router"
+        ? "Passing a source to a router: its pipelines do not lie wholly in pods"
+        : "Taking a source back: its pipelines lie wholly in pods",
+      { source: source.sourceId },
+    );
+    for (const user of source.users) user.leave();
+    if (place === "pod") return;
+    source.moving ??= this.#finishHere(source).finally(() => {
+      source.moving = undefined;
+      this.#parts.onChange();
+    });
+  }
+
+  #placeOf(source: Source, needs: SourceNeeds | undefined): Place {
+    if (this.#routers === "older") return source.place;
+    const here = this.#pipelinesOf(source);
+    const { assigned } = this.#parts;
+    if (here.some((id) => assigned.hasRouterWork(id))) return "router";
+    if (!needs?.pipelineIds.length) return source.place;
+    const hasAll = needs.pipelineIds.every((id) => here.includes(id));
+    return hasAll && !needs.needsRouter ? "pod" : "router";
+  }
+
+  #pipelinesOf({ sourceId, pipelineId }: Source): readonly string[] {
+    return this.#parts.assigned.pipelinesOf(sourceId)
+      .filter((id) => pipelineId === "" || id === pipelineId);
+  }
+
+  async #finishHere(source: Source): Promise<void> {
+    const { flow } = this.#parts, { signal } = this.#frozen;
+    const name = progressName(source.sourceId, source.pipelineId);
+    while (flow.inFlightOf(name) > 0) {
+      await pause(restLookMs, signal);
+      if (signal.aborted || source.place === "pod") return;
+      const stuck = this.#pipelinesOf(source)
+        .filter((id) => flow.troubledIds.includes(id));
+      if (stuck.length === 0 || flow.inFlightOf(name) === 0) continue;
+      // The streams end first, as a producer may take a rejection as final.
+      for (const user of source.users) user.abandon();
+      for (const id of stuck) flow.giveUpPipeline(id);
+    }
+    await flow.commitOffsets(name);
+  }
+}
