@@ -1,6 +1,7 @@
 /** What a pod can do of a pipeline, and what it may know of it. Connectors, functions and addresses stay on routers. */
 import {
   type ConnectorConfig,
+  LoadBalanceStrategy,
   type PipelineConfig,
   type Stage,
   StageType,
@@ -13,7 +14,9 @@ export function hasRouterWork(
 ): boolean {
   return buffer !== undefined || deadLetter?.connector !== undefined ||
     stages.some((stage) =>
-      stage.stageType !== StageType.Source && isOfRouter(stage)
+      stage.stageType !== StageType.Source &&
+      (isOfRouter(stage) ||
+        stage.serviceSelector?.loadBalance === LoadBalanceStrategy.Partition)
     );
 }
 

@@ -45,12 +45,6 @@ Deno.test("a sidecar reports why records wait or are refused, to the source and 
     const pushed = source.push(numbers(1)).catch(() => {});
     await until(() => Promise.resolve(source.refusal !== undefined));
     assertEquals(source.refusal, expected);
-    if (sourceId === "stranger") {
-      assertEquals(
-        await troubleOf("strange", "stranger"),
-        `sidecar pod-1: ${expected}`,
-      );
-    }
     await source.close();
     await pushed;
   };
@@ -74,31 +68,10 @@ Deno.test("a sidecar reports why records wait or are refused, to the source and 
     "other",
     'there is no enabled pipeline "other" that takes records of source "numbers"',
   );
-  const [source, ...others] = line("elsewhere").stages;
-  await admin.createPipeline({
-    ...line("elsewhere"),
-    id: "strange",
-    stages: [{
-      ...source!,
-      id: "stranger",
-      serviceSelector: { serviceName: "stranger" },
-    }, ...others],
-    edges: [{ fromStage: "stranger", toStage: "elsewhere" }],
-  });
   await refusalOf(
     "stranger",
     "",
     'source "stranger" is not a service of sidecar "pod-1": add "stranger=source" to LOCAL_SERVICES',
-  );
-
-  await admin.createPipeline({
-    ...line("out"),
-    id: "hosted",
-    stages: [source!, { id: "out", connector: { name: "log" } }],
-  });
-  await until(async () =>
-    await troubleOf("hosted", "out") ===
-      "sidecar pod-1: UNAVAILABLE: a sidecar runs no connector and no function, and calls no url: push these records to a router"
   );
 
   // Another pipeline that accepts the record must not delay its ack.

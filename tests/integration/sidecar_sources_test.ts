@@ -67,7 +67,8 @@ async function podOf(
 /** The line to "store" in calls of ten records. With `negates`, a function changes the sign of each number. */
 function lineOf(negates = false) {
   const { stages, ...rest } = negates ? line("negate", "store") : line("store");
-  const code = "export default (record) => ({ text: `-${record.text}` });";
+  const code =
+    "export default (record) => ({ ...record, text: `-${record.text}` });";
   return {
     ...rest,
     stages: stages.map((stage) =>
@@ -142,9 +143,10 @@ Deno.test("a pulled source follows its pipeline to a router and back, in order a
   const admin = await setup.admin();
   await admin.createPipeline(lineOf());
   const { address } = setup.own(
-    await serveSource(async function* ({ start, signal }) {
-      for (let next = Number(start.get(0) ?? 1n); !signal.aborted; next++) {
-        yield numbers(1, next)[0]!;
+    await serveSource(async function* ({ sourceId, positions, signal }) {
+      for (let next = Number(positions.get(0) ?? 1n); !signal.aborted; next++) {
+        const { id, payload } = numbers(1, next)[0]!;
+        yield { id: { ...id, sourceId }, payload };
         await pause(2, signal);
       }
     }, served),
@@ -161,7 +163,7 @@ Deno.test("commands work at a sidecar, and a tail shows the records of its flow"
   await (await setup.admin()).createPipeline(lineOf());
   const { url } = await podOf(setup);
   await using admin = await AdminClient.connect(url);
-  await rejection(admin.createPipeline(lineOf()), Code.AlreadyExists);
+  await rejection(admin.createPipeline(lineOf()), Code.FailedPrecondition);
   await using tails = await TailClient.connect(url);
   await using source = await protocols.SourceRouter(url);
   for await (

@@ -387,6 +387,24 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "sidecar lends its token to a caller",
+  job: "integration/sidecar_sources",
+  filter: "does not gain",
+  edits: [{
+    file: "lib/sidecar/router_pass.ts",
+    from: "vouches ? undefined : anonymous",
+    to: "undefined",
+  }],
+}, {
+  name: "sidecar stops in the middle of a call",
+  job: "integration/sidecar_sources",
+  filter: "under a backlog",
+  edits: [{
+    file: "lib/sidecar/pod_sources.ts",
+    from: "flow.holdAll();",
+    to: "",
+  }],
+}, {
   name: "once replaces a table although one source had no input",
   job: "connectors/replace/once",
   filter: "only by all of its input",

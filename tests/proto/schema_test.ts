@@ -115,8 +115,15 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.router.ReplayDeadLettersRequest",
     "conveyor.router.ReplayResult",
     "conveyor.router.ReplayStatus",
+    // The question whether a source lies wholly in pods.
+    "conveyor.sidecar.GetSourceNeedsRequest",
+    "conveyor.sidecar.GetSourceNeedsResponse",
+    "conveyor.sidecar.SidecarDataPlane",
+    "conveyor.sidecar.SourceNeeds",
     // The partitions that one of several nodes pulls.
     "conveyor.source.PullRequest",
+    // Samples of sidecars.
+    "conveyor.tail.TailResponse",
   ]);
 });
 
