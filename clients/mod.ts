@@ -113,14 +113,18 @@ export {
 export type {
   DeregisterSidecarRequest,
   DeregisterSidecarResponse,
+  DirectoryRequest,
   DrainCommand as SidecarDrainCommand,
   HeartbeatResponse as SidecarHeartbeatResponse,
   KnownAssignments,
   LocalService,
   LocalServiceHealth,
+  LocalServiceTraits,
   PipelineAssignment,
   PipelineAssignmentEvent,
   PipelineRevocation,
+  PodDirectory,
+  PodReplica,
   RegisterSidecarRequest,
   RegisterSidecarResponse,
   RemoteSidecar,
@@ -153,6 +157,7 @@ export type {
   ServiceHealth,
   ServiceLoad,
   ServiceMetadata,
+  ServicePod,
   WatchServicesRequest,
 } from "../proto/messages/registry.ts";
 export { HealthStatus, ServiceType } from "../proto/messages/common.ts";

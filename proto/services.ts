@@ -17,6 +17,7 @@ import type {
   SourceAdminMethods,
 } from "./messages/router.ts";
 import type {
+  PodServicesMethods,
   SidecarCoordinatorMethods,
   SidecarDataPlaneMethods,
 } from "./messages/sidecar.ts";
@@ -54,6 +55,9 @@ export const lettersService = serviceOf<DeadLettersMethods>(
 );
 export const lookupService = serviceOf<LookupServiceMethods>(
   "conveyor.lookup.LookupService",
+);
+export const podService = serviceOf<PodServicesMethods>(
+  "conveyor.sidecar.PodServices",
 );
 export const pushService = serviceOf<SourceRouterMethods>(
   "conveyor.source.SourceRouter",

@@ -25,7 +25,15 @@ import { accessOf, accessSettings } from "./access_settings.ts";
 import { tlsOf, tlsSettings } from "./tls_settings.ts";
 import type { Setting } from "./setting.ts";
 
-const service = /^([^=]+)=([a-z]+)(\+exactly_once)?(?:@(.+))?$/;
+const trait = /\+(?:exactly_once|(?:group:|version:|label:[^+@=]+=)[^+@]+)/;
+const service = new RegExp(
+  `^([^=]+)=([a-z]+)((?:${trait.source})*)(?:@(.+))?$`,
+);
+const label = /^([^=]+)=(.+)$/;
+const labelForm: TextForm = {
+  rule: 'must be "name=value"',
+  fits: (part) => label.test(part),
+};
 const serviceForm: TextForm = {
   rule: 'must be "name=type@url", or "name=source",',
   fits: (part) => {
@@ -112,7 +120,14 @@ export const sidecarSettings: readonly Setting[] = [
     help:
       "services of the pod as name=type@url. Types: source, transform, sink, and any " +
       "for a lookup. A source that pushes is name=source. A sink that drops repeats is " +
-      "name=sink+exactly_once@url",
+      "name=sink+exactly_once@url. +label:name=value, +group:id and +version:text can follow a type too",
+  },
+  {
+    key: "services.labels",
+    flag: "service-labels",
+    option: "serviceLabels",
+    rule: { kind: "list", form: labelForm },
+    help: "labels of all services of the pod, as name=value",
   },
   {
     key: "services.discovery_start_port",
@@ -204,6 +219,7 @@ export async function toSidecarOptions(
     ...discoveryOf(config),
     ...omitUndefined({
       podName,
+      serviceLabels: labelsOf(config.list("services.labels")),
       namespace: config.text("sidecar.namespace"),
       httpAddr: httpAddrOf(config),
       grpcAddr: `${host}:${port}`,
@@ -264,12 +280,26 @@ function routersOf(config: Configuration): string[] {
 /** Parses services written as `name=type@url`. Their parts are checked with the options. */
 function servicesOf(config: Configuration): PodService[] {
   return config.list("services.local").map((part) => {
-    const [, name, type, once, url] = service.exec(part)!;
+    const [, name, type, stated, url] = service.exec(part)!;
+    const traits = stated!.split("+");
+    const valuesOf = (prefix: string): string[] =>
+      traits.filter((each) => each.startsWith(prefix))
+        .map((each) => each.slice(prefix.length));
     return {
       name: name!,
       type: type as "any",
-      ...once === undefined ? {} : { exactlyOnce: true },
+      ...omitUndefined({
+        exactlyOnce: traits.includes("exactly_once") || undefined,
+        labels: labelsOf(valuesOf("label:")),
+        groupId: valuesOf("group:").at(-1),
+        version: valuesOf("version:").at(-1),
+      }),
       ...url === undefined ? {} : { url: dialUrl("services", url) },
     };
   });
+}
+
+function labelsOf(parts: readonly string[]): PodService["labels"] {
+  if (parts.length === 0) return undefined;
+  return Object.fromEntries(parts.map((part) => label.exec(part)!.slice(1)));
 }

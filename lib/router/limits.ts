@@ -140,3 +140,5 @@ export const startSavesAtOnce = 256;
 export const groupAskPauseMs = 50;
 /** A partition that waits longer for its next member is a trouble of its stage. */
 export const groupMoveMs = 30_000;
+/** Equal replicas in pods that one sidecar learns of. Other sidecars call the others. */
+export const podReplicasMax = 256;

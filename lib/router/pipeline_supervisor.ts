@@ -163,6 +163,7 @@ export class PipelineSupervisor {
       case "serviceModified":
       case "serviceHealthChanged":
       case "serviceRemoved":
+      case "sidecarChanged":
       case "groupMembersChanged":
         return this.#tellOfServices();
       case "pullOwnersChanged":

@@ -1,6 +1,6 @@
 /**
- * Decides where a dead letter can be replayed: on this router if all services after its stage are
- * registered, else on a sidecar that reaches them. If neither is possible, the reason names the
+ * Decides where a dead letter can be replayed: on this router if it can call all services after its
+ * stage, else on an old sidecar that reaches them. If neither is possible, the reason names the
  * missing services.
  */
 import { StageType } from "../../proto/messages/router.ts";
@@ -16,6 +16,11 @@ import {
   sourceLineage,
 } from "../records/flow/lineage.ts";
 import { lookupPathsMax } from "../records/limits.ts";
+import {
+  isCallable,
+  isSelected,
+  routerListings,
+} from "../metadata/state/listings.ts";
 import type { State } from "../metadata/state/state.ts";
 
 /** The place, or the reason why there is none. */
@@ -32,7 +37,7 @@ export type ReplayPlace =
 
 export type PlacedState = Pick<
   State,
-  "assignments" | "pipelines" | "select" | "sidecars"
+  "assignments" | "pipelines" | "groups" | "services" | "sidecars"
 >;
 
 /** Finds the place for a dead letter. Without `stageId` it starts at the source of its pipeline. */
@@ -52,7 +57,7 @@ export function replayPlace(
   // Each router hosts connectors and functions, which are not in the registry.
   const unregistered = served.filter((stage) =>
     stage.service !== hostedName(pipelineId, stage.id) &&
-    !isRegistered(state, stage)
+    !isListed(state, stage)
   );
   if (unregistered.length === 0) return { kind: "router" };
   let inNoPod = served;
@@ -121,16 +126,13 @@ function servedFrom(
   });
 }
 
-function isRegistered(
+function isListed(
   state: PlacedState,
-  { service: name, groupId, labels }: StageOutline,
+  { service: serviceName, groupId, labels }: StageOutline,
 ): boolean {
-  const wanted = Object.entries(labels).filter(([label]) =>
-    !label.startsWith("conveyor/")
-  );
-  const query = { name, groupId, labels: Object.fromEntries(wanted) };
-  return state.select({ ...query, includeUnhealthy: true })
-    .some(({ endpoint }) => endpoint !== undefined);
+  const selector = { serviceName, groupId, labels: Object.entries(labels) };
+  return routerListings(state, serviceName)
+    .some((each) => isSelected(selector, each) && isCallable(each));
 }
 
 function reasonOf(

@@ -6,7 +6,9 @@
  */
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import type {
+  DirectoryRequest,
   PipelineAssignment,
+  PodDirectory,
   SidecarCommand,
 } from "../../proto/messages/sidecar.ts";
 import { configCodec } from "../../proto/shared_codecs.ts";
@@ -24,6 +26,7 @@ import {
   withStages,
 } from "../records/pipeline/pipeline.ts";
 import { placedPipeline } from "../records/pipeline/placed_pipeline.ts";
+import type { CompiledPipeline } from "../records/pipeline/types.ts";
 import { disabledPipelinesKeptMax } from "./limits.ts";
 import type { RoutingTable } from "./routing_table.ts";
 
@@ -46,7 +49,8 @@ export interface AssignedPipelinesParts {
 }
 
 interface RunningPipeline {
-  readonly version: bigint;
+  readonly assignment: PipelineAssignment;
+  readonly compiled: CompiledPipeline;
   /**
    * Its serialized configuration. A pipeline that was deleted and created again may have the
    * version number of the old one.
@@ -54,7 +58,7 @@ interface RunningPipeline {
   readonly config: Uint8Array;
   /** Names of the sources whose records it takes. */
   readonly sources: readonly string[];
-  /** Stages that run in other pods, or whose records wait at a router. */
+  /** Stages whose records are relayed. */
   readonly elsewhere: ReadonlySet<string>;
 }
 
@@ -96,6 +100,19 @@ export class AssignedPipelines {
       hasRouterWork(configCodec.decode(running.config));
   }
 
+  get directoryRequest(): DirectoryRequest {
+    return this.#parts.table.request;
+  }
+
+  /** Takes the services of pods together with the assignments of the same answer, which `assign` applies. */
+  withPods(pods: PodDirectory | undefined, assign: () => void): void {
+    const hasChanged = this.#parts.table.setPods(pods);
+    assign();
+    if (!hasChanged) return;
+    for (const running of this.#running.values()) this.#run(running);
+    this.#parts.flow.servicesChanged();
+  }
+
   /** Applies a command of the cluster. */
   apply({ assign, revoke, drain }: SidecarCommand): void {
     if (assign) this.assign(assign);
@@ -123,8 +140,7 @@ export class AssignedPipelines {
   }
 
   #assign(assignment: PipelineAssignment): void {
-    const { flow, table } = this.#parts;
-    const { pipelineId, pipelineVersion: version, stages } = assignment;
+    const { pipelineId } = assignment;
     const compiled = runnablePipeline(
       pipelineId,
       () => compileWithKeys(configIn(assignment)),
@@ -132,24 +148,22 @@ export class AssignedPipelines {
     if (compiled === undefined) return this.revoke(pipelineId, true);
     this.#cancelTimeout(pipelineId);
     this.#disabled.delete(pipelineId);
-    const before = this.#running.get(pipelineId);
-    const pulled = new Set(
-      compiled.sinks.filter(({ delivery }) => delivery === "pull")
-        .map(({ id }) => id),
-    );
-    const elsewhere = new Set(
-      stages.filter(({ remoteSidecar, stageId }) =>
-        remoteSidecar || pulled.has(stageId)
-      ).map(({ stageId }) => stageId),
-    );
-    table.set(assignment, pulled);
     const sources = compiled.sources.map(({ selector }) =>
       selector.serviceName
     );
     const config = configCodec.encode(configIn(assignment));
-    this.#running.set(pipelineId, { version, config, sources, elsewhere });
+    this.#run({ assignment, compiled, config, sources });
+  }
+
+  #run(pipeline: Omit<RunningPipeline, "elsewhere">): void {
+    const { flow, table } = this.#parts;
+    const { assignment, compiled, config } = pipeline;
+    const before = this.#running.get(assignment.pipelineId);
+    const elsewhere = table.set(assignment, compiled);
+    this.#running.set(assignment.pipelineId, { ...pipeline, elsewhere });
     if (
-      before?.version !== version || !sameBytes(before.config, config) ||
+      before?.assignment.pipelineVersion !== assignment.pipelineVersion ||
+      !sameBytes(before.config, config) ||
       before.elsewhere.symmetricDifference(elsewhere).size > 0
     ) {
       // Records that wait here for a service in another pod restart, and go there.

@@ -5,6 +5,7 @@
  * running its last assignments, and registers again. If another sidecar has registered under the
  * same id, this one stops: otherwise both would take the id from each other for ever.
  */
+import { isDeepStrictEqual } from "node:util";
 import type { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Timestamp } from "../../proto/messages/google.ts";
@@ -13,7 +14,6 @@ import type {
   SidecarCommand,
   SidecarHeartbeatRequest,
 } from "../../proto/messages/sidecar.ts";
-import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { newRequestId, requestIdKey } from "../base/metadata_keys.ts";
@@ -38,13 +38,8 @@ export interface ClusterAssignmentsParts {
   >;
   readonly assigned: AssignedPipelines;
   readonly sidecarId: string;
-  /** The current registration data. */
+  /** The current registration data. If it changes, the sidecar registers again. */
   readonly registration: () => MessageInit<RegisterSidecarRequest>;
-  /**
-   * Checks the services of the pod. Resolves with true if the list has changed, so that the sidecar
-   * must register again.
-   */
-  readonly look: (signal: AbortSignal) => Promise<boolean>;
   /** Called when assignments or services may have changed. */
   readonly onChange: () => void;
   /** The status of the sidecar, as last checked. */
@@ -70,12 +65,8 @@ export class ClusterAssignments {
   #requestId = newRequestId();
   #versions: { readonly [pipelineId: string]: bigint } = {};
   #draining = false;
-  /** Time of the next check of the services. */
-  #lookAtMs = 0;
-  /** The running check. Heartbeats do not wait for it, as a service may take long to answer. */
-  #looking: Promise<void> | undefined;
-  /** Whether the list of services differs from the registered one. */
-  #changed = false;
+  /** The data of the registration. All its attempts must send the same. */
+  #sent: MessageInit<RegisterSidecarRequest> | undefined;
   /** Whether there is work to do before the pause ends, and how to end the pause. */
   #hurry = false;
   #wake: () => void = () => {};
@@ -105,7 +96,6 @@ export class ClusterAssignments {
     this.#wake();
     this.#registered.resolve();
     await this.#working;
-    await this.#looking;
     await this.#deregister(false, timeoutMs);
     this.#registrationId = "";
   }
@@ -158,12 +148,11 @@ export class ClusterAssignments {
 
   async #register(): Promise<void> {
     const { coordinator, assigned, registration } = this.#parts;
-    // All attempts must send the same data.
-    await this.#looking;
-    this.#changed = false;
+    this.#sent ??= registration();
     const { registrationId, registeredAt, leaseTtl, ...answer } =
       await coordinator.register({
-        ...registration(),
+        ...this.#sent,
+        directory: assigned.directoryRequest,
         heartbeatInterval: durationOf(this.#parts.heartbeatIntervalMs),
       }, {
         ...this.#callOptions(),
@@ -177,24 +166,31 @@ export class ClusterAssignments {
     this.#registrationId = registrationId;
     this.#registeredAt = registeredAt;
     this.#versions = answer.versions;
-    assigned.replaceAll(answer.initialAssignments);
+    assigned.withPods(
+      answer.directory,
+      () => assigned.replaceAll(answer.initialAssignments),
+    );
     this.#parts.onChange();
     log.info("Sidecar registered", {
       pipelines: assigned.pipelineIds.join(),
     });
     this.#registered.resolve();
+    // A registration has no health.
+    const { serviceHealth = [] } = this.#parts.state();
+    if (serviceHealth.some(({ healthy }) => !healthy)) this.nudge();
     // A sidecar that drains must say so again after a new registration.
     if (this.#draining) {
       await this.#deregister(true, this.#callOptions().timeoutMs);
     }
   }
 
-  /** Sends a heartbeat. An early one repeats the last known health of the services. */
   async #beat(): Promise<void> {
-    const { coordinator, sidecarId, state } = this.#parts;
-    await this.#look();
-    if (this.#changed) {
+    const { coordinator, sidecarId, state, assigned, registration } =
+      this.#parts;
+    // A new registration would end a drain for a moment.
+    if (!this.#draining && !isDeepStrictEqual(this.#sent, registration())) {
       this.#registrationId = "";
+      this.#sent = undefined;
       return;
     }
     const answer = await coordinator.heartbeat({
@@ -202,6 +198,7 @@ export class ClusterAssignments {
       registrationId: this.#registrationId,
       registeredAt: this.#registeredAt,
       known: { versions: this.#versions, draining: this.#draining },
+      directory: assigned.directoryRequest,
       ...state(),
     }, this.#callOptions());
     if (!answer.acknowledged) {
@@ -214,29 +211,11 @@ export class ClusterAssignments {
       this.#parts.replaced(replaced(sidecarId, answer.replacedBy));
       return;
     }
-    for (const command of answer.commands) this.#apply(command);
+    assigned.withPods(answer.directory, () => {
+      for (const command of answer.commands) this.#apply(command);
+    });
     this.#versions = answer.versions;
     this.#parts.onChange();
-  }
-
-  /** Checks the services when it is time, and waits for the result only briefly. */
-  async #look(): Promise<void> {
-    const { look } = this.#parts;
-    const nowMs = systemClock.monotonicMs();
-    if (nowMs >= this.#lookAtMs) {
-      this.#lookAtMs = nowMs + this.#intervalMs;
-      this.#looking ??= look(this.#closing.signal).then((changed) => {
-        this.#changed ||= changed;
-      }).catch((error) => {
-        log.warn("Cannot check the services of the pod", {
-          reason: messageOf(error),
-        });
-      }).finally(() => {
-        this.#looking = undefined;
-        this.#wake();
-      });
-    }
-    if (this.#looking) await this.#pause(this.#intervalMs);
   }
 
   #apply(command: SidecarCommand): void {
@@ -274,17 +253,18 @@ export class ClusterAssignments {
         registrationId,
         signal,
       });
-      for await (const _ of events) this.#nudge();
+      for await (const _ of events) this.nudge();
     } catch (error) {
       if (signal.aborted) return;
       log.debug("Watch of assignments ended", {
         reason: messageOf(error),
       });
-      if (isReplaced(error)) this.#nudge();
+      if (isReplaced(error)) this.nudge();
     }
   }
 
-  #nudge(): void {
+  /** Sends the next heartbeat at once. */
+  nudge(): void {
     this.#hurry = true;
     this.#wake();
   }

@@ -133,7 +133,12 @@ async function probe(host: string, port: number): Promise<KnownService[]> {
       if (!served.has(service)) continue;
       if (service === sourceService.name && served.has(routerOnly)) continue;
       const { name, exactlyOnce } = await ask(channel).catch(() => unsaid);
-      const found = { serviceType, localEndpoint: url, exactlyOnce };
+      const found = {
+        serviceType,
+        localEndpoint: url,
+        exactlyOnce,
+        ...service === lookupService.name && { isLookup: true },
+      };
       if (name !== "" && name !== connectorIdDefault) {
         services.push({ ...found, serviceName: name });
         continue;

@@ -21,10 +21,12 @@ export const discoveryPortsMax = 4_096;
 export const discoveryTimeoutMs = 1_000;
 /** Longest series of searches for which a port without a useful service is skipped. */
 export const uselessPortLooksMax = 32;
-/** Timeout of a health check. */
-export const healthCheckTimeoutMs = 1_000;
-/** Failed health checks in a row after which a service counts as broken. */
-export const healthFailuresMax = 2;
+/** Time between health checks while a service of the pod is unhealthy. Otherwise each heartbeat has one. */
+export const recheckMs = 250;
+/** Time after a passed write for which a stopping sidecar waits, so that the caller can flush its pending records. */
+export const lastFlushMs = 1_000;
+/** Time between two looks of a stopping sidecar at the calls that it has passed. */
+export const passedCallsLookMs = 20;
 
 /** Time for a router to ask all routers and sidecars on behalf of a sidecar. */
 export const clusterAskTimeoutMs = 3_000;

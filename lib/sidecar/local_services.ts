@@ -1,38 +1,57 @@
 /**
- * Tracks the services of a pod, both configured and discovered, and their health. A service counts
- * as broken after two failed health checks in a row. A discovered one is then removed, and may be
+ * Tracks the services of a pod, both configured and discovered. Their health follows the rule for
+ * services at an address. A discovered service that cannot be reached is removed, and may be
  * discovered again later, even under another name.
  */
 import {
-  HealthCheckResponseServingStatus as ServingStatus,
-} from "../../proto/messages/health.ts";
-import { rawMethod } from "../../proto/service.ts";
-import { healthService } from "../../proto/services.ts";
-import { asConveyorError, Code } from "../base/errors.ts";
+  type LocalService,
+  ServiceType,
+} from "../../proto/messages/sidecar.ts";
+import {
+  lookupService,
+  sinkService,
+  sourceService,
+  transformService,
+} from "../../proto/services.ts";
+import { systemClock } from "../base/clock.ts";
+import { UnansweredError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
+import { pause } from "../base/pause.ts";
+import {
+  type Health,
+  healthAfter,
+  mayGetCalls,
+  passes,
+} from "../hosting/addresses/replica_health.ts";
+import { healthAt } from "../hosting/addresses/service_health.ts";
 import type { ChannelPool } from "../net/channel_pool.ts";
 import type { SidecarState } from "./cluster_assignments.ts";
 import { discover, type DiscoveryRange } from "./discovery.ts";
 import type { KnownService } from "./known_service.ts";
-import {
-  healthCheckTimeoutMs,
-  healthFailuresMax,
-  uselessPortLooksMax,
-} from "./limits.ts";
+import { recheckMs, uselessPortLooksMax } from "./limits.ts";
 
-const check = rawMethod(
-  healthService.methods.check,
-);
-const checkResponse = healthService.methods.check.response;
-/** An empty HealthCheckRequest: the server as a whole. */
-const wholeServer = new Uint8Array(0);
+export interface LocalServicesParts {
+  readonly configured: readonly KnownService[];
+  readonly range?: DiscoveryRange | undefined;
+  /** Labels of all services. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** Only for checks. A check that times out can end its connection, which must not end the call of a busy service. */
+  readonly pool: ChannelPool;
+  /** Port of this sidecar. */
+  readonly ownPort: () => number;
+  /** Called when the list or the health of a service has changed. */
+  readonly onChange: () => void;
+}
+
+const checkedNames: Readonly<Record<ServiceType, string>> = {
+  [ServiceType.Unspecified]: lookupService.name,
+  [ServiceType.Source]: sourceService.name,
+  [ServiceType.Transform]: transformService.name,
+  [ServiceType.Sink]: sinkService.name,
+};
 
 export class LocalServices {
-  readonly #configured: readonly KnownService[];
-  readonly #range: DiscoveryRange | undefined;
-  readonly #pool: ChannelPool;
-  /** Port of this sidecar. */
-  readonly #ownPort: () => number;
+  readonly #parts: LocalServicesParts;
   readonly #found: Map<number, readonly KnownService[]> = new Map();
   /** The connection over which a discovered service was last checked, by port. */
   readonly #incarnations: Map<number, number> = new Map();
@@ -41,44 +60,79 @@ export class LocalServices {
    */
   readonly #useless: Map<number, { readonly pause: number; left: number }> =
     new Map();
-  /** Failed checks in a row, by URL. */
-  readonly #failures: Map<string, number> = new Map();
-  #version = 0;
+  /** By type and URL. */
+  readonly #health: Map<string, Health> = new Map();
+  /** The services and their health as text, at the last call of `onChange`. */
+  #announced = "";
 
-  constructor(
-    configured: readonly KnownService[],
-    range: DiscoveryRange | undefined,
-    pool: ChannelPool,
-    ownPort: () => number,
-  ) {
-    this.#configured = configured;
-    this.#range = range;
-    this.#pool = pool;
-    this.#ownPort = ownPort;
+  constructor(parts: LocalServicesParts) {
+    this.#parts = parts;
   }
 
+  /** Services that share an alias are no replicas of each other, so the first one keeps it. */
   get list(): readonly KnownService[] {
-    return [...this.#configured, ...[...this.#found.values()].flat()];
+    const all = [
+      ...this.#parts.configured,
+      ...[...this.#found.values()].flat(),
+    ];
+    return all.filter((service) =>
+      !service.isAlias ||
+      service === all.find((each) => isReplica(each, service))
+    );
   }
 
-  /** Rises when the list or the health of a service changes. */
-  get version(): number {
-    return this.#version;
+  /** The services as the cluster gets them. */
+  get stated(): LocalService[] {
+    const { list } = this;
+    const working = new Set(list.filter((each) => this.isHealthy(each)));
+    const names = new Set(working.values().map((each) => each.serviceName));
+    return list.map((service) => ({
+      serviceName: service.serviceName,
+      serviceType: service.serviceType,
+      localEndpoint: service.localEndpoint,
+      traits: {
+        labels: { ...this.#parts.labels, ...service.labels },
+        groupIds: service.groupIds ?? [],
+        version: service.version ?? "",
+        exactlyOnce: service.exactlyOnce ?? false,
+        isLookup: service.isLookup ?? false,
+        isUnhealthy: !working.has(service) && names.has(service.serviceName),
+      },
+    }));
   }
 
   /** Whether a service works, by its last check. */
-  isHealthy({ localEndpoint }: KnownService): boolean {
-    return (this.#failures.get(localEndpoint) ?? 0) < healthFailuresMax;
+  isHealthy(service: LocalService): boolean {
+    const { verdict = "healthy" } = this.#health.get(keyOf(service)) ?? {};
+    const checksWork = this.list.some((each) => {
+      const health = isReplica(each, service) && this.#health.get(keyOf(each));
+      return health && passes({ url: each.localEndpoint, health });
+    });
+    return mayGetCalls(verdict, checksWork);
   }
 
-  /** Checks all services and searches for new ones. Resolves with true if the list has changed. */
-  async look(signal: AbortSignal): Promise<boolean> {
-    const urls = new Set(this.list.map(({ localEndpoint }) => localEndpoint));
-    const broken = this.#broken;
-    await Promise.all([...urls].map((url) => this.#check(url, signal)));
-    const changed = await this.#rediscover();
-    if (changed || broken !== this.#broken) this.#version++;
-    return changed;
+  /** Checks all services, and searches for new ones. */
+  async look(signal: AbortSignal): Promise<void> {
+    await this.#check(this.list, signal);
+    if (!signal.aborted) await this.#rediscover();
+    this.#announce();
+  }
+
+  /** Looks after each interval until `signal` aborts, whether routers answer or not. */
+  async watch(intervalMs: number, signal: AbortSignal): Promise<void> {
+    const unhealthy = () => this.list.filter((each) => !this.isHealthy(each));
+    while (!signal.aborted) {
+      const dueMs = systemClock.monotonicMs() + intervalMs;
+      const leftMs = () => Math.max(0, dueMs - systemClock.monotonicMs());
+      while (
+        unhealthy().length > 0 && leftMs() > recheckMs && !signal.aborted
+      ) {
+        await pause(recheckMs, signal);
+        await this.#check(unhealthy(), signal);
+      }
+      await pause(leftMs(), signal);
+      await this.look(signal);
+    }
   }
 
   /** Health by name. If two services share a name, one that works is enough. */
@@ -95,48 +149,47 @@ export class LocalServices {
     }));
   }
 
-  /** The broken services as text. */
-  get #broken(): string {
-    return this.list.filter((service) => !this.isHealthy(service))
-      .map(({ localEndpoint }) => localEndpoint).join();
+  #announce(): void {
+    const text = JSON.stringify(
+      this.list.map((each) => [each, this.isHealthy(each)]),
+    );
+    if (text === this.#announced) return;
+    this.#announced = text;
+    this.#parts.onChange();
   }
 
-  async #check(url: string, signal: AbortSignal): Promise<void> {
-    if (!url.includes("://") && !url.startsWith("unix:")) return;
-    if (await this.#answersWell(url, signal)) this.#failures.delete(url);
-    else this.#failures.set(url, (this.#failures.get(url) ?? 0) + 1);
+  async #check(
+    services: readonly KnownService[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (signal.aborted) return;
+    const byKey = new Map(services.map((each) => [keyOf(each), each]));
+    await Promise.all(Array.from(byKey, async ([key, service]) => {
+      const { localEndpoint: url, serviceType } = service;
+      if (!url.includes("://") && !url.startsWith("unix:")) return;
+      const name = checkedNames[serviceType];
+      const check = await healthAt(this.#parts.pool, url, name, signal);
+      if (signal.aborted) return;
+      this.#health.set(key, healthAfter(this.#health.get(key), check));
+    }));
+    this.#announce();
   }
 
-  async #answersWell(url: string, signal: AbortSignal): Promise<boolean> {
-    try {
-      const answer = await this.#pool.call(url, check, wholeServer, {
-        signal,
-        timeoutMs: healthCheckTimeoutMs,
-      });
-      const { status } = checkResponse.decode(answer);
-      return status === ServingStatus.Serving;
-    } catch (error) {
-      // An answer is enough, even if the service has no health checks.
-      const { code } = asConveyorError(error);
-      return code === Code.Unimplemented || code === Code.NotFound;
-    }
-  }
-
-  async #rediscover(): Promise<boolean> {
-    if (this.#range === undefined) return false;
-    let changed = false;
+  async #rediscover(): Promise<void> {
+    const { range, pool } = this.#parts;
+    if (range === undefined) return;
+    const isGone = (service: KnownService): boolean =>
+      this.#health.get(keyOf(service))?.verdict instanceof UnansweredError;
     for (const [port, services] of this.#found) {
-      if (services.every((service) => this.isHealthy(service))) continue;
+      if (!services.some(isGone)) continue;
       this.#found.delete(port);
       this.#incarnations.delete(port);
-      for (const { localEndpoint } of services) {
-        this.#failures.delete(localEndpoint);
-      }
+      for (const service of services) this.#health.delete(keyOf(service));
+      pool.keepOnly(new Set(this.list.map((each) => each.localEndpoint)));
       log.info("Services of the pod removed", { port });
-      changed = true;
     }
     const restarted = this.#restarted();
-    const found = await discover(this.#range, this.#skipped(restarted));
+    const found = await discover(range, this.#skipped(restarted));
     for (const [port, services] of found) {
       if (services.length === 0) {
         // A restarted service may still be starting. Its health check shows whether it is gone.
@@ -160,16 +213,14 @@ export class LocalServices {
           },
         );
       }
-      changed = true;
     }
-    return changed;
   }
 
   /** Ports whose connection is newer than the last check. Another service may listen there now. */
   #restarted(): ReadonlyMap<number, number> {
     const restarted = new Map<number, number>();
     for (const [port, [service]] of this.#found) {
-      const incarnation = this.#pool.incarnation(service!.localEndpoint);
+      const incarnation = this.#parts.pool.incarnation(service!.localEndpoint);
       if (this.#incarnations.get(port) === incarnation) continue;
       restarted.set(port, incarnation);
     }
@@ -178,7 +229,7 @@ export class LocalServices {
 
   /** Ports to skip in this search. */
   #skipped(restarted: ReadonlyMap<number, number>): ReadonlySet<number> {
-    const skipped = new Set([this.#ownPort()]);
+    const skipped = new Set([this.#parts.ownPort()]);
     for (const port of this.#found.keys()) {
       if (!restarted.has(port)) skipped.add(port);
     }
@@ -196,4 +247,12 @@ export class LocalServices {
     );
     this.#useless.set(port, { pause, left: pause });
   }
+}
+
+function keyOf({ serviceType, localEndpoint }: LocalService): string {
+  return `${serviceType} ${localEndpoint}`;
+}
+
+function isReplica(a: LocalService, b: LocalService): boolean {
+  return a.serviceName === b.serviceName && a.serviceType === b.serviceType;
 }

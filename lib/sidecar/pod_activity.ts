@@ -1,12 +1,6 @@
-/**
- * The status of a sidecar's pipelines, for operators, the log and the sources of the pod. It adds
- * what the flow does not know: stages whose service is in no pod.
- */
-import type { Failure } from "../records/flow/failure.ts";
+/** The status of a sidecar's pipelines, for operators and the sources of the pod. */
 import { quote } from "../base/errors.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
-import type { FailedCondition } from "../records/flow/flow_context.ts";
-import type { PipelineReport } from "../records/flow/front/flow_report.ts";
 import { activitiesOf, textOf } from "../router/handlers/stage_status.ts";
 import { troubleLogMs } from "../router/limits.ts";
 import type { Scheduler } from "../base/scheduler.ts";
@@ -15,15 +9,10 @@ import type {
   StageActivities,
 } from "../../proto/messages/sidecar.ts";
 import type { AssignedPipelines } from "./assigned_pipelines.ts";
-import type { RoutingTable } from "./routing_table.ts";
 
 export interface PodActivityParts {
-  readonly flow: Pick<
-    Flow,
-    "failedConditions" | "presentPipelineIds" | "report" | "troubledIds"
-  >;
+  readonly flow: Pick<Flow, "presentPipelineIds" | "report">;
   readonly assigned: Pick<AssignedPipelines, "pipelinesOf">;
-  readonly table: Pick<RoutingTable, "unplaced">;
   readonly scheduler: Scheduler;
 }
 
@@ -34,36 +23,11 @@ export class PodActivity {
     this.#parts = parts;
   }
 
-  /** Ids of pipelines with a waiting stage. */
-  get troubledIds(): readonly string[] {
-    return this.#parts.flow.troubledIds;
-  }
-
-  /** Same as for the flow. */
-  get failedConditions(): FailedCondition[] {
-    return this.#parts.flow.failedConditions;
-  }
-
-  /** Like `Flow.report`, with the services that no pod has. */
-  report(pipelineId: string): PipelineReport | undefined {
-    const { flow, table } = this.#parts;
-    const report = flow.report(pipelineId);
-    const unplaced = table.unplaced(pipelineId);
-    if (report === undefined || unplaced.size === 0) return report;
-    const stages = new Map(report.stages);
-    for (const [stageId, message] of unplaced) {
-      const stage = stages.get(stageId);
-      const trouble: Failure = { code: "UNAVAILABLE", message };
-      if (stage) stages.set(stageId, { ...stage, trouble });
-    }
-    return { ...report, stages };
-  }
-
   /** All pipelines that have had records or have a problem. */
   pipelines(): Record<string, StageActivities> {
     return activitiesOf(
       this.#parts.flow.presentPipelineIds,
-      (id) => this.report(id),
+      (id) => this.#parts.flow.report(id),
     );
   }
 
@@ -90,7 +54,9 @@ export class PodActivity {
   #waitingReason(sourceId: string, pipelineId: string): string {
     for (const id of this.#parts.assigned.pipelinesOf(sourceId)) {
       if (pipelineId !== "" && pipelineId !== id) continue;
-      for (const [stageId, stage] of this.report(id)?.stages ?? []) {
+      for (
+        const [stageId, stage] of this.#parts.flow.report(id)?.stages ?? []
+      ) {
         if (stage.trouble === undefined || stage.buffered === 0) continue;
         return `records wait at stage ${quote(stageId)} of pipeline ${
           quote(id)

@@ -1,12 +1,17 @@
 /**
- * Where the stages of the assigned pipelines run, by the last message of the cluster: in this pod,
- * in another one, or nowhere yet. Stages whose records are pulled run at a router. The table is
- * read for each call, so records in flight follow a stage that moves.
+ * Feeds the directory of a sidecar: with the services of its pod, and with those of other pods by the last message of
+ * the cluster. That list stays in use while routers are away.
  */
-import { quote } from "../base/errors.ts";
-import { isHosted } from "../metadata/state/pipeline_outline.ts";
 import type {
-  CallLimits,
+  DirectoryRequest,
+  PipelineAssignment,
+  PodDirectory,
+} from "../../proto/messages/sidecar.ts";
+import { quote } from "../base/errors.ts";
+import { systemRandom } from "../base/random.ts";
+import { podListing } from "../metadata/state/listings.ts";
+import { portOf } from "../records/flow/calls/stage_ports.ts";
+import type {
   InstanceRequest,
   Picked,
   RegisteredSource,
@@ -15,113 +20,118 @@ import type {
   ServedStage,
   ServiceDirectory,
 } from "../records/flow/ports.ts";
-import { systemRandom } from "../base/random.ts";
-import type { ChannelPool } from "../net/channel_pool.ts";
+import type { CompiledPipeline } from "../records/pipeline/types.ts";
 import {
-  type InstanceConnection,
-  portOf,
-} from "../records/flow/calls/stage_ports.ts";
-import type { ReplicaSet } from "../records/replicas/replica_set.ts";
-import { StageType } from "../../proto/messages/router.ts";
-import type {
-  PipelineAssignment,
-  StageAssignment,
-} from "../../proto/messages/sidecar.ts";
-import { LocalCalls } from "./local_calls.ts";
-import { LocalBalancers, type LocalInstances } from "./local_balancers.ts";
+  type ReplicaChannels,
+  ReplicaDirectory,
+} from "../router/replicas/replica_directory.ts";
+import type { LocalServices } from "./local_services.ts";
+import { relayedStages, type RelayPlace, relayPlaces } from "./relays.ts";
 
 export interface RoutingTableParts {
   readonly sidecarId: string;
-  readonly pool: ChannelPool;
+  readonly pool: ReplicaChannels;
   /** URL at which this sidecar takes records from others. */
   readonly ownUrl: () => string;
-  /** Services of the pod. Connections to them stay open even without a stage. */
-  readonly services: LocalInstances;
+  readonly services: Pick<LocalServices, "stated" | "isHealthy">;
   /** Routers of the cluster, for stages whose records are pulled. */
   readonly routers: readonly string[];
 }
 
-/** Where a stage runs: one place, or any of several. */
-interface Place {
-  readonly id: string;
-  readonly url: string;
-  readonly isLocal: boolean;
-  /** Name of its service. */
-  readonly service: string;
+interface Routes {
+  readonly serviceNames: readonly string[];
+  /** By stage id. They are read for each call, so relayed records follow a stage that moves. */
+  readonly relays: ReadonlyMap<string, readonly RelayPlace[]>;
 }
 
 export class RoutingTable implements ServiceDirectory {
+  /** The connections of the sidecar. They count their calls. */
+  readonly channels: ReplicaChannels;
   readonly #parts: RoutingTableParts;
-  /** By pipeline and stage. */
-  readonly #places: Map<string, ReadonlyMap<string, readonly Place[]>> =
-    new Map();
-  readonly #unplaced: Map<string, ReadonlyMap<string, string>> = new Map();
-  /** Number of stages at each URL. */
-  readonly #stagesAt: Map<string, number> = new Map();
-  /** Other URLs whose connections stay open. */
-  #others: ReadonlySet<string> = new Set();
+  readonly #directory: ReplicaDirectory;
+  /** By pipeline id. */
+  readonly #routes: Map<string, Routes> = new Map();
+  /** Number of stages that can be relayed to each URL. */
+  readonly #relaysTo: Map<string, number> = new Map();
   /** Calls in flight by URL. */
   readonly #calls: Map<string, number> = new Map();
-  readonly #balancers: LocalBalancers;
-  readonly #localCalls: LocalCalls = new LocalCalls();
+  /** The URLs that services of this pod have had. The range of the discovery bounds them. */
+  readonly #localUrls: Set<string> = new Set();
+  /** Undefined if the router is of release 6 or earlier. */
+  #pods: PodDirectory | undefined;
 
   constructor(parts: RoutingTableParts) {
-    this.#parts = parts;
-    this.#balancers = new LocalBalancers(
-      parts.services,
-      systemRandom,
-      ({ url, service }) => this.#connection(url, service),
-    );
+    const { pool } = this.#parts = parts;
+    this.channels = {
+      call: async (url, method, request, limits) => {
+        add(this.#calls, url, 1);
+        try {
+          return await pool.call(url, method, request, limits);
+        } finally {
+          add(this.#calls, url, -1);
+        }
+      },
+      incarnation: (url) => pool.incarnation(url),
+      keepOnly: (urls) => {
+        // A discovered service that has stopped listening can still answer the calls that it has.
+        const answering = this.#localUrls.intersection(this.#calls);
+        pool.keepOnly(answering.union(urls).union(this.#relaysTo));
+      },
+    };
+    this.#directory = new ReplicaDirectory(this.channels, systemRandom);
   }
 
-  /**
-   * Sets where the stages of a pipeline run. Records of the stages in `pulled` go to a router,
-   * which keeps them for consumers.
-   */
+  /** Asks for the replicas of all pipelines here, including those that drain. */
+  get request(): DirectoryRequest {
+    const names = this.#routes.values().flatMap((each) => each.serviceNames);
+    const version = this.#pods?.version ?? "";
+    return { version, serviceNames: [...new Set(names)] };
+  }
+
+  /** Takes the answer to `request`. Returns true if it has changed. */
+  setPods(pods: PodDirectory | undefined): boolean {
+    if (pods?.version === this.#pods?.version) return false;
+    this.#pods = pods;
+    this.servicesChanged();
+    return true;
+  }
+
+  /** The sidecar knows the health of its own services best, and calls them even while it drains. */
+  servicesChanged(): void {
+    const { sidecarId, services } = this.#parts;
+    const known = (this.#pods?.replicas ?? [])
+      .map((each) => podListing(each, sidecarId));
+    const own = services.stated.map((service) => {
+      const isHealthy = services.isHealthy(service);
+      const state = { isHealthy, isDraining: false };
+      const replica = { sidecarId, sidecarEndpoint: "", service, ...state };
+      const listing = podListing(replica, sidecarId);
+      // The cluster adds what the service's own registration states.
+      const full = known.find(({ id, type }) =>
+        id === listing.id && type === listing.type
+      );
+      return { ...full ?? listing, ...state };
+    });
+    for (const { url } of own) this.#localUrls.add(url);
+    const others = known.filter(({ pod }) => pod?.reach !== "own");
+    this.#directory.set([...own, ...others]);
+  }
+
+  /** Adds or replaces a pipeline. Returns the ids of the stages whose records are relayed. */
   set(
-    { pipelineId, stages, config }: PipelineAssignment,
-    pulled: ReadonlySet<string> = new Set(),
-  ): void {
-    const routers = this.#parts.routers.map((url): Place => ({
-      id: `router ${url}`,
-      url,
-      isLocal: false,
-      service: "",
-    }));
-    const places = new Map(stages.map((stage) => [
-      stage.stageId,
-      pulled.has(stage.stageId) ? routers : placesOf(stage),
-    ]));
-    const unplaced = stages.filter(({ stageId, stageType }) =>
-      stageType !== StageType.Source && places.get(stageId)!.length === 0
-    );
-    const hosted = new Set(
-      config?.stages.filter((stage) => isHosted(stage) || stage.address).map((
-        { id },
-      ) => id),
-    );
-    this.#unplaced.set(
-      pipelineId,
-      new Map(
-        unplaced.map(({ stageId, serviceName }) => [
-          stageId,
-          hosted.has(stageId)
-            ? "a sidecar runs no connector and no function, and calls no url: push these records to a router"
-            : `no pod has a working service ${quote(serviceName)}`,
-        ]),
-      ),
-    );
-    this.#replace(pipelineId, places);
-  }
-
-  /** Stages of a pipeline that no pod runs, each with the reason. */
-  unplaced(pipelineId: string): ReadonlyMap<string, string> {
-    return this.#unplaced.get(pipelineId) ?? new Map();
+    assignment: PipelineAssignment,
+    pipeline: CompiledPipeline,
+  ): ReadonlySet<string> {
+    const { routers, ownUrl } = this.#parts;
+    this.#replace(assignment.pipelineId, {
+      serviceNames: assignment.stages.map(({ serviceName }) => serviceName),
+      relays: relayPlaces(assignment, pipeline, routers, ownUrl()),
+    });
+    return relayedStages(assignment, pipeline, this.#pods && this.#directory);
   }
 
   /** Removes a pipeline. */
   delete(pipelineId: string): void {
-    this.#unplaced.delete(pipelineId);
     this.#replace(pipelineId, undefined);
   }
 
@@ -132,109 +142,53 @@ export class RoutingTable implements ServiceDirectory {
 
   /** Calls in flight to all of them. */
   get calls(): number {
-    let calls = 0;
-    for (const each of this.#calls.values()) calls += each;
-    return calls;
+    return this.#calls.values().reduce((sum, each) => sum + each, 0);
   }
 
-  /** The health of services may have changed: calls to broken instances are moved. */
-  leaveBroken(): void {
-    this.#localCalls.leaveBroken(this.#parts.services);
-  }
-
-  pick<Kind extends ServedKind>(
-    request: InstanceRequest<Kind>,
-  ): Picked<Kind> {
+  pick<Kind extends ServedKind>(request: InstanceRequest<Kind>): Picked<Kind> {
     const { kind, pipelineId, stageId, leaveOut } = request;
-    if (kind !== "relay") return this.#localSet(request)?.pick(request);
-    const place = this.#places.get(pipelineId)?.get(stageId)
+    if (kind !== "relay") return this.#directory.pick(request);
+    const place = this.#routes.get(pipelineId)?.relays.get(stageId)
       ?.find(({ id }) => !leaveOut(id));
     if (place === undefined) return undefined;
-    const { id, url, isLocal } = place;
-    // These records were to go to another pod, but their stage has moved here since.
-    const connection = this.#connection(isLocal ? this.#parts.ownUrl() : url);
-    return { id, port: portOf(kind, connection) } as Picked<Kind>;
+    const port = portOf(kind, {
+      call: (...call) => this.channels.call(place.url, ...call),
+      incarnation: () => this.channels.incarnation(place.url),
+      sender: this.#parts.sidecarId,
+    });
+    return { id: place.id, port } as Picked<Kind>;
   }
 
   replicas(stage: ServedStage): Replicas | undefined {
-    const set = this.#localSet(stage);
-    return set &&
-      {
-        healthy: set.healthy.length,
-        dropsRepeats: set.dropsRepeats,
-        isFull: set.isFull,
-      };
+    if (stage.kind === "relay") return undefined;
+    const found = this.#directory.replicas(stage);
+    if (found.healthy !== 0 || found.absence) return found;
+    const { hosted, address, serviceName } = stage.selector;
+    const message = hosted || address
+      ? "a sidecar runs no connector and no function, and calls no url: push these records to a router"
+      : `no pod has a working service ${quote(serviceName)}`;
+    return { ...found, absence: { code: "UNAVAILABLE", message } };
   }
 
-  /** A source is known only by its own name, as pods do not see the registry. */
-  source(_sourceId: string): RegisteredSource | undefined {
-    return undefined;
+  source(sourceId: string): RegisteredSource | undefined {
+    return this.#directory.podSource(sourceId);
   }
 
-  #localSet(
-    { kind, pipelineId, stageId, selector }: ServedStage,
-  ): ReplicaSet | undefined {
-    const place = this.#places.get(pipelineId)?.get(stageId)
-      ?.find(({ isLocal }) => isLocal);
-    if (place === undefined || kind === "relay") return undefined;
-    return this.#balancers.replicasOf(kind, selector, place);
-  }
-
-  /** `service` is the name of a service in this pod. */
-  #connection(url: string, service?: string): InstanceConnection {
-    const { pool, sidecarId } = this.#parts;
-    return {
-      call: async (method, request, limits) => {
-        const call = (limits: CallLimits) =>
-          pool.call(url, method, request, limits);
-        this.#count(url, 1);
-        try {
-          return service === undefined
-            ? await call(limits)
-            : await this.#localCalls.run(service, url, limits, call);
-        } finally {
-          this.#count(url, -1);
-        }
-      },
-      incarnation: () => pool.incarnation(url),
-      sender: sidecarId,
-    };
-  }
-
-  #count(url: string, change: number): void {
-    add(this.#calls, url, change);
-  }
-
-  /** Replaces the routes of a pipeline. */
-  #replace(pipelineId: string, places: Places | undefined): void {
-    const before = this.#places.get(pipelineId);
-    if (places) this.#places.set(pipelineId, places);
-    else this.#places.delete(pipelineId);
-    for (const url of urlsOf(places)) add(this.#stagesAt, url, 1);
-    const left = urlsOf(before).filter((url) => {
-      add(this.#stagesAt, url, -1);
-      return !this.#stagesAt.has(url);
-    });
-    const { ownUrl, services } = this.#parts;
-    const others = new Set([
-      ownUrl(),
-      ...services.list.map(({ localEndpoint }) => localEndpoint),
-    ]);
-    const isAnyGone = left.length > 0 || !this.#others.isSubsetOf(others);
-    this.#others = others;
-    if (isAnyGone) this.#hangUp();
-  }
-
-  /** Closes connections to URLs without stages. Their calls in flight go elsewhere. */
-  #hangUp(): void {
-    this.#parts.pool.keepOnly(this.#others.union(this.#stagesAt));
+  /** If no stage is left at a URL, its connection closes. The records that were relayed there go elsewhere. */
+  #replace(pipelineId: string, routes: Routes | undefined): void {
+    const before = urlsOf(this.#routes.get(pipelineId));
+    if (routes) this.#routes.set(pipelineId, routes);
+    else this.#routes.delete(pipelineId);
+    for (const url of urlsOf(routes)) add(this.#relaysTo, url, 1);
+    for (const url of before) add(this.#relaysTo, url, -1);
+    if (before.some((url) => !this.#relaysTo.has(url))) {
+      this.#directory.hangUp();
+    }
   }
 }
 
-type Places = ReadonlyMap<string, readonly Place[]>;
-
-function urlsOf(places: Places | undefined): string[] {
-  return [...places?.values() ?? []].flat().map(({ url }) => url);
+function urlsOf(routes: Routes | undefined): string[] {
+  return [...routes?.relays.values() ?? []].flat().map(({ url }) => url);
 }
 
 /** Adds to a counter, and removes it at zero. */
@@ -242,16 +196,4 @@ function add(counts: Map<string, number>, url: string, change: number): void {
   const count = (counts.get(url) ?? 0) + change;
   if (count > 0) counts.set(url, count);
   else counts.delete(url);
-}
-
-function placesOf(
-  { localEndpoint, remoteSidecar, serviceName: service }: StageAssignment,
-): Place[] {
-  if (localEndpoint !== undefined) {
-    const [id, url] = [localEndpoint, localEndpoint];
-    return [{ id, url, isLocal: true, service }];
-  }
-  if (remoteSidecar === undefined) return [];
-  const { sidecarId, endpoint: url } = remoteSidecar;
-  return [{ id: `${sidecarId} ${url}`, url, isLocal: false, service }];
 }

@@ -9,7 +9,11 @@ import { DeadLetterClient } from "../../clients/dead_letter_client.ts";
 import type { RouterChannel } from "../../clients/router_channel.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { RegisterSidecarRequest } from "../../proto/messages/sidecar.ts";
-import { checkpointService, traceService } from "../../proto/services.ts";
+import {
+  checkpointService,
+  podService,
+  traceService,
+} from "../../proto/services.ts";
 import { hostInUrl } from "../base/address_forms.ts";
 import { systemClock } from "../base/clock.ts";
 import type { ConveyorError } from "../base/errors.ts";
@@ -54,6 +58,7 @@ import { ClusterProgress } from "./cluster_progress.ts";
 import { replayHanded } from "./handed_letters.ts";
 import { farewellMs } from "./limits.ts";
 import { LocalServices } from "./local_services.ts";
+import { PassedCalls } from "./passed_calls.ts";
 import { PodActivity } from "./pod_activity.ts";
 import { PodSources } from "./pod_sources.ts";
 import { routerServiceNames } from "./router_services.ts";
@@ -66,10 +71,13 @@ import { SourceRefusals } from "./source_refusals.ts";
 const names = [
   dataPlaneService,
   checkpointService,
+  podService,
   traceService,
   ...reflectionServices,
 ]
   .map(({ name }) => name).concat("grpc.health.v1.Health");
+
+const starting = "the sidecar is starting";
 
 /** Actual addresses of a sidecar. */
 export interface SidecarAddresses {
@@ -83,6 +91,8 @@ export interface SidecarAddresses {
 export class RunningSidecar {
   readonly #options: ResolvedSidecarOptions;
   readonly #pool: ChannelPool;
+  readonly #checks: ChannelPool;
+  readonly #passed: PassedCalls;
   readonly #cluster: RouterChannel;
   readonly #table: RoutingTable;
   readonly #flow: Flow;
@@ -100,9 +110,10 @@ export class RunningSidecar {
   readonly #metrics = new ProcessMetrics(systemScheduler, systemClock);
   #http: HttpServer | undefined;
   /** Why it takes no records; undefined if it does. */
-  #unready: string | undefined = "the sidecar is starting";
+  #unready: string | undefined = starting;
   /** Aborts when the sidecar stops searching for services. */
   readonly #looking = new AbortController();
+  #watching: Promise<void> | undefined;
   /** Its address, once it listens. */
   #address = "";
 
@@ -125,12 +136,22 @@ export class RunningSidecar {
       // are settled.
       timeoutMs: relayTimeoutMs,
     });
-    this.#services = new LocalServices(
-      options.services,
-      options.discovery,
-      this.#pool,
-      () => this.#port,
-    );
+    this.#checks = ChannelPool.forServices({
+      ...options.guard.dial,
+      connectTimeoutMs: serviceConnectTimeoutMs,
+    });
+    this.#services = new LocalServices({
+      configured: options.services,
+      range: options.discovery,
+      labels: options.serviceLabels,
+      pool: this.#checks,
+      ownPort: () => this.#port,
+      onChange: () => {
+        this.#table.servicesChanged();
+        this.#flow.servicesChanged();
+        this.#assignments.nudge();
+      },
+    });
     this.#table = new RoutingTable({
       sidecarId,
       pool: this.#pool,
@@ -138,6 +159,11 @@ export class RunningSidecar {
       services: this.#services,
       routers: options.routers,
     });
+    this.#passed = new PassedCalls(
+      sidecarId,
+      this.#services,
+      this.#table.channels,
+    );
     const checkpoints = new CheckpointClient(cluster);
     const offsets = new SidecarOffsets(
       checkpoints,
@@ -173,10 +199,9 @@ export class RunningSidecar {
     this.#activity = new PodActivity({
       flow: this.#flow,
       assigned: this.#assigned,
-      table: this.#table,
       scheduler: systemScheduler,
     });
-    this.#troubles = new TroubleLog(this.#activity, systemScheduler);
+    this.#troubles = new TroubleLog(this.#flow, systemScheduler);
     this.#refusals = new SourceRefusals(
       sidecarId,
       (sourceId) =>
@@ -197,11 +222,6 @@ export class RunningSidecar {
       assigned: this.#assigned,
       sidecarId,
       registration: () => this.#registration(),
-      look: async (signal) => {
-        const changed = await this.#services.look(signal);
-        this.#table.leaveBroken();
-        return changed;
-      },
       onChange: () => {
         this.#sources.look();
         const { sourceIds } = this.#sources.pulls;
@@ -221,11 +241,15 @@ export class RunningSidecar {
     if (httpAddr !== "") this.#http = await this.#listenToReaders(httpAddr);
     guard.start({ grpc: this.#address });
     await this.#services.look(this.#looking.signal);
+    this.#watching = this.#services.watch(
+      this.#options.heartbeatIntervalMs,
+      this.#looking.signal,
+    );
     log.info("Registering with the cluster", {
       routers: routers.join(),
     });
     await this.#assignments.start();
-    if (!this.#looking.signal.aborted) this.#unready = undefined;
+    if (this.#unready === starting) this.#unready = undefined;
     return {
       grpc: this.#address,
       ...this.#http ? { http: this.#http.address } : {},
@@ -244,12 +268,15 @@ export class RunningSidecar {
     const { drainTimeoutMs } = this.#options;
     const endMs = systemClock.monotonicMs() + drainTimeoutMs;
     const leftMs = (): number => Math.max(0, endMs - systemClock.monotonicMs());
-    this.#looking.abort();
     this.#unready = "the sidecar is draining";
     this.#health.drain();
     await this.#sources.leave(drainTimeoutMs * 0.75);
     await this.#assignments.drain(leftMs() / 4);
-    await this.#sources.drain(leftMs());
+    await Promise.all([
+      this.#sources.drain(leftMs()),
+      this.#passed.drain(Math.max(leftMs(), drainTimeoutMs * 0.75)),
+    ]);
+    this.#looking.abort();
     await this.#assignments.close(Math.max(drainTimeoutMs / 4, leftMs()));
     this.#assigned.close();
     this.#troubles.close();
@@ -260,6 +287,8 @@ export class RunningSidecar {
     await this.#http?.close();
     this.#metrics.close();
     this.#options.guard.close();
+    await this.#checks.close();
+    await this.#watching;
     await this.#pool.close();
     await this.#sources.close();
     await this.#cluster.close();
@@ -283,9 +312,7 @@ export class RunningSidecar {
       podName,
       namespace,
       sidecarEndpoint: this.#ownUrl,
-      localServices: this.#services.list.map((
-        { serviceName, serviceType, localEndpoint },
-      ) => ({ serviceName, serviceType, localEndpoint })),
+      localServices: this.#services.stated,
     };
   }
 
@@ -338,7 +365,7 @@ export class RunningSidecar {
           refusedSources: Object.fromEntries(this.#refusals.reasons),
         }),
       }),
-    );
+    ).add(podService, this.#passed);
     this.#sources.addTo(server);
     this.#health.addTo(server);
     for (const service of reflectionServices) {

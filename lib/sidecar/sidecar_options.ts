@@ -58,6 +58,12 @@ export interface PodService {
    * @default false
    */
   readonly exactlyOnce?: boolean;
+  /** Labels for the selectors of stages. They override `serviceLabels`. @default {} */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** Group for the selectors of stages. The service gets no partitions of it. @default none */
+  readonly groupId?: string;
+  /** Version of the service, for people to read. @default none */
+  readonly version?: string;
 }
 
 /** Options of a `Sidecar`. */
@@ -85,6 +91,8 @@ export interface SidecarOptions {
   readonly advertiseHost?: string;
   /** Services of the pod. @default [] */
   readonly services?: readonly PodService[];
+  /** Labels of all services of the pod, including discovered ones. @default {} */
+  readonly serviceLabels?: Readonly<Record<string, string>>;
   /** Ports of this host to search for more services, by server reflection. @default none */
   readonly discovery?: {
     readonly startPort: number;
@@ -135,6 +143,7 @@ export interface ResolvedSidecarOptions {
   readonly httpAddr: string;
   readonly advertiseHost: string;
   readonly services: readonly KnownService[];
+  readonly serviceLabels: Readonly<Record<string, string>>;
   readonly discovery: DiscoveryRange | undefined;
   readonly heartbeatIntervalMs: number;
   readonly drainTimeoutMs: number;
@@ -174,6 +183,7 @@ export function resolveSidecarOptions(
       ? dialledHost(grpcAddr)
       : formOption("advertiseHost", options.advertiseHost, dialledHostForm),
     services: podServices(services),
+    serviceLabels: labelsOf("serviceLabels", options.serviceLabels),
     discovery: rangeOf(options.discovery),
     heartbeatIntervalMs: timeOption(
       "settings.heartbeatIntervalMs",
@@ -258,7 +268,8 @@ function podServices(services: readonly PodService[]): KnownService[] {
       services.length,
     );
   }
-  return services.map(({ name, type = "any", url, exactlyOnce }, at) => {
+  return services.map((service, at) => {
+    const { name, type = "any", url, exactlyOnce, groupId, version } = service;
     const field = `services[${at}]`;
     if (!Object.hasOwn(types, type)) {
       throw invalidArgument(
@@ -281,8 +292,22 @@ function podServices(services: readonly PodService[]): KnownService[] {
       // A source that pushes has no URL, but the cluster requires a text here.
       localEndpoint: url ?? "push",
       exactlyOnce: exactlyOnceOf(field, type, exactlyOnce),
+      labels: labelsOf(`${field}.labels`, service.labels),
+      groupIds: groupId ? [requiredString(`${field}.groupId`, groupId)] : [],
+      version: version ? requiredString(`${field}.version`, version) : "",
     };
   });
+}
+
+function labelsOf(
+  field: string,
+  labels: Readonly<Record<string, string>> = {},
+): Readonly<Record<string, string>> {
+  for (const [name, value] of Object.entries(requiredObject(field, labels))) {
+    if (typeof value === "string") continue;
+    throw invalidArgument(`${field}.${name}`, "must be a string", value);
+  }
+  return labels;
 }
 
 function exactlyOnceOf(

@@ -85,8 +85,8 @@ export interface RegisterRequest {
   /** Time between its heartbeats; absent: the router's default. */
   heartbeatInterval?: Duration | undefined;
   /**
-   * Sidecar of the service; empty: none. The router ignores it, and calls the
-   * endpoint itself.
+   * Sidecar of the service; empty: none. If that sidecar lists a service of
+   * this name, the two count as one. The router calls the endpoint itself.
    */
   sidecarId: string;
 }
@@ -282,6 +282,8 @@ export interface ListServicesRequest {
   labelSelector: { [key: string]: string };
   /** Whether to include unhealthy services. */
   includeUnhealthy: boolean;
+  /** Whether the services of pods follow the registered ones. */
+  includePods?: boolean | undefined;
 }
 
 /** A list of services. */
@@ -306,6 +308,19 @@ export interface RegisteredService {
   lastHeartbeat?: Timestamp | undefined;
   /** Its partitions in its group, from 0. */
   assignedPartitions: number[];
+  /** Set for a service of a pod. Its endpoint is then that of the sidecar. */
+  pod?: ServicePod | undefined;
+}
+
+/** The pod of a service. */
+export interface ServicePod {
+  /** Id of its sidecar. */
+  sidecarId: string;
+  /**
+   * Whether routers can call the service. Sidecars of release 6 and earlier
+   * pass no calls.
+   */
+  passesCalls: boolean;
 }
 
 /** Selects services to watch. */

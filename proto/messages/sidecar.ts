@@ -98,6 +98,74 @@ export interface SidecarDataPlaneMethods {
   };
 }
 
+/**
+ * Makes the services of a pod replicas like any other. Served by each sidecar.
+ */
+export interface PodServicesMethods {
+  /**
+   * Passes a call to a service of the pod, with the deadline and the
+   * cancellation of this call. An error of the service is part of the answer,
+   * so a status other than OK comes from the sidecar.
+   */
+  passCall: {
+    request: PassCallRequest;
+    response: PassCallResponse;
+    kind: "unary";
+  };
+}
+
+/** A call for a service of a pod. */
+export interface PassCallRequest {
+  /** Id of the sidecar. Another sidecar refuses the call. */
+  sidecarId: string;
+  /** Name of the service. */
+  serviceName: string;
+  /**
+   * Its local_endpoint. The sidecar refuses a URL that this service does not
+   * have.
+   */
+  localEndpoint: string;
+  /**
+   * The method: "/conveyor.sink.SinkService/WriteBatch". Only methods that
+   * stages call are passed.
+   */
+  path: string;
+  /** The serialized request. */
+  request: Uint8Array;
+}
+
+/** The outcome of a call at the service. */
+export interface PassCallResponse {
+  /**
+   * Names the connection to the service. If it changes, a sink may have lost
+   * its pending records.
+   */
+  connection: string;
+  /** Why the call has failed; absent if it has not. */
+  error?: PassedError | undefined;
+  /** The serialized answer. */
+  answer: Uint8Array;
+}
+
+/** The error of a call between a sidecar and its service. */
+export interface PassedError {
+  /** gRPC status code. */
+  code: number;
+  /** The whole message. */
+  message: string;
+  /** The message without the name of the method. */
+  reason: string;
+  /**
+   * Why the service did not answer: "unsent", "refused", "lost" or "proxy".
+   * Empty: it answered.
+   */
+  noAnswer: string;
+  /** The time that the service has asked the caller to wait. */
+  retryDelayMs?: number | undefined;
+  /** The trailers that are text. */
+  trailers: { [key: string]: string };
+}
+
 /** Role of a local service. */
 export enum ServiceType {
   /** Not specified. */
@@ -121,6 +189,63 @@ export interface LocalService {
    * source that pushes, any text.
    */
   localEndpoint: string;
+  /** Absent if the sidecar does not serve PodServices. */
+  traits?: LocalServiceTraits | undefined;
+}
+
+/** What a service of a pod states about itself. */
+export interface LocalServiceTraits {
+  /** Labels for selectors. */
+  labels: { [key: string]: string };
+  /** Groups for selectors. The service gets no partitions of them. */
+  groupIds: string[];
+  /** Version of the service, for people to read. */
+  version: string;
+  /**
+   * Whether it is a sink that drops records whose idempotency_key it already
+   * has.
+   */
+  exactlyOnce: boolean;
+  /** Whether a service without a type is known to be a lookup. */
+  isLookup: boolean;
+  /**
+   * Whether it is unhealthy while a namesake in its pod works. Heartbeats
+   * report only names.
+   */
+  isUnhealthy: boolean;
+}
+
+/** Asks for the services of other pods. */
+export interface DirectoryRequest {
+  /** Version of the directory that the sidecar has; empty: none. */
+  version: string;
+  /**
+   * Services that it needs besides those of its assignments. An empty name
+   * means all.
+   */
+  serviceNames: string[];
+}
+
+/** The services of pods that a sidecar needs. */
+export interface PodDirectory {
+  /** Changes with the replicas. */
+  version: string;
+  /** The replicas. Empty if the sidecar has this version. */
+  replicas: PodReplica[];
+}
+
+/** A service in one pod. */
+export interface PodReplica {
+  /** Id of the pod's sidecar. */
+  sidecarId: string;
+  /** URL of that sidecar. */
+  sidecarEndpoint: string;
+  /** The service. Never absent. */
+  service?: LocalService | undefined;
+  /** Whether the service works, and its sidecar has a lease. */
+  isHealthy: boolean;
+  /** Whether its sidecar drains. */
+  isDraining: boolean;
 }
 
 /** A sidecar to register. */
@@ -139,6 +264,8 @@ export interface RegisterSidecarRequest {
    * Time between its heartbeats; absent: 5 s. The lease lasts three of them.
    */
   heartbeatInterval?: Duration | undefined;
+  /** Absent: the answer has no directory. */
+  directory?: DirectoryRequest | undefined;
 }
 
 /** Answers a registration. */
@@ -162,6 +289,8 @@ export interface RegisterSidecarResponse {
    * heartbeats.
    */
   registeredAt?: Timestamp | undefined;
+  /** The services of pods, if the request has asked for them. */
+  directory?: PodDirectory | undefined;
 }
 
 /** Health of a local service. */
@@ -206,6 +335,8 @@ export interface SidecarHeartbeatRequest {
    * present one.
    */
   registeredAt?: Timestamp | undefined;
+  /** Absent: the answer has no directory. */
+  directory?: DirectoryRequest | undefined;
 }
 
 /** The assignments that a sidecar has, copied from the last answer. */
@@ -236,6 +367,8 @@ export interface HeartbeatResponse {
    * Empty: there is none, or only an older one from a restored snapshot.
    */
   replacedBy: string;
+  /** The services of pods, if the request has asked for them. */
+  directory?: PodDirectory | undefined;
 }
 
 /** A command for a sidecar. */

@@ -4,7 +4,7 @@
  * through a follower and through the leader. A method in the schema that is never called fails the test.
  */
 import { assertEquals } from "@std/assert";
-import { ClusterClient } from "@conveyor/grpc";
+import { ClusterClient, Sidecar } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import protobuf from "protobufjs";
 import type { NamespaceBase } from "protobufjs";
@@ -12,7 +12,11 @@ import { Code } from "../../lib/base/errors.ts";
 import type { RaftTransportMethods } from "../../proto/messages/cluster.ts";
 import { parseContract } from "../../proto/proto_files.ts";
 import { serviceOf } from "../../proto/service.ts";
-import { foundingService } from "../../proto/services.ts";
+import {
+  foundingService,
+  podService,
+  sinkService,
+} from "../../proto/services.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
@@ -44,7 +48,7 @@ const walks = [
 Deno.test("every method of every service answers through a follower and through the leader", async (t) => {
   const called: Called = new Map();
   await using cluster = await RouterCluster.start();
-  await using _store = await serveSink(() => {}, {
+  await using store = await serveSink(() => {}, {
     address: "127.0.0.1:0",
     signals: false,
     register: {
@@ -99,6 +103,25 @@ Deno.test("every method of every service answers through a follower and through 
     const { run } = await peer.answers(greet, {}, { nodeId, leader: address });
     await peer.answers(join, { address, run, nodeId }, { nodeId });
     await peer.refuses(Code.Aborted, join, { address, run: "other", nodeId });
+  });
+  await t.step("a sidecar passes a call to its service", async () => {
+    const url = `http://${store.address}`;
+    await using sidecar = new Sidecar({
+      sidecarId: "pod",
+      routers: cluster.urls,
+      grpcAddr: "127.0.0.1:0",
+      services: [{ name: "store", url }],
+    });
+    await using pod = await Calls.of(
+      `http://${(await sidecar.start()).grpc}`,
+      called,
+    );
+    await pod.answers(podService.methods.passCall, {
+      sidecarId: "pod",
+      serviceName: "store",
+      localEndpoint: url,
+      path: sinkService.methods.getCapacity.path,
+    });
   });
   await t.step("every method of the schema was called", () => {
     const paths = methodPaths(parseContract());

@@ -54,14 +54,13 @@ Deno.test("a sidecar reports why records wait or are refused, to the source and 
   };
 
   const missing = 'UNAVAILABLE: no pod has a working service "nowhere"';
-  assertEquals(
-    await troubleOf("line", "nowhere"),
-    `sidecar pod-1: ${missing}`,
-  );
   await refusalOf(
     "numbers",
     "line",
     `records wait at stage "nowhere" of pipeline "line": ${missing}`,
+  );
+  await until(async () =>
+    await troubleOf("line", "nowhere") === `sidecar pod-1: ${missing}`
   );
   await refusalOf(
     "numbers",

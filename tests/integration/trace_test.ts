@@ -75,7 +75,7 @@ Deno.test("ctl trace follows records of another router: waiting, settled, dead l
   assertMatch(stderr, /Cannot ask router 2, which may have the record/);
 });
 
-Deno.test("a router finds a record that one sidecar has sent to another", async () => {
+Deno.test("a router finds a record that one sidecar has sent to the service of another", async () => {
   await using setup = await RouterSetup.start();
   const admin = await setup.admin();
   await admin.createPipeline(line("copy", "store"));
@@ -109,10 +109,7 @@ Deno.test("a router finds a record that one sidecar has sent to another", async 
   await pushed;
   assertEquals(
     places.map(({ process, stageId, state }) => [process, stageId, state]),
-    [
-      ["sidecar pod-copy", "store", RecordState.Relayed],
-      ["sidecar pod-store", "store", RecordState.Processing],
-    ],
+    [["sidecar pod-copy", "store", RecordState.Processing]],
   );
   assert(places.every(({ since }) => since !== undefined));
   const after = await admin.traceRecord(first);

@@ -41,7 +41,10 @@ const nodeColumns: readonly Column[] = [
 ];
 export async function services({ session, show }: Call): Promise<void> {
   await using registry = await session.registry();
-  const found = await registry.listServices({ includeUnhealthy: true });
+  const found = await registry.listServices({
+    includeUnhealthy: true,
+    includePods: true,
+  });
   const forms = found.map((each) => writeForm(serviceType, each, true));
   show({ forms, table: () => rowsOf(serviceColumns, forms) });
 }

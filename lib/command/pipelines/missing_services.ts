@@ -4,6 +4,8 @@
 import { asConveyorError, quote } from "../../base/errors.ts";
 import { ServiceType } from "../../../proto/messages/common.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import type { RegisteredService } from "../../../proto/messages/registry.ts";
+import { isHosted } from "../../metadata/state/pipeline_outline.ts";
 import { type Selected, selectedBy } from "../../plan/selected_services.ts";
 import type { Call } from "../command.ts";
 
@@ -23,15 +25,21 @@ export async function noteMissingServices(
   let unregistered: readonly Selected[];
   try {
     await using registry = await session.registry();
-    const services = await registry.listServices({ includeUnhealthy: true });
-    const registered = new Set(
-      services.map(({ identity }) =>
-        `${identity?.serviceType} ${identity?.name}`
-      ),
-    );
+    const services = await registry.listServices({
+      includeUnhealthy: true,
+      includePods: true,
+    });
+    const byName = Map.groupBy(services, ({ identity }) => identity?.name);
+    const instancesOf = ({ name, type }: Selected) =>
+      (byName.get(name) ?? []).filter(({ identity }) =>
+        !identity?.serviceType || identity.serviceType === type
+      );
+    for (const config of configs) {
+      for (const text of oldSidecarWarnings(config, instancesOf)) note(text);
+    }
     unregistered = await outsideOfPods(
       session,
-      selected.filter(({ name, type }) => !registered.has(`${type} ${name}`)),
+      selected.filter((each) => instancesOf(each).length === 0),
     );
   } catch (error) {
     const { message } = asConveyorError(error);
@@ -54,6 +62,28 @@ export async function noteMissingServices(
   }
 }
 
+/** One warning for each service that a router must call, if only sidecars of release 6 or earlier have it. */
+function oldSidecarWarnings(
+  config: PipelineConfig,
+  instancesOf: (selected: Selected) => readonly RegisteredService[],
+): string[] {
+  const selected = selectedBy(config);
+  const isOutside = (each: Selected): boolean =>
+    each.stageId !== "" && instancesOf(each).length > 0 &&
+    instancesOf(each).every(({ pod }) => !pod);
+  const needsRouter = config.buffer || selected.some(isOutside) ||
+    config.stages.some((stage) => isHosted(stage) || stage.address);
+  // Routers write all dead letters.
+  return selected.filter(({ stageId }) => needsRouter || stageId === "")
+    .flatMap((each) => {
+      const pods = instancesOf(each).map(({ pod }) => pod);
+      if (!pods[0] || pods.some((pod) => !pod || pod.passesCalls)) return [];
+      return `Warning: service ${quote(each.name)} is behind sidecar ${
+        quote(pods[0].sidecarId)
+      }, which is too old to pass calls. Records wait at ${each.place} until you update that sidecar`;
+    });
+}
+
 /** Lists the first places, and the number of others. */
 function listed(places: readonly string[]): string {
   const named = places.slice(0, placesNamedMax).join(", ");
@@ -61,7 +91,7 @@ function listed(places: readonly string[]): string {
   return more > 0 ? `${named} and ${more} more` : named;
 }
 
-/** The selections whose service is in no pod of a sidecar. */
+/** The selections whose service is in no pod. Routers of release 6 and earlier do not list the services of pods. */
 async function outsideOfPods(
   session: Call["session"],
   selected: readonly Selected[],

@@ -25,10 +25,13 @@ export function checkedSidecar(
       services,
     );
   }
+  // Earlier versions store the traits without counting them, and all versions must refuse the same commands.
+  const counted = services.map(({ traits: _traits, ...rest }) => rest);
   const bad = badId("sidecar_id", sidecar.sidecarId) ??
     badId("registration_id", sidecar.registrationId) ??
     badId("sidecar_endpoint", sidecar.endpoint) ??
-    badLease(sidecar.leaseTtlMs) ?? badSize("local_services", sidecar) ??
+    badLease(sidecar.leaseTtlMs) ??
+    badSize("local_services", { ...sidecar, services: counted }) ??
     services.map((each) =>
       badId("local_services.service_name", each.serviceName) ??
         badId("local_services.local_endpoint", each.localEndpoint)

@@ -39,8 +39,8 @@ import type {
 export interface SidecarsView {
   readonly size: number;
   get(sidecarId: string): Readonly<Sidecar> | undefined;
-  /** All sidecars, in order of their id. */
-  list(): Readonly<Sidecar>[];
+  /** All sidecars, or those that have a service of this name, in order of their id. */
+  list(serviceName?: string): Readonly<Sidecar>[];
 }
 
 /** The sidecars, by id. */
@@ -56,8 +56,9 @@ export class Sidecars implements Aggregate, SidecarsView {
     return this.#table.get(sidecarId);
   }
 
-  list(): Readonly<Sidecar>[] {
-    return [...this.#table.values()];
+  list(serviceName = ""): Readonly<Sidecar>[] {
+    if (serviceName === "") return [...this.#table.values()];
+    return this.#byService.ids(serviceName).map((id) => this.#table.get(id)!);
   }
 
   /** The sidecars that can run a stage of this service, in order of their id. */

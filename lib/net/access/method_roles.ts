@@ -130,6 +130,7 @@ export const methodRoles: Readonly<
   },
   "conveyor.cluster.Founding": { Greet: nodes, Join: nodes },
   "conveyor.cluster.RaftTransport": { Exchange: nodes, SendSnapshot: nodes },
+  "conveyor.sidecar.PodServices": { PassCall: nodes },
   "conveyor.sidecar.SidecarCoordinator": {
     RegisterSidecar: nodes,
     Heartbeat: nodes,

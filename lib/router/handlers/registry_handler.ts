@@ -38,6 +38,7 @@ import { healthOf, type ServiceQuery } from "../../metadata/state/services.ts";
 import type { RegisteredService } from "../../metadata/state/types.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { initialCredits } from "../limits.ts";
+import { listedPodServices } from "../replicas/pod_directory.ts";
 import { leaseTtlOf } from "./lease_ttl.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { serviceChange } from "./service_events.ts";
@@ -156,8 +157,15 @@ export class RegistryHandler implements RegistryHandlers {
   listServices: Method<"listServices"> = async (request, { signal }) => {
     const query = queryOf(request, request.includeUnhealthy);
     const state = await this.#replicated.upToDate(signal);
-    const services = state.services.list(query);
-    return { services: services.map((service) => this.#toWire(service)) };
+    const services = state.services.list(query)
+      .map((service) => this.#toWire(service));
+    if (!request.includePods) return { services };
+    const inPods = listedPodServices(
+      state,
+      query,
+      (id) => this.#leases.heardAtMs({ kind: LeaseKind.Sidecar, id }),
+    );
+    return { services: [...services, ...inPods] };
   };
 
   async *watchServices(

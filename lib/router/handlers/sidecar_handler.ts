@@ -29,11 +29,13 @@ import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { refusalError } from "../../metadata/state/answer.ts";
 import type { PendingCommands } from "../../metadata/state/assignments.ts";
+import { badSize } from "../../metadata/state/service_rules.ts";
 import { checkedSidecar } from "../../metadata/state/sidecar_rules.ts";
 import type { StateEvent } from "../../metadata/state/types.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { configForPods } from "../../plan/pod_share.ts";
 import { configOf } from "../../plan/stored_plan.ts";
+import { directoryFor } from "../replicas/pod_directory.ts";
 import { isReplaced } from "./is_replaced.ts";
 import { leaseTtlOf } from "./lease_ttl.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
@@ -107,7 +109,10 @@ export class SidecarCoordinatorImpl {
       toldDraining: false,
     };
     // The size is checked here: a request that every node refuses must not be sent to each of them.
-    const checked = checkedSidecar(sidecar, 0);
+    const checked = badSize(
+      "local_services.traits",
+      sidecar.services.map(({ traits }) => traits),
+    ) ?? checkedSidecar(sidecar, 0);
     if ("refusal" in checked) throw refusalError(action, checked.refusal);
     await this.#replicated.change(
       action,
@@ -122,12 +127,15 @@ export class SidecarCoordinatorImpl {
     const initialAssignments = held.map(({ assignment }) =>
       this.#whole(assignment)
     );
+    const directory = request.directory &&
+      directoryFor(this.#replicated.state, sidecarId, request.directory);
     const isEntered = entered?.registrationId === registrationId;
     if (isEntered) await this.#tellRest(entered, context.signal);
     return {
       success: true,
       registrationId,
       initialAssignments,
+      ...directory && { directory },
       versions: Object.fromEntries(
         held.map(({ assignment, version }) => [
           assignment.pipelineId,
@@ -163,7 +171,10 @@ export class SidecarCoordinatorImpl {
       if (sidecar?.registrationId !== registrationId) {
         return this.#refused(request);
       }
-      return await this.#answer(sidecar, request.known, signal);
+      const directory = request.directory &&
+        directoryFor(state, sidecarId, request.directory);
+      const answer = await this.#answer(sidecar, request.known, signal);
+      return { ...answer, ...directory && { directory } };
     } catch (error) {
       if (isReplaced(error)) return this.#refused(request);
       throw error;

@@ -23,9 +23,17 @@ function stateOf(
   }));
   return {
     pipelines: { get: () => ({ pipelineId: "line", enabled: true, config }) },
-    select: ({ name }: { name: string }) =>
-      registered.includes(name) ? [{ endpoint: {} }] : [],
-    sidecars: { get: () => ({ endpoint: "http://pod-1" }) },
+    services: {
+      list: ({ name }: { name: string }) =>
+        registered.filter((each) => each === name).map(() => ({
+          identity: { name, capabilities: [] },
+          endpoint: { host: name },
+          metadata: {},
+          health: {},
+        })),
+    },
+    groups: { groupsOf: () => [] },
+    sidecars: { size: 0, get: () => ({ endpoint: "http://pod-1" }) },
     assignments: {
       ofPipeline: () => [{ sidecarId: "pod-1", assignment: { stages } }],
     },

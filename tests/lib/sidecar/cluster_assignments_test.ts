@@ -1,6 +1,6 @@
 /**
- * Goal: neither a slow service nor a slow cluster blocks a sidecar. Method: ClusterAssignments with a
- * coordinator behind a real connection, and services that answer when the test says so.
+ * Goal: a sidecar stays registered with its present data. Method: ClusterAssignments with a
+ * coordinator behind a real connection.
  */
 import { assert, assertEquals } from "@std/assert";
 import { CoordinatorClient } from "../../../clients/coordinator_client.ts";
@@ -56,7 +56,6 @@ async function coordinated(
       sidecarId,
       sidecarEndpoint: "http://127.0.0.1:9091",
     }),
-    look: () => Promise.resolve(false),
     onChange: () => {},
     state: () => ({}),
     replaced: () => {},
@@ -70,11 +69,10 @@ async function coordinated(
   await world.flow.close();
 }
 
-Deno.test("a sidecar sends heartbeats while one of its services does not answer", async () => {
+Deno.test("a sidecar registers again, once, if its data have changed", async () => {
   let registrations = 0;
   let beats = 0;
-  const answer = Promise.withResolvers<boolean>();
-  let looks = 0;
+  let podName = "a";
   await coordinated({
     registerSidecar: () => {
       registrations++;
@@ -85,12 +83,12 @@ Deno.test("a sidecar sends heartbeats while one of its services does not answer"
       return { acknowledged: true };
     },
   }, {
-    look: () => ++looks === 1 ? answer.promise : Promise.resolve(false),
+    registration: () => ({ sidecarId, podName }),
   }, async () => {
     await until(() => beats > 3);
-    assertEquals([looks, registrations], [1, 1]);
-    answer.resolve(true);
-    await until(() => registrations === 2 && looks > 1);
+    assertEquals(registrations, 1);
+    podName = "b";
+    await until(() => registrations === 2);
     const before = beats;
     await until(() => beats > before);
     assert(registrations === 2);

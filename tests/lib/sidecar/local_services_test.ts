@@ -7,7 +7,9 @@ import { LocalServices } from "../../../lib/sidecar/local_services.ts";
 import { ServiceType } from "../../../proto/messages/sidecar.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 
-Deno.test("LocalServices counts a service as broken after two failed checks, and as healthy after one success", async () => {
+const rest = { ownPort: () => 0, onChange: () => {} };
+
+Deno.test("LocalServices follows the health that a service reports", async () => {
   const health = new Health();
   await using server = new RpcServer(undefined, () => {});
   health.addTo(server);
@@ -19,15 +21,15 @@ Deno.test("LocalServices counts a service as broken after two failed checks, and
     localEndpoint: `http://${address}`,
     exactlyOnce: false,
   };
-  const services = new LocalServices([service], undefined, pool, () => 0);
+  const services = new LocalServices({ configured: [service], pool, ...rest });
   const { signal } = new AbortController();
   const seen: boolean[] = [];
   for (const serving of [true, false, true, false, false, false, true]) {
     health.set("", serving);
-    assertEquals(await services.look(signal), false);
+    await services.look(signal);
     seen.push(services.isHealthy(service));
   }
-  assertEquals(seen, [true, true, true, true, false, false, true]);
+  assertEquals(seen, [true, false, true, false, false, false, true]);
 });
 
 Deno.test("LocalServices reports a service with two instances as healthy while either works", async () => {
@@ -42,25 +44,26 @@ Deno.test("LocalServices reports a service with two instances as healthy while e
     `http://${await broken.listen("127.0.0.1:0")}`,
     `http://${await working.listen("127.0.0.1:0")}`,
   ];
-  const services = new LocalServices(
-    urls.map((localEndpoint) => ({
+  const services = new LocalServices({
+    configured: urls.map((localEndpoint) => ({
       serviceName: "store",
       serviceType: ServiceType.Sink,
       localEndpoint,
       exactlyOnce: false,
     })),
-    undefined,
     pool,
-    () => 0,
-  );
+    ...rest,
+  });
   const { signal } = new AbortController();
-  const { version } = services;
   for (let look = 0; look < 3; look++) await services.look(signal);
   assertEquals(services.list.map((each) => services.isHealthy(each)), [
     false,
     true,
   ]);
-  assertEquals(services.version, version + 1);
+  assertEquals(services.stated.map(({ traits }) => traits?.isUnhealthy), [
+    true,
+    false,
+  ]);
   assertEquals(services.health((url) => url === urls[0] ? 1 : 2), [
     { serviceName: "store", healthy: true, activeRequests: 3n },
   ]);
@@ -77,12 +80,12 @@ Deno.test({
 async function lookTwice(): Promise<void> {
   await using pool = new ChannelPool({ connectTimeoutMs: 500 });
   const [port] = freePorts(1);
-  const services = new LocalServices(
-    [],
-    { host: "127.0.0.1", startPort: port!, endPort: port! },
+  const services = new LocalServices({
+    configured: [],
+    range: { host: "127.0.0.1", startPort: port!, endPort: port! },
     pool,
-    () => 0,
-  );
+    ...rest,
+  });
   const { signal } = new AbortController();
   const names = () => services.list.map(({ serviceName }) => serviceName);
   const serve = (id?: string) =>
@@ -92,12 +95,12 @@ async function lookTwice(): Promise<void> {
       ...id === undefined ? {} : { id },
     });
   const first = await serve("first");
-  assertEquals(await services.look(signal), true);
-  assertEquals([names(), await services.look(signal)], [["first"], false]);
+  await services.look(signal);
+  await services.look(signal);
+  assertEquals(names(), ["first"]);
   await first.close();
   await using _second = await serve();
-  assertEquals(await services.look(signal), true);
+  await services.look(signal);
   // The second name is the one that earlier versions gave it.
   assertEquals(names(), [`127.0.0.1:${port}`, "connector"]);
-  assertEquals(await services.look(signal), false);
 }

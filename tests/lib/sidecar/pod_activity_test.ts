@@ -15,7 +15,6 @@ Deno.test("PodActivity.pipelines() includes a disabled pipeline until its last r
   const activity = new PodActivity({
     flow: world.flow,
     assigned: { pipelinesOf: () => [] },
-    table: { unplaced: () => new Map() },
     scheduler: world.time,
   });
   const source = world.source();

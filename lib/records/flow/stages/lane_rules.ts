@@ -29,6 +29,8 @@ export function isByPartition({ selector }: CompiledStage): boolean {
   return selector.loadBalance === "partition";
 }
 
-export function isByKey({ selector }: CompiledStage): boolean {
+export function isByKey(
+  { selector }: Pick<CompiledStage, "selector">,
+): boolean {
   return selector.loadBalance === "consistent_hash";
 }

@@ -1,0 +1,112 @@
+/**
+ * Calls a service of a pod through its sidecar. The outcome at the service travels inside the sidecar's answer. So a
+ * status of the call itself always comes from the sidecar, and is never mistaken for a verdict on the records.
+ */
+import type { PassedError } from "../../../proto/messages/sidecar.ts";
+import { rawMethod } from "../../../proto/service.ts";
+import { podService } from "../../../proto/services.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  hasCode,
+  type NoAnswer,
+  quote,
+  reasonIn,
+  UnansweredError,
+} from "../../base/errors.ts";
+import type { ListedPod } from "../../metadata/state/listings.ts";
+import { releaseBytes } from "../../net/runtime/release_bytes.ts";
+import type {
+  CallBytes,
+  InstanceConnection,
+} from "../../records/flow/calls/stage_ports.ts";
+
+const passCall = podService.methods.passCall;
+const passBytes = rawMethod(passCall);
+
+/** The incarnation follows the connection between the sidecar and the service, on which pending records depend. */
+export function throughSidecar(
+  callSidecar: CallBytes,
+  serviceName: string,
+  { sidecarId, localEndpoint }: ListedPod,
+): InstanceConnection {
+  let lastConnection = "";
+  let incarnation = 0;
+  return {
+    incarnation: () => incarnation,
+    call: async ({ path }, request, limits) => {
+      const wrapped = passCall.request.encode({
+        sidecarId,
+        serviceName,
+        localEndpoint,
+        path,
+        request,
+      });
+      const bytes = await callSidecar(passBytes, wrapped, limits).catch(
+        (error) => Promise.reject(notPassed(sidecarId, asConveyorError(error))),
+      );
+      releaseBytes(wrapped);
+      const { answer, error, connection } = passCall.response.decode(bytes);
+      if (lastConnection !== "" && connection !== lastConnection) incarnation++;
+      lastConnection = connection;
+      if (error) throw errorOf(sidecarId, error);
+      return answer;
+    },
+  };
+}
+
+/** The sidecar sends the error of its own call in this form. */
+export function passedError(error: ConveyorError): PassedError {
+  const { code, message, retryDelayMs } = error;
+  const trailers = Object.entries(error.metadata).flatMap(([name, [value]]) =>
+    typeof value === "string" ? [[name, value] as const] : []
+  );
+  return {
+    code,
+    message,
+    reason: reasonIn(error),
+    noAnswer: error instanceof UnansweredError ? error.reason : "",
+    retryDelayMs,
+    trailers: Object.fromEntries(trailers),
+  };
+}
+
+function errorOf(sidecarId: string, error: PassedError): ConveyorError {
+  const { code, message, reason, noAnswer, retryDelayMs, trailers } = error;
+  if (noAnswer) {
+    const text = `In the pod of sidecar ${quote(sidecarId)}: ${reason}`;
+    return new UnansweredError(noAnswer as NoAnswer, code, text);
+  }
+  return new ConveyorError(code, message, {
+    retryDelayMs,
+    problem: { text: reason },
+    metadata: Object.fromEntries(
+      Object.entries(trailers).map(([name, value]) => [name, [value]]),
+    ),
+  });
+}
+
+/** The codes with which a sidecar, or another program at its address, turns a call away. */
+const refusals = [
+  Code.FailedPrecondition,
+  Code.InvalidArgument,
+  Code.NotFound,
+  Code.PermissionDenied,
+  Code.Unauthenticated,
+  Code.Unimplemented,
+];
+
+function notPassed(sidecarId: string, error: ConveyorError): ConveyorError {
+  const text = `Cannot pass the call through sidecar ${quote(sidecarId)}: ${
+    reasonIn(error)
+  }`;
+  const reason = error instanceof UnansweredError
+    ? error.reason
+    : refusals.includes(error.code)
+    ? "unsent"
+    : "lost";
+  return hasCode(error, Code.DeadlineExceeded, Code.Canceled, Code.OutOfRange)
+    ? error
+    : new UnansweredError(reason, Code.Unavailable, text);
+}

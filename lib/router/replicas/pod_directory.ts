@@ -1,0 +1,99 @@
+/** Tells sidecars and operators which services the pods have. */
+import type { MessageInit } from "../../../proto/codec.ts";
+import { HealthStatus } from "../../../proto/messages/common.ts";
+import type { RegisteredService } from "../../../proto/messages/registry.ts";
+import type {
+  DirectoryRequest,
+  PodDirectory,
+  PodReplica,
+} from "../../../proto/messages/sidecar.ts";
+import { bareHost } from "../../base/address_forms.ts";
+import { timestampOf } from "../../base/wire_time.ts";
+import { digest } from "../../connector/digest.ts";
+import {
+  isCallable,
+  isSelected,
+  podListing,
+} from "../../metadata/state/listings.ts";
+import {
+  podReplicas,
+  type PodState,
+  portOf,
+  unregisteredReplicas,
+} from "../../metadata/state/pod_replicas.ts";
+import type { ServiceQuery } from "../../metadata/state/services.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { ServiceType } from "../../../proto/messages/sidecar.ts";
+import { podReplicasMax } from "../limits.ts";
+
+/** The replicas for the pipelines that a sidecar has, or gets with the same answer. */
+export function directoryFor(
+  state: PodState & Pick<State, "assignments">,
+  sidecarId: string,
+  known: DirectoryRequest,
+): PodDirectory {
+  const names = new Set(known.serviceNames);
+  for (const { assignment } of state.assignments.of(sidecarId)) {
+    for (const { serviceName } of assignment.stages) names.add(serviceName);
+  }
+  const replicas = (names.has("") ? [""] : [...names].sort())
+    .flatMap((name) => shareOf(podReplicas(state, name), sidecarId));
+  const version = digest([JSON.stringify(replicas)]);
+  return { version, replicas: version === known.version ? [] : replicas };
+}
+
+/** Of very many replicas, each sidecar gets those that follow its own id. It needs no source of another pod. */
+function shareOf(all: readonly PodReplica[], ownId: string): PodReplica[] {
+  const needed = all.filter(({ sidecarId, service }) =>
+    sidecarId === ownId || service!.serviceType !== ServiceType.Source
+  );
+  const inTurn = [
+    ...needed.filter(({ sidecarId }) => sidecarId >= ownId),
+    ...needed.filter(({ sidecarId }) => sidecarId < ownId),
+  ];
+  const kinds = Map.groupBy(inTurn, ({ service, isHealthy }) => {
+    const { serviceName, traits } = service!;
+    return JSON.stringify([serviceName, traits, isHealthy]);
+  });
+  return [...kinds.values()].flatMap((same) => same.slice(0, podReplicasMax));
+}
+
+/** The services of pods in the form of the registry. Their endpoint is that of their sidecar. */
+export function listedPodServices(
+  state: PodState,
+  query: ServiceQuery,
+  heardAtMs: (sidecarId: string) => number | undefined,
+): MessageInit<RegisteredService>[] {
+  const labels = Object.entries(query.labels ?? {});
+  const selector = { serviceName: "", groupId: "", labels };
+  return unregisteredReplicas(state).flatMap((replica) => {
+    const { sidecarId, service, isHealthy } = replica;
+    const listing = podListing(replica);
+    if (query.type && listing.type !== query.type) return [];
+    if (!isHealthy && !query.includeUnhealthy) return [];
+    if (!isSelected(selector, listing)) return [];
+    const url = URL.parse(listing.url) ?? undefined;
+    const heardMs = heardAtMs(sidecarId);
+    return [{
+      identity: {
+        serviceId: listing.id,
+        serviceType: listing.type,
+        name: listing.name,
+        version: service!.traits?.version,
+        groupId: listing.groupIds[0],
+      },
+      endpoint: url && {
+        host: bareHost(url.hostname),
+        port: portOf(url),
+        useTls: url.protocol === "https:",
+      },
+      metadata: { labels: listing.labels },
+      health: {
+        status: isHealthy ? HealthStatus.Healthy : HealthStatus.Unhealthy,
+      },
+      registeredAt: timestampOf(state.sidecars.get(sidecarId)!.registeredAtMs),
+      lastHeartbeat: heardMs === undefined ? undefined : timestampOf(heardMs),
+      pod: { sidecarId, passesCalls: isCallable(listing) },
+    }];
+  });
+}
