@@ -1,6 +1,6 @@
 /**
  * Goal: each record arrives with its own payload, lookup data and idempotency key, and in the order of its key,
- * whatever services do within the contract. The router keeps the limits that they state. Method: a router and sidecars
+ * whatever services do within the contract, and wherever they run. The router keeps the limits that they state. Method: a router and sidecars
  * in this process, and seeded services in plain grpc-js behind proxies. SEEDS sets the number of runs. No leak checks:
  * grpc-js may still be dialling an address that is gone.
  */
@@ -46,6 +46,10 @@ const serviceTypes = {
   lookup: ServiceType.Lookup,
   sink: ServiceType.Sink,
 };
+
+/** Where a stage runs. "same" is the pod of the producer. */
+const places = ["registered", "address", "same", "other"] as const;
+const protocols = ["connect", "connectToSidecar"] as const;
 
 class Trial {
   readonly shop: OddShop;
@@ -226,6 +230,23 @@ for (let seed = testSeed; seed < testSeed + seeds; seed++) {
       (url, id) => SourceClient.connect(url, id),
     );
     assertEquals(await left ?? 0n, 0n);
+  });
+
+  test("in drawn places", seed, async (trial, _setup, registry) => {
+    const urls = new Map<string, string>();
+    const pods = { same: [] as ServiceName[], other: [] as ServiceName[] };
+    for (const name of ["split", "mark", "find", "store"] as const) {
+      const place = oneOf(trial.random, ...places);
+      if (place === "registered") await trial.register(registry, name, name);
+      else if (place === "address") {
+        urls.set(name, `http://127.0.0.1:${(await trial.start(name)).port}`);
+      } else pods[place].push(name);
+    }
+    await trial.apply(urls);
+    await trial.pod("other", ...pods.other);
+    const same = await trial.pod("same", ...pods.same);
+    const protocol = oneOf(trial.random, ...protocols);
+    await trial.run(same, (url, id) => SourceClient[protocol](url, id));
   });
 
   test("in two pods", seed, async (trial) => {
