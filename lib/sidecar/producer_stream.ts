@@ -1,6 +1,7 @@
 /** The requests of one push stream at a sidecar. The sidecar can end them early, and the producer then connects again. */
 import { Code, ConveyorError } from "../base/errors.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
+import { streamSourcesMax } from "./limits.ts";
 import type { Place, PlaceUser, SourcePlaces } from "./source_places.ts";
 
 type Next = IteratorResult<Uint8Array, void>;
@@ -38,12 +39,15 @@ export class ProducerStream
     };
   }
 
-  /** Finds the place of a source. Resolves with false if the stream knows the source already. */
+  /** Finds the place of a source. Resolves with false if the stream has entered a pipeline here for it already. */
   async enter(sourceId: string, pipelineId = ""): Promise<boolean> {
-    if (this.#sources.has(sourceId)) return false;
+    const isKnown = this.#sources.has(sourceId);
+    if (isKnown && this.#places.hasPipeline(sourceId)) return false;
     this.#sources.set(sourceId, pipelineId);
     const place = await this.#places.find(sourceId, pipelineId, this);
-    if (place === "router") this.place = place;
+    if (place === "router" || this.#sources.size > streamSourcesMax) {
+      this.place = "router";
+    }
     if (this.#abandoned.signal.aborted) this.close();
     return true;
   }

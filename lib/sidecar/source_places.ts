@@ -86,6 +86,11 @@ export class SourcePlaces {
     this.#sources.get(progressName(sourceId, pipelineId))?.users.delete(user);
   }
 
+  /** True if a pipeline of this flow takes the source. */
+  hasPipeline(sourceId: string): boolean {
+    return this.#parts.assigned.pipelinesOf(sourceId).length > 0;
+  }
+
   /** The place of a pulled source. Undefined before the first question, and while the source moves. */
   settled(sourceId: string): Place | undefined {
     const source = this.#sources.get(sourceId);

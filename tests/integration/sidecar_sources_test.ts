@@ -158,6 +158,18 @@ Deno.test("a pulled source follows its pipeline to a router and back, in order a
   assertEquals(stored.map(Math.abs), upTo(stored.length));
 });
 
+Deno.test("an open stream reaches a new pipeline at once, although the pod does not list its source", async () => {
+  await using setup = await RouterSetup.start();
+  const { url } = await podOf(setup, { source: { ...pushing, name: "other" } });
+  const stored: number[] = [];
+  await setup.sink("far", (record) => void stored.push(numberOf(record)));
+  await using source = await protocols.SourceRouter(url);
+  assertEquals((await source.push(numbers(1)))[0]!.status, AckStatus.Rejected);
+  await (await setup.admin()).createPipeline(line("far"));
+  await source.push(numbers(2));
+  assertEquals(stored, [1, 2]);
+});
+
 Deno.test("commands work at a sidecar, and a tail shows the records of its flow", async () => {
   await using setup = await RouterSetup.start();
   await (await setup.admin()).createPipeline(lineOf());
