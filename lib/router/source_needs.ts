@@ -1,4 +1,5 @@
 /** Tells a sidecar which pipelines take a source, and whether they lie wholly in pods. */
+import { ServiceType } from "../../proto/messages/common.ts";
 import { StageType } from "../../proto/messages/router.ts";
 import type {
   PushInit,
@@ -10,18 +11,29 @@ import { sidecarDataService } from "../../proto/services.ts";
 import { requiredString } from "../base/options.ts";
 import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
 import {
+  isSelected,
+  type Listing,
+  ofType,
+  podListing,
+  routerListings,
+} from "../metadata/state/listings.ts";
+import {
   outlineOf,
   type StageOutline,
 } from "../metadata/state/pipeline_outline.ts";
+import { podReplicas, type PodState } from "../metadata/state/pod_replicas.ts";
 import type { State } from "../metadata/state/state.ts";
 import type { ServiceHost } from "../net/rpc/handler.ts";
 import { hasRouterWork } from "../plan/pod_share.ts";
 import { configOf } from "../plan/stored_plan.ts";
 
-type NeedsState = Pick<
-  State,
-  "assignments" | "pipelines" | "select" | "services" | "sourceIdsOf"
->;
+type NeedsState = PodState & Pick<State, "pipelines" | "sourceIdsOf">;
+
+const serviceTypes: { readonly [type in StageType]?: ServiceType } = {
+  [StageType.Transform]: ServiceType.Transform,
+  [StageType.Lookup]: ServiceType.Lookup,
+  [StageType.Sink]: ServiceType.Sink,
+};
 
 /** The method of SidecarDataPlane that only routers serve. */
 export function addSourceNeeds(
@@ -53,9 +65,7 @@ function sourceNeeds(
     pipelineIds: pipelines.map((each) => each.pipelineId),
     needsRouter: pipelines.some((each) =>
       hasRouterWork(configOf(each)) ||
-      outlineOf(each).stages.some((stage) =>
-        needsRegistered(state, each.pipelineId, stage)
-      )
+      outlineOf(each).stages.some((stage) => needsRegistered(state, stage))
     ),
   };
 }
@@ -76,23 +86,19 @@ function pipelinesTaking(
   );
 }
 
-/** True if a registered service can run the stage, unless a pod has one that certainly can too. */
+/** True if a registered service can run the stage, and no pod has one that works. */
 function needsRegistered(
-  state: NeedsState,
-  pipelineId: string,
-  { id, stageType, service: name, groupId, labels }: StageOutline,
+  state: PodState,
+  { stageType, service: serviceName, groupId, labels }: StageOutline,
 ): boolean {
-  const isPulled = labels["conveyor/delivery"] === "pull";
-  if (stageType === StageType.Source || isPulled) return false;
-  const wanted = Object.entries(labels)
-    .filter(([label]) => !label.startsWith("conveyor/"));
-  const isRegistered = state.select({ name, groupId, includeUnhealthy: true })
-    .some(({ metadata }) =>
-      wanted.every(([label, value]) => metadata.labels[label] === value)
-    );
-  if (!isRegistered) return false;
-  if (wanted.length > 0 || groupId !== "") return true;
-  const [held] = state.assignments.ofPipeline(pipelineId);
-  const place = held?.assignment.stages.find(({ stageId }) => stageId === id);
-  return !place?.localEndpoint && !place?.remoteSidecar;
+  const type = serviceTypes[stageType];
+  if (!type || labels["conveyor/delivery"] === "pull") return false;
+  const selector = { serviceName, groupId, labels: Object.entries(labels) };
+  const selected = (listings: readonly Listing[]): Listing[] =>
+    ofType(listings.filter((each) => isSelected(selector, each)), type);
+  const inPods = podReplicas(state, serviceName).map((each) =>
+    podListing(each)
+  );
+  return !selected(inPods).some((each) => each.isHealthy && !each.isDraining) &&
+    selected(routerListings(state, serviceName)).some(({ pod }) => !pod);
 }

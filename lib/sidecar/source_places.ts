@@ -201,7 +201,7 @@ export class SourcePlaces {
   async #finishHere(source: Source): Promise<void> {
     const { flow } = this.#parts, { signal } = this.#frozen;
     const name = progressName(source.sourceId, source.pipelineId);
-    while (flow.inFlightOf(name) > 0) {
+    do {
       await pause(restLookMs, signal);
       if (signal.aborted || source.place === "pod") return;
       const stuck = this.#pipelinesOf(source)
@@ -210,7 +210,9 @@ export class SourcePlaces {
       // The streams end first, as a producer may take a rejection as final.
       for (const user of source.users) user.abandon();
       for (const id of stuck) flow.giveUpPipeline(id);
-    }
+    } while (flow.inFlightOf(name) > 0);
+    // A batch that a stream has read, and that still waits for its admission, would be stuck here.
+    for (const user of source.users) user.abandon();
     await flow.commitOffsets(name);
   }
 }

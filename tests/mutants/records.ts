@@ -387,6 +387,14 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "sidecar admits a late batch of a source that has moved",
+  job: "lib/sidecar/source_places",
+  edits: [{
+    file: "lib/sidecar/source_places.ts",
+    from: "user.abandon();\n    await",
+    to: "user.leave();\n    await",
+  }],
+}, {
   name: "sidecar lends its token to a caller",
   job: "integration/sidecar_sources",
   filter: "does not gain",

@@ -1,0 +1,70 @@
+import { assertEquals } from "@std/assert";
+import { Code, ConveyorError } from "../../../lib/base/errors.ts";
+import { Loopback } from "../../../lib/net/rpc/loopback.ts";
+import { SourcePlaces } from "../../../lib/sidecar/source_places.ts";
+import { sidecarDataService } from "../../../proto/services.ts";
+
+/** A sidecar that has the pipeline "line". The test changes `facts`. */
+function setUp() {
+  const steps: string[] = [];
+  const facts = {
+    pipelineIds: ["line"],
+    hasFunction: false,
+    records: 0,
+    error: undefined as Code | undefined,
+  };
+  const places = new SourcePlaces({
+    cluster: new Loopback().add(sidecarDataService, {
+      getSourceNeeds: () => {
+        if (facts.error) throw new ConveyorError(facts.error, "no answer");
+        return { needs: [{ pipelineIds: facts.pipelineIds }] };
+      },
+    }),
+    assigned: {
+      pipelinesOf: () => ["line"],
+      hasRouterWork: () => facts.hasFunction,
+    },
+    flow: {
+      inFlightOf: () => facts.records,
+      troubledIds: ["line"],
+      giveUpPipeline: () => {
+        facts.records = 0;
+        steps.push("give up");
+      },
+      commitOffsets: () => Promise.resolve(void steps.push("commit")),
+    },
+    onChange: () => {},
+  });
+  const user = {
+    leave: () => steps.push("leave"),
+    abandon: () => steps.push("abandon"),
+  };
+  return { places, facts, steps, user };
+}
+
+Deno.test("SourcePlaces passes a source with a pipeline that is not assigned here, also while routers are away", async () => {
+  const { places, facts } = setUp();
+  assertEquals(await places.find("shop", ""), "pod");
+  facts.pipelineIds.push("other");
+  assertEquals(await places.find("shop", ""), "router");
+  facts.error = Code.Unavailable;
+  assertEquals(await places.find("shop", ""), "router");
+});
+
+Deno.test("SourcePlaces passes nothing to an older router", async () => {
+  const { places, facts } = setUp();
+  Object.assign(facts, { hasFunction: true, error: Code.Unimplemented });
+  assertEquals(await places.find("shop", ""), "pod");
+});
+
+for (const [records, ...between] of [[0], [5, "abandon", "give up"]]) {
+  Deno.test(`SourcePlaces ends the streams of a source with ${records} stuck records before a router gets it`, async () => {
+    const { places, facts, steps, user } = setUp();
+    await places.find("shop", "", user);
+    Object.assign(facts, { hasFunction: true, records });
+    places.look([]);
+    assertEquals(places.settled("shop"), undefined);
+    assertEquals(await places.find("shop", ""), "router");
+    assertEquals(steps, ["leave", ...between, "abandon", "commit"]);
+  });
+}
