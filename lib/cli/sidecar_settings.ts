@@ -167,7 +167,6 @@ export const sidecarSettings: readonly Setting[] = [
   {
     key: "grpc.producer_wait_ms",
     flag: "producer-wait-ms",
-    variable: "PRODUCER_WAIT_MS",
     option: "settings.producerWaitMs",
     rule: { kind: "integer", min: 0, max: timeoutMsMax, unit: "ms" },
     fallback: producerWaitMs,
