@@ -129,6 +129,7 @@ Deno.test("a sidecar runs with exactly the permissions that it names", async () 
     ...pod,
     CONVEYOR_LISTEN_HOST: "127.0.0.1",
     GRPC_PORT: `${port}`,
+    CONVEYOR_PRODUCER_WAIT_MS: "0",
     CLUSTER_ENDPOINT: setup.url,
     LOCAL_SERVICES: `numbers=source,store=sink@${store.address}`,
   };
