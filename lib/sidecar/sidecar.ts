@@ -19,7 +19,7 @@ import {
  * Runs stages of pipelines next to the services of a pod, in this process.
  *
  * Sources of the pod push to it through `conveyor.sidecar.SidecarDataPlane`. It calls the services
- * of its pod, and sends records to sidecars of other pods if the next stage is there. It acks a
+ * of its pod, and those of other pods through their sidecars. Routers call its services too. It acks a
  * record when every required sink has it, in any pod. The cluster decides which stages it runs.
  *
  * @example Run a sidecar beside a transform

@@ -111,7 +111,8 @@ test("nodes, services, a sidecar and clients reach each other in a cluster with 
         SIDECAR_ID: "pod-1",
         GRPC_PORT: "0",
         CLUSTER_ENDPOINT: urls.join(),
-        LOCAL_SERVICES: `numbers=source,store=sink@https://${store.address}`,
+        LOCAL_SERVICES:
+          `numbers=source,store=sink@https://${store.address},inner=sink@https://${store.address}`,
       },
     }),
   );
@@ -124,6 +125,11 @@ test("nodes, services, a sidecar and clients reach each other in a cluster with 
   await source.push(numbers(10, first));
   assertEquals(stored.size, 50);
   assert((await source.resumePositions()).has(0));
+  // Routers reach this name only through the sidecar.
+  await admin.putPipeline(line("inner"));
+  await using routed = await SourceClient.connect(urls, "numbers", connect);
+  await routed.push([{ text: "900" }]);
+  assert(stored.has(900));
 });
 
 test("a router that asks for certificates refuses clients without one, on the gRPC port and on the Raft port", async (data) => {

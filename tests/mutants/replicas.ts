@@ -4,6 +4,31 @@ import type { Mutant } from "./mutant.ts";
 const lanes = "lib/records/flow/stages/lanes";
 
 export const replicaMutants: readonly Mutant[] = [{
+  name: "a passed call hides that its sink has restarted",
+  job: "lib/sidecar/passed_calls",
+  edits: [{
+    file: "lib/router/replicas/passed_call.ts",
+    from: "connection !== lastConnection",
+    to: "false",
+  }],
+}, {
+  name: "a passed call reaches an address outside of the pod",
+  job: "lib/sidecar/passed_calls",
+  edits: [{
+    file: "lib/sidecar/passed_calls.ts",
+    from: "!isOwn || ",
+    to: "",
+  }],
+}, {
+  name: "a passed call is cut by the stop of its sidecar",
+  job: "integration/pod_replicas",
+  filter: "shares records among pods",
+  edits: [{
+    file: "lib/sidecar/passed_calls.ts",
+    from: "this.#open > 0 || ",
+    to: "",
+  }],
+}, {
   name: "a stage that waits for room is named as the limit of its pipeline",
   job: "lib/records/flow/limit/limiting_stages",
   edits: [{

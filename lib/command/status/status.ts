@@ -6,6 +6,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { ownEntry } from "../../base/own_entry.ts";
 import { pause } from "../../base/pause.ts";
+import { podLines } from "./pod_lines.ts";
 import { withBufferStages } from "../../records/pipeline/buffer_stages.ts";
 import { idleStatus, sumOf } from "../../router/handlers/stage_status.ts";
 import { type StageStatus, StageType } from "../../../proto/messages/router.ts";
@@ -124,6 +125,7 @@ export async function status(call: Call): Promise<void> {
   const mirrors = new Map<string, string>();
   const warnings = new Set<string>();
   const placeLines = new Set<string>();
+  const configs = new Map<string, PipelineDescription["config"]>();
   const leaseLines: string[] = [];
   const isAlone = session.routers.length === 1;
   let includeSidecars = true;
@@ -153,6 +155,7 @@ export async function status(call: Call): Promise<void> {
       const [first] = now.found.values();
       if (first) leaseLines.push(...leaseTexts(router, first));
       for (const each of now.found.values()) {
+        configs.set(each.config.id, each.config);
         for (const text of each.status.lagWarnings) warnings.add(text);
         for (const text of placeTexts(each)) placeLines.add(text);
         for (const [stageId, mirror] of Object.entries(each.status.mirrors)) {
@@ -208,6 +211,7 @@ export async function status(call: Call): Promise<void> {
       ...limitLines(forms, !isAlone),
       ...mirrors.values(),
       ...placeLines,
+      ...await podLines(session, [...configs.values()]),
       ...leaseLines,
     ],
   });

@@ -109,11 +109,11 @@ export class SidecarCoordinatorImpl {
       toldDraining: false,
     };
     // The size is checked here: a request that every node refuses must not be sent to each of them.
-    const checked = badSize(
-      "local_services.traits",
-      sidecar.services.map(({ traits }) => traits),
-    ) ?? checkedSidecar(sidecar, 0);
+    const checked = checkedSidecar(sidecar, 0);
     if ("refusal" in checked) throw refusalError(action, checked.refusal);
+    const traits = sidecar.services.map((each) => each.traits);
+    const tooLarge = badSize("local_services.traits", traits);
+    if (tooLarge) throw refusalError(action, tooLarge.refusal);
     await this.#replicated.change(
       action,
       { registerSidecar: { sidecar } },

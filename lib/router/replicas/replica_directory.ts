@@ -83,9 +83,10 @@ export class ReplicaDirectory {
     this.hangUp();
   }
 
-  /** Closes the connections that no instance needs. */
+  /** Closes the connections that no instance needs. A healthy old sidecar may still settle records that were relayed to it. */
   hangUp(): void {
-    const needed = [...this.#listed, ...this.#leaving].filter(isCallable);
+    const needed = [...this.#listed, ...this.#leaving]
+      .filter((each) => isCallable(each) || each.isHealthy);
     this.#channels.keepOnly(new Set(needed.map(({ url }) => url)));
   }
 

@@ -144,3 +144,18 @@ Deno.test("toSidecarOptions() listens on IPv6 for a pod with such an address", a
   const options = await optionsOf({ SIDECAR_ID: "a", POD_IP: "fd00::7" });
   assertEquals(options.grpcAddr, "[::]:9091");
 });
+
+Deno.test("toSidecarOptions() reads the labels, the group and the version of a service", async () => {
+  const { services, serviceLabels } = await optionsOf({
+    SIDECAR_ID: "pod-7",
+    CONVEYOR_SERVICE_LABELS: "zone=a",
+    LOCAL_SERVICES: "store=sink+label:region=eu+group:g+version:2@localhost:1",
+  });
+  const { labels, groupId, version } = services![0]!;
+  assertEquals([serviceLabels, labels, groupId, version], [
+    { zone: "a" },
+    { region: "eu" },
+    "g",
+    "2",
+  ]);
+});

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { serveTransform } from "@conveyor/grpc/connector";
+import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { ChannelPool } from "../../../lib/net/channel_pool.ts";
 import { Health } from "../../../lib/net/rpc/health.ts";
 import { RpcServer } from "../../../lib/net/rpc/server.ts";
@@ -104,3 +105,18 @@ async function lookTwice(): Promise<void> {
   // The second name is the one that earlier versions gave it.
   assertEquals(names(), [`127.0.0.1:${port}`, "connector"]);
 }
+
+Deno.test("LocalServices keeps a service healthy that is too busy to answer its checks", async () => {
+  await using pool = new ChannelPool();
+  pool.call = () =>
+    Promise.reject(new ConveyorError(Code.DeadlineExceeded, "late"));
+  const model = {
+    serviceName: "model",
+    serviceType: ServiceType.Transform,
+    localEndpoint: "http://localhost:1",
+  };
+  const services = new LocalServices({ configured: [model], pool, ...rest });
+  const { signal } = new AbortController();
+  for (let look = 0; look < 20; look++) await services.look(signal);
+  assertEquals(services.isHealthy(model), true);
+});

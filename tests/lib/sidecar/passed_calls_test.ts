@@ -1,0 +1,94 @@
+/** Goal: a passed call ends as a direct one would. Method: both ends in memory, and a scripted service. */
+import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
+import {
+  Code,
+  ConveyorError,
+  UnansweredError,
+} from "../../../lib/base/errors.ts";
+import { throughSidecar } from "../../../lib/router/replicas/passed_call.ts";
+import { PassedCalls } from "../../../lib/sidecar/passed_calls.ts";
+import { rawMethod } from "../../../proto/service.ts";
+import { podService, sinkService } from "../../../proto/services.ts";
+
+const { passCall } = podService.methods;
+const { writeBatch, flush } = sinkService.methods;
+const { signal } = new AbortController();
+const localEndpoint = "http://localhost:1";
+
+function podWith(error?: ConveyorError, target = {}) {
+  const service = { connection: 1, calls: 0 };
+  const list = [{ serviceName: "store", serviceType: 3, localEndpoint }];
+  const passed = new PassedCalls("pod", { list }, {
+    call: (_url, _method, request) => {
+      service.calls++;
+      return error ? Promise.reject(error) : Promise.resolve(request);
+    },
+    incarnation: () => service.connection,
+    keepOnly: () => {},
+  });
+  const { call, incarnation } = throughSidecar(
+    async (_method, bytes) => {
+      const context = { signal, metadata: {}, peer: "" };
+      return passCall.response.encode(
+        await passed.passCall(passCall.request.decode(bytes), context),
+      );
+    },
+    "store",
+    { sidecarId: "pod", localEndpoint, reach: "sidecar", ...target },
+  );
+  const send = (path = writeBatch.path) =>
+    call({ ...rawMethod(writeBatch), path }, Uint8Array.of(7), {
+      signal,
+      timeoutMs: 1_000,
+      records: 1,
+    });
+  return { service, passed, send, incarnation };
+}
+
+async function assertUnsent(send: () => Promise<unknown>): Promise<void> {
+  assertEquals((await assertRejects(send, UnansweredError)).reason, "unsent");
+}
+
+Deno.test("a passed call keeps the status of its service, and tells it from no answer", async () => {
+  const busy = new ConveyorError(Code.ResourceExhausted, "busy", {
+    retryDelayMs: 5,
+    metadata: { server: ["envoy"] },
+  });
+  const got = await assertRejects(podWith(busy).send, ConveyorError, "busy");
+  assertEquals([
+    got.code,
+    got.retryDelayMs,
+    got.metadata,
+    got instanceof UnansweredError,
+  ], [busy.code, 5, busy.metadata, false]);
+  await assertUnsent(
+    podWith(new UnansweredError("unsent", Code.Unavailable, "gone")).send,
+  );
+});
+
+Deno.test("a sidecar passes only the methods of stages, and only to its own services", async () => {
+  await assertUnsent(
+    podWith(undefined, { localEndpoint: "http://localhost:2" }).send,
+  );
+  await assertUnsent(podWith(undefined, { sidecarId: "other" }).send);
+  await assertUnsent(() => podWith().send("/shop.Admin/Reset"));
+});
+
+Deno.test("the caller learns that a sink may have lost its pending records", async () => {
+  const { service, send, incarnation } = podWith();
+  const before = incarnation();
+  await send();
+  await send(flush.path);
+  assertEquals(incarnation(), before);
+  service.connection++;
+  await send(flush.path);
+  assertNotEquals(incarnation(), before);
+});
+
+Deno.test("a sidecar that stops passes a flush, but no records", async () => {
+  const { service, passed, send } = podWith();
+  await passed.drain(0);
+  await assertUnsent(send);
+  await send(flush.path);
+  assertEquals(service.calls, 1);
+});
