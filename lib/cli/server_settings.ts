@@ -255,6 +255,12 @@ export const serverSettings: readonly Setting[] = [
     help: "apply these files again when they change",
   },
   {
+    key: "pipelines.disable_removed",
+    flag: "disable-removed",
+    rule: { kind: "switch" },
+    help: "disable a pipeline when its file is removed; it keeps its position",
+  },
+  {
     key: "pipelines.require_stages",
     flag: "require-stages",
     option: "settings.requireStages",

@@ -14,6 +14,7 @@ export interface RouterParts {
   readonly coordinator: SidecarCoordinatorImpl;
   readonly replicated: ReplicatedState;
   readonly grants: Grants;
+  readonly dataDir: string;
   /** Resolves when the router is ready, or knows why it is not. */
   readonly settled: () => Promise<void>;
 }

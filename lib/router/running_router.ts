@@ -223,6 +223,7 @@ export class RunningRouter {
       coordinator: services.coordinator,
       replicated: node.replicated,
       grants: options.grants,
+      dataDir: options.dataDir,
       settled: () => checks.settled(),
     };
     // `serve` applies its files first.

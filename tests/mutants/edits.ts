@@ -55,4 +55,22 @@ export const editMutants: readonly Mutant[] = [
       to: "if (!found?.active) return",
     }],
   },
+  {
+    name: "serve disables a pipeline that was applied by hand",
+    job: "lib/command/serve/served_ids",
+    edits: [{
+      file: "lib/command/serve/served_ids.ts",
+      from: "followsFile(history.of(stored.pipelineId))",
+      to: "history",
+    }],
+  },
+  {
+    name: "a router with old files enables a removed pipeline",
+    job: "lib/command/serve/served_ids",
+    edits: [{
+      file: "lib/command/serve/served_ids.ts",
+      from: "if (!this.#ids.has(id)) return false;",
+      to: "if (id) return false;",
+    }],
+  },
 ];

@@ -52,7 +52,7 @@ export function pipelineFilesIn(paths: readonly string[]): string[] {
     requirePermissions({ read: [path] });
     try {
       if (!isFolder(path)) return [path];
-      const files = filesBelow(path).filter((file) => !casesSuffix.test(file));
+      const files = pipelineFilesBelow(path);
       if (files.length > 0) return files;
     } catch (cause) {
       const text = `Cannot read "${path}": ${systemReasonOf(cause)}`;
@@ -61,6 +61,15 @@ export function pipelineFilesIn(paths: readonly string[]): string[] {
     // With --prune, an empty checkout would remove every pipeline.
     throw invalidArgument(path, "must contain a .yaml or .yml file", "none");
   });
+}
+
+/** True for a folder without a file of pipelines. */
+export function hasNoPipelines(path: string): boolean {
+  return isFolder(path) && pipelineFilesBelow(path).length === 0;
+}
+
+function pipelineFilesBelow(folder: string): string[] {
+  return filesBelow(folder).filter((file) => !casesSuffix.test(file));
 }
 
 /** The YAML files below a folder. `seen` has the real paths of folders, because a link can lead back. */

@@ -16,7 +16,8 @@ const namedFiles = [
 ];
 
 /** Never rejects, and is never empty. */
-export async function filesStamp(path: string): Promise<string> {
+export async function filesStamp(path: string | undefined): Promise<string> {
+  if (path === undefined) return digest([]);
   const stamps: string[] = [];
   try {
     const files = new Set(pipelineFilesIn([path]).map((file) => resolve(file)));

@@ -9,11 +9,10 @@ import {
   toRouterOptions,
 } from "../../cli/server_settings.ts";
 import type { RouterServerOptions } from "../../router/router_options.ts";
+import type { FilesOptions } from "./served_files.ts";
 
-interface ServeOptions {
+interface ServeOptions extends FilesOptions {
   readonly router: RouterServerOptions;
-  readonly path: string | undefined;
-  readonly watches: boolean;
 }
 
 const pathKey = "pipelines.path", watchKey = "pipelines.watch";
@@ -33,24 +32,26 @@ export const routerCommand: Command<ServeOptions> = {
       const rule = "it needs a file or a folder of pipelines to watch";
       throw notAccepted(config.placeOf(watchKey), rule);
     }
-    return { router: await toRouterOptions(config, read), path, watches };
+    const disablesRemoved = config.isOn("pipelines.disable_removed");
+    const router = await toRouterOptions(config, read);
+    return { router, path, watches, disablesRemoved };
   },
   needsOf: (config) => {
     const path = config.text(pathKey);
     return joinNeeds(routerNeeds(config), { read: path ? [path] : [] });
   },
-  make: async ({ router: options, path, watches }) => {
+  make: async ({ router: options, ...served }) => {
     const { RouterServer } = await import(
       "../../router/router_server.ts"
     );
     const router = new RouterServer(options);
-    const files = path === undefined
+    const files = served.path === undefined && !served.disablesRemoved
       ? undefined
-      : new (await import("./served_files.ts")).ServedFiles(path, router);
+      : new (await import("./served_files.ts")).ServedFiles(served, router);
     return {
       start: async () => {
         const { grpc, raft, http } = await router.start();
-        await files?.start(watches);
+        await files?.start();
         return { grpc, ...(raft ? { raft } : {}), ...(http ? { http } : {}) };
       },
       run: () => router.run(),

@@ -25,20 +25,32 @@ import {
   watchRetryLooks,
 } from "../../../clients/limits.ts";
 import { readText } from "../../apply/files.ts";
-import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
+import {
+  hasNoPipelines,
+  pipelinesIn,
+} from "../pipeline_file/pipeline_folders.ts";
 import { isUnchanged } from "../../apply/unchanged.ts";
 import { applyInside } from "../../router/apply_inside.ts";
 import { filesStamp } from "./files_stamp.ts";
 import { grantAdvice } from "./grant_advice.ts";
 import { outlineOf } from "../../metadata/state/pipeline_outline.ts";
 import { requireFreeId } from "../../apply/rename_order.ts";
+import { serveAuthor } from "./removals.ts";
+import { ServedIds } from "./served_ids.ts";
+
+export interface FilesOptions {
+  /** Without a path there are no files, which matters only to `disablesRemoved`. */
+  readonly path: string | undefined;
+  readonly watches: boolean;
+  readonly disablesRemoved: boolean;
+}
 
 const hasHangup = Deno.build.os !== "windows";
 
 export class ServedFiles implements FilesState {
   isApplied = false;
   refused: readonly Plan[] = [];
-  readonly #path: string;
+  readonly #options: FilesOptions;
   readonly #router: RouterServer;
   readonly #closed = new AbortController();
   readonly #context: CallContext;
@@ -50,20 +62,25 @@ export class ServedFiles implements FilesState {
   #applied: ReadonlyMap<string, PipelineConfig> = new Map();
   /** The errors of the latest pass. */
   #reported = "";
+  /** Only with `disablesRemoved`. */
+  #ids: ServedIds | undefined;
 
   /** From now on, no SIGHUP is missed. */
-  constructor(path: string, router: RouterServer) {
-    this.#path = path;
+  constructor(options: FilesOptions, router: RouterServer) {
+    this.#options = options;
     this.#router = router;
     filesStates.set(router, this);
     const { signal } = this.#closed;
-    this.#context = { signal, metadata: {}, peer: "", caller: `serve ${path}` };
+    const caller = serveAuthor(options.path);
+    this.#context = { signal, metadata: {}, peer: "", caller };
     if (hasHangup) Deno.addSignalListener("SIGHUP", this.#onHangup);
   }
 
   /** Applies the files to the started router. Rejects if that fails and leaves it without a pipeline. */
-  async start(watches: boolean): Promise<void> {
-    const stamp = watches ? await filesStamp(this.#path) : undefined;
+  async start(): Promise<void> {
+    const { path, watches } = this.#options;
+    // Without files, the watch only repeats a pass that has failed.
+    const stamp = watches || !path ? await filesStamp(path) : undefined;
     const errors = await this.#firstPass();
     const { replicated, settled } = routerParts.get(this.#router)!;
     if (errors.length > 0 && replicated.state.pipelines.size === 0) {
@@ -113,7 +130,7 @@ export class ServedFiles implements FilesState {
     const { signal } = this.#closed;
     let seen = tried, looks = 0;
     while (await pause(watchLookMs, signal, onBeat()), !signal.aborted) {
-      const before = seen, stamp = seen = await filesStamp(this.#path);
+      const before = seen, stamp = seen = await filesStamp(this.#options.path);
       // The cause of a refusal can pass: a cluster without a leader, or a missing table.
       const retries = this.#reported !== "" && ++looks >= watchRetryLooks;
       if (stamp !== before || stamp === tried && !retries) continue;
@@ -130,9 +147,11 @@ export class ServedFiles implements FilesState {
 
   #report(errors: readonly ConveyorError[]): void {
     if (this.#closed.signal.aborted) return;
-    const path = this.#path;
+    const { path = "" } = this.#options;
     this.#reported = textOf(errors);
-    if (errors.length === 0) log.info("Pipeline files applied", { path });
+    if (path && errors.length === 0) {
+      log.info("Pipeline files applied", { path });
+    }
     for (const { message } of errors) {
       log.error("Pipeline file not applied: the stored version stays", {
         path,
@@ -149,17 +168,22 @@ export class ServedFiles implements FilesState {
     const errors: ConveyorError[] = [];
     try {
       const parts = routerParts.get(this.#router)!;
+      const { path, disablesRemoved } = this.#options;
+      if (disablesRemoved) this.#ids ??= new ServedIds(parts, this.#context);
       const pipelines = await pipelinesIn(
-        [this.#path],
+        !path || disablesRemoved && hasNoPipelines(path) ? [] : [path],
         readText,
         (each) => parts.grants.requireReference(each),
       );
-      if (stamp && stamp !== await filesStamp(this.#path)) return undefined;
+      if (stamp && stamp !== await filesStamp(path)) return undefined;
+      // This comes first, because a new pipeline may need the port of a removed one.
+      await this.#ids?.disableRemoved(pipelines.map(({ config }) => config));
       const applied = new Map<string, PipelineConfig>(), refused: Plan[] = [];
       for (const pipeline of pipelines) {
         const { config, plan } = pipeline, last = this.#applied.get(config.id);
         try {
-          if (!stamp || !last || !isUnchanged(last, config)) {
+          const isDue = !stamp || !last || !isUnchanged(last, config);
+          if (isDue && !await this.#ids?.isOutdated(config.id)) {
             requireFreeId(config, refused.map((each) => each.config));
             await applyInside(parts, pipeline, this.#context);
           }
@@ -170,6 +194,7 @@ export class ServedFiles implements FilesState {
         }
       }
       [this.#applied, this.refused] = [applied, refused];
+      this.#ids?.add(applied.keys());
       const advice = errors.length > 0 &&
         grantAdvice(pipelines.map(({ plan }) => plan), parts.grants);
       if (advice) errors.push(new ConveyorError(Code.PermissionDenied, advice));
@@ -177,7 +202,7 @@ export class ServedFiles implements FilesState {
       const others = parts.replicated.state.pipelines.list()
         .map((each) => outlineOf(each).shownId ?? each.pipelineId)
         .filter((id) => !ids.has(id));
-      if (others.length > 0 && !(stamp && errors.length > 0)) {
+      if (path && others.length > 0 && !(stamp && errors.length > 0)) {
         log.warn(
           'Pipelines without a file stay: "apply --prune" removes them',
           {
