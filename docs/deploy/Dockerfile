@@ -26,7 +26,8 @@ RUN deno run -A lib/pack/deno.ts cache --quiet --frozen \
   && chmod 755 /usr/local/bin/conveyor \
   && install --directory --owner=deno --group=deno /data
 
-USER deno
+# The user "deno". Kubernetes needs the number to see that it is not root.
+USER 1993
 VOLUME /data
 EXPOSE 50051 50052 9464
 

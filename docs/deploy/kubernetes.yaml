@@ -90,6 +90,8 @@ spec:
               valueFrom: { resourceFieldRef: { resource: limits.memory } }
             - name: "CONVEYOR_ADVERTISE_ADDR"
               value: "$(POD_NAME).conveyor:50052"
+            - name: "CONVEYOR_DISABLE_REMOVED"
+              value: "true"
             - name: "CONVEYOR_DRAIN_TIMEOUT_MS"
               value: "30000"
             - name: "CONVEYOR_FOUNDERS"

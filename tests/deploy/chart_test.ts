@@ -14,13 +14,15 @@ function test(name: string, fn: () => void): void {
 }
 
 /** The objects of the release "shop" by "KIND/NAME", and the settings of its first router. */
-function render(values: object = {}) {
+function render(values: object = {}, name = "shop-conveyor") {
+  const text = helm(["template", "-n", "data", "shop"], values);
+  // Kubernetes reads YAML 1.1, in which 0440 is octal.
   const objects = Object.fromEntries(
-    parseAllDocuments(helm(["template", "-n", "data", "shop"], values))
+    parseAllDocuments(text, { version: "1.1" })
       .map((each) => each.toJS())
       .map((each) => [`${each.kind}/${each.metadata.name}`, each]),
   );
-  const set = objects["StatefulSet/shop-conveyor"].spec;
+  const set = objects[`StatefulSet/${name}`].spec;
   const env = new Map<string, string | undefined>();
   for (const { name, value } of set.template.spec.containers[0].env) {
     assert(!env.has(name), name);
@@ -105,6 +107,64 @@ test("The values reach the routers, with the grants that they imply", () => {
   );
 });
 
+test("podTemplate changes only the fields that it names", () => {
+  const expected = render(everything).set.template;
+  const [router] = expected.spec.containers;
+  const proxy = { name: "proxy", image: "proxy" };
+  const mount = { name: "tmp", mountPath: "/var/tmp" };
+  const variable = { name: "A", value: "1" };
+  const podTemplate = {
+    metadata: { labels: { team: "data" } },
+    spec: {
+      securityContext: { runAsUser: 1_000_680_000, fsGroup: null },
+      tolerations: [],
+      containers: [proxy, {
+        name: "router",
+        env: [variable],
+        volumeMounts: [mount],
+        livenessProbe: null,
+        securityContext: { readOnlyRootFilesystem: false },
+      }],
+    },
+  };
+  expected.metadata.labels.team = "data";
+  expected.spec.securityContext.runAsUser = 1_000_680_000;
+  delete expected.spec.securityContext.fsGroup;
+  expected.spec.tolerations = [];
+  expected.spec.containers.push(proxy);
+  router.env.push(variable);
+  router.volumeMounts.push(mount);
+  delete router.livenessProbe;
+  router.securityContext.readOnlyRootFilesystem = false;
+  const load = {
+    ...everything.once.load,
+    podTemplate: { spec: { priorityClassName: "low" } },
+  };
+  const { set, objects } = render({
+    ...everything,
+    podTemplate,
+    once: { load },
+  });
+  assertEquals(set.template, expected);
+  const job = objects["CronJob/shop-conveyor-once-load"].spec.jobTemplate;
+  const { priorityClassName, containers } = job.spec.template.spec;
+  assertEquals([priorityClassName, containers.length], ["low", 1]);
+});
+
+test("The chart takes another name, no replicas, and the users of OpenShift", () => {
+  const values = { fullnameOverride: "bus", replicas: 0, openshift: true };
+  const { objects, set } = render({ ...everything, ...values }, "bus");
+  assertEquals(JSON.stringify(objects).match(/shop-conveyor|1993/), null);
+  assertEquals([set.replicas, render(values, "bus").set.replicas], [0, 0]);
+});
+
+test("The routers disable removed pipelines, also the last one, unless the values say no", () => {
+  const isOn = (values: object) =>
+    render(values).settings.isOn("pipelines.disable_removed");
+  assert(isOn({}));
+  assert(!isOn({ env: { CONVEYOR_DISABLE_REMOVED: "false" } }));
+});
+
 test("A wrong value is refused with its name", () => {
   const cases: [values: object, words: string][] = [
     [{ replica: 5 }, "'replica' not allowed"],
@@ -119,6 +179,10 @@ test("A wrong value is refused with its name", () => {
     [{ pipelines: files, pipelinesConfigMap: "mine" }, "cannot both be set"],
     [{ grants: { hosts: ["postgres://db"] } }, "/grants/hosts/0"],
     [{ tokens: { mode: "disabled", secret: "mine" } }, "tokens.secret"],
+    [{ fullnameOverride: "a.b" }, "/fullnameOverride"],
+    [{ podTemplate: { hostname: "a" } }, "'hostname' not allowed"],
+    [{ podTemplate: { metadata: { labels: { app: "a" } } } }, "app must stay"],
+    [{ podTemplate: { spec: { containers: [{}] } } }, 'must have "name"'],
     [{ tokens: null }, "tokens"],
     [{ once: { a: { schedule: "@daily", files: {} } } }, "pipeline.yaml"],
   ];

@@ -2,9 +2,16 @@
 image: conveyor
 imagePullSecrets: []
 
+# The name of the StatefulSet, with which all other names begin. By default it is RELEASE-conveyor.
+# Set it only when you install: under another name, the routers start with empty volumes.
+fullnameOverride: ""
+# The pods name no user and no group, so that OpenShift can choose them.
+openshift: false
+
 # The first 1, 3 or 5 pods found the cluster, and vote. Further pods only work.
 founders: 3
 # The number of pods, at least `founders`. Without it, an upgrade keeps what `kubectl scale` has set.
+# 0 stops all routers, and keeps their volumes.
 replicas: null
 autoscaler:
   enabled: false
@@ -13,7 +20,7 @@ autoscaler:
   cpuPercent: 80 # of resources.requests.cpu
 
 # The files of the routers' folder, by name: pipelines, and the modules that their functions import.
-# An edit needs no restart.
+# An edit needs no restart. A pipeline that you remove is disabled, and keeps its position.
 #   --set-file 'pipelines.orders\.yaml=orders.yaml'
 pipelines: {}
 # Or the name of your own ConfigMap with such files.
@@ -53,6 +60,7 @@ tls:
 #     schedule: "0 3 * * *"
 #     timeZone: Europe/Paris   # optional
 #     storage: 1Gi             # optional
+#     podTemplate: {}          # optional, as below
 #     files: { pipeline.yaml: …, price.ts: … }
 once: {}
 
@@ -86,3 +94,10 @@ serviceAccountName: ""
 tolerations: []
 volumeMounts: []
 volumes: []
+
+# Any other field of the routers' pods. It is merged into the chart's pod, and null removes a field.
+#   metadata: { labels: { team: data } }
+#   spec:
+#     priorityClassName: high
+#     containers: [{ name: router, imagePullPolicy: Always }]
+podTemplate: {}

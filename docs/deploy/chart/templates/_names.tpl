@@ -1,6 +1,7 @@
 {{/* The name of the StatefulSet and of its headless Service. All other names begin with it. */}}
 {{- define "conveyor.name" -}}
-{{ .Release.Name }}{{ if not (contains "conveyor" .Release.Name) }}-conveyor{{ end }}
+{{- $suffix := ternary "" "-conveyor" (contains "conveyor" .Release.Name) -}}
+{{ .Values.fullnameOverride | default (print .Release.Name $suffix) }}
 {{- end }}
 
 {{/* What follows the name of a pod in its address. */}}

@@ -5,9 +5,11 @@ automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
+  {{- if not .Values.openshift }}
   runAsUser: 1993 # "deno" in the image
   runAsGroup: 1993
   fsGroup: 1993
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
 {{- range $key, $value := pick .Values "affinity" "imagePullSecrets" "nodeSelector" "serviceAccountName" "tolerations" }}

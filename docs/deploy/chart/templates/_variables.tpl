@@ -16,6 +16,8 @@
 {{- $_ := set $env "CONVEYOR_REQUIRE_STAGES" "true" }}
 {{- $_ := set $env "CONVEYOR_LOG_FORMAT" "json" }}
 
+{{- /* Also without files, because the last pipeline can be removed too. */}}
+{{- $_ := set $env "CONVEYOR_DISABLE_REMOVED" "true" }}
 {{- if include "conveyor.pipelinesConfigMap" .root }}
   {{- $_ := set $env "CONVEYOR_PIPELINES" "/pipelines" }}
   {{- $_ := set $env "CONVEYOR_WATCH" "true" }}

@@ -21,27 +21,8 @@ spec:
           - action: FailJob
             onExitCodes: { operator: In, values: [1, 64, 77, 78] }
       template:
-        metadata:
-          labels: { app: {{ $name }} }
-          {{- with $.Values.podAnnotations }}
-          annotations: {{ toJson . }}
-          {{- end }}
-        spec:
-          {{- include "conveyor.pod" $ | nindent 10 }}
-          restartPolicy: Never
-          containers:
-            - name: once
-              {{- include "conveyor.container" $ | nindent 14 }}
-              args: [conveyor, once, /pipelines/pipeline.yaml, --data-dir, /data]
-              env:
-                {{- include "conveyor.env" (dict "own" (dict "NO_COLOR" "1") "values" $.Values) | trim | nindent 16 }}
-              volumeMounts:
-                {{- include "conveyor.mounts" $ | nindent 16 }}
-                - { name: pipelines, mountPath: /pipelines }
-          volumes:
-            {{- include "conveyor.volumes" $ | nindent 12 }}
-            - { name: pipelines, configMap: { name: {{ $name }} } }
-            - { name: data, persistentVolumeClaim: { claimName: {{ $name }} } }
+        {{- $pod := include "conveyor.oncePod" (dict "root" $ "name" $name) }}
+        {{- include "conveyor.mergedPod" (dict "own" $pod "given" $job.podTemplate) | nindent 8 }}
 ---
 apiVersion: v1
 kind: ConfigMap

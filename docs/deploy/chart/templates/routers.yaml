@@ -1,9 +1,6 @@
 {{- include "conveyor.check" . }}
 {{- $name := include "conveyor.name" . }}
 {{- $pipelines := include "conveyor.pipelinesConfigMap" . }}
-{{- $hasTokens := ne .Values.tokens.mode "disabled" }}
-{{- $env := dict }}
-{{- include "conveyor.setVariables" (dict "root" . "env" $env) }}
 {{- /* The number that `kubectl scale` or the autoscaler has set. `helm template` sees none. */}}
 {{- $running := dig "spec" "replicas" nil (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
 apiVersion: apps/v1
@@ -13,7 +10,9 @@ metadata:
   labels: { app: {{ $name }} }
 spec:
   serviceName: {{ $name }}
-  {{- if or $running (not .Values.autoscaler.enabled) }}
+  {{- if eq (toString .Values.replicas) "0" }}
+  replicas: 0
+  {{- else if or $running (not .Values.autoscaler.enabled) }}
   replicas: {{ .Values.replicas | default (max $running .Values.founders) }}
   {{- end }}
   ordinals: { start: 1 }
@@ -22,81 +21,7 @@ spec:
   podManagementPolicy: Parallel
   selector: { matchLabels: { app: {{ $name }} } }
   template:
-    metadata:
-      labels: { app: {{ $name }} }
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
-    spec:
-      {{- include "conveyor.pod" . | nindent 6 }}
-      # The stop delay, the drain, and time to hand dead letters over.
-      terminationGracePeriodSeconds: {{ add .Values.stopDelaySeconds .Values.drainSeconds 25 }}
-      topologySpreadConstraints: # one router a machine, if there are enough
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector: { matchLabels: { app: {{ $name }} } }
-      containers:
-        - name: router
-          {{- include "conveyor.container" . | nindent 10 }}
-          {{- with .Values.grants.dirs }}
-          # The command of the image, with further folders to write to.
-          args: [run, --allow-env, --allow-net, --allow-read, "--allow-run=deno,pg_dump", --allow-sys, {{ print "--allow-write=/data,/tmp," (join "," .) | quote }}, server.ts]
-          {{- end }}
-          env:
-            - name: POD_NAME
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            {{- include "conveyor.env" (dict "own" $env "values" .Values) | trim | nindent 12 }}
-            {{- if $hasTokens }}
-            - name: CONVEYOR_BEARER_TOKEN # for the command `conveyor` in the pod
-              valueFrom: { secretKeyRef: { name: {{ include "conveyor.tokensSecret" . | quote }}, key: operator } }
-            {{- end }}
-          ports:
-            - { name: grpc, containerPort: 50051 }
-            - { name: raft, containerPort: 50052 }
-            - { name: http, containerPort: 9464 }
-            {{- range $key, $port := .Values.ports }}
-            - { name: {{ quote $key }}, containerPort: {{ $port }} }
-            {{- end }}
-          # At its start a router first verifies all of its files, for up to ten minutes here.
-          startupProbe:
-            httpGet: { path: /healthz, port: http }
-            periodSeconds: 2
-            failureThreshold: 300
-          livenessProbe:
-            httpGet: { path: /healthz, port: http }
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: { path: /readyz, port: http }
-            periodSeconds: 2
-            timeoutSeconds: 2
-          volumeMounts:
-            {{- include "conveyor.mounts" . | nindent 12 }}
-            {{- if $pipelines }}
-            - { name: pipelines, mountPath: /pipelines }
-            {{- end }}
-            {{- if $hasTokens }}
-            - { name: tokens, mountPath: /tokens }
-            {{- end }}
-            {{- if .Values.tls.secret }}
-            - { name: tls, mountPath: /tls }
-            {{- end }}
-      volumes:
-        {{- include "conveyor.volumes" . | nindent 8 }}
-        {{- with $pipelines }}
-        - { name: pipelines, configMap: { name: {{ quote . }} } }
-        {{- end }}
-        {{- if $hasTokens }}
-        - name: tokens
-          secret:
-            secretName: {{ include "conveyor.tokensSecret" . | quote }}
-            items: [{ key: tokens, path: tokens }, { key: node, path: node }]
-            defaultMode: 0440
-        {{- end }}
-        {{- with .Values.tls.secret }}
-        - { name: tls, secret: { secretName: {{ quote . }}, defaultMode: 0440 } }
-        {{- end }}
+    {{- include "conveyor.mergedPod" (dict "own" (include "conveyor.routerPod" .) "given" .Values.podTemplate) | nindent 4 }}
   volumeClaimTemplates:
     - metadata:
         name: data
