@@ -12,6 +12,7 @@ import {
   serverSettings,
   toRouterOptions,
 } from "../../lib/cli/server_settings.ts";
+import { sidecarSettings } from "../../lib/cli/sidecar_settings.ts";
 import { variableOf } from "../../lib/cli/setting.ts";
 import { drainTimeoutMs } from "../../lib/net/limits.ts";
 import { pinnedDenoRelease } from "../../lib/net/runtime/deno_release.ts";
@@ -39,7 +40,7 @@ function all(pattern: RegExp, text: string): string[] {
 
 Deno.test("Deployment files set variables that exist", () => {
   const known = new Set([
-    ...serverSettings.map(variableOf),
+    ...[...serverSettings, ...sidecarSettings].map(variableOf),
     memoryLimitVariable,
     ...["CONVEYOR_ROUTER", "CONVEYOR_BEARER_TOKEN", "CONVEYOR_TLS_SERVER_NAME"],
   ]);
@@ -48,6 +49,14 @@ Deno.test("Deployment files set variables that exist", () => {
   );
   assert(named.length > 0);
   assertEquals(named.filter((name) => !known.has(name)), []);
+});
+
+Deno.test("The manifests with a sidecar set only variables that it reads", () => {
+  const known = [...sidecarSettings.map(variableOf), memoryLimitVariable];
+  for (const manifest of ["sidecar-deployment.yaml", "sidecar-job.yaml"]) {
+    const [sidecar] = parse(file(manifest)).spec.template.spec.initContainers;
+    for (const { name } of sidecar.env) assert(known.includes(name), name);
+  }
 });
 
 Deno.test("Deployment files name files that exist, and the pinned Deno", async () => {
