@@ -76,7 +76,8 @@ function write(name: string, text: string): string {
   return `${folder}/${name}`;
 }
 
-async function load(...images: string[]): Promise<void> {
+/** Gives images of Buildah to the node. */
+export async function load(...images: string[]): Promise<void> {
   for (const image of images) {
     await sh(`archive=$(mktemp --dry-run --tmpdir=/var/tmp)
       ${buildah} push --quiet ${image} docker-archive:$archive:${image}
@@ -144,14 +145,15 @@ async function startControlPlane({ node, services }: Network): Promise<void> {
     `--token-auth-file=${write("users.csv", `${token},lab,1,system:masters`)}`,
   );
   await until(() => succeeds("kubectl get --raw /readyz"), 1_000);
-  for (const program of ["kube-controller-manager", "kube-scheduler"]) {
-    daemon(
-      program,
-      `--kubeconfig=${kubeconfig}`,
-      "--leader-elect=false",
-      "--secure-port=0",
-    );
-  }
+  const flags = [
+    `--kubeconfig=${kubeconfig}`,
+    "--leader-elect=false",
+    "--secure-port=0",
+  ];
+  daemon("kube-controller-manager", ...flags);
+  // If the scheduler misses that a claim was bound, the pod waits this long. The default is five minutes.
+  const retry = "--pod-max-in-unschedulable-pods-duration=5s";
+  daemon("kube-scheduler", ...flags, retry);
 }
 
 async function startNode({ node }: Network): Promise<void> {

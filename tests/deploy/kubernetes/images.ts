@@ -1,5 +1,6 @@
 /** Builds the Dockerfile with Buildah, on a stand-in for Deno's image. Layers are kept between runs. */
 import { hash } from "node:crypto";
+import { serversFolder } from "../../connectors/servers/server_program.ts";
 import { home, sh, succeeds } from "./programs.ts";
 
 export const buildah =
@@ -35,7 +36,29 @@ export async function buildPause(): Promise<string> {
   return "localhost/pause:1";
 }
 
-/** It has the npm packages that the build would download, but nothing that Deno makes of them. */
+/** `model.py`, with the Python of `.ci/servers/grpc_python` and the generated modules. */
+export async function buildModel(): Promise<string> {
+  const python = `${serversFolder}/grpc_python/bin/python`;
+  const pathOf = (name: string) =>
+    sh(`${python} -c 'import sysconfig; print(sysconfig.get_path("${name}"))'`);
+  const [library, packages] = [await pathOf("stdlib"), await pathOf("platlib")];
+  await sh(`work=$(${buildah} from scratch); root=$(${buildah} mount $work)
+    program=$(realpath ${python})
+    linked=$(ldd $program ${library}/lib-dynload/*.so ${packages}/grpc/_cython/*.so | grep -oP '/\\S+(?= \\()' | sort -u)
+    tar -c --dereference --exclude={site-packages,test,'config-*','*.opt-?.pyc'} $program $linked ${library} | tar -x -C $root
+    mkdir $root/app; ln -s $program $root/app/python
+    cp -r ${import.meta.dirname}/model.py ${packages}/{grpc,google,typing_extensions.py} $root/app
+    DENO_DIR=${home}/deno ${Deno.execPath()} run -A clients/ctl/conveyor.ts proto $root/app
+    (cd $root/app; ${python} -m grpc_tools.protoc -I . conveyor/*.proto --python_out=. --grpc_python_out=.)
+    ${buildah} config --user 1000 --env PATH=/app --entrypoint '["python", "/app/model.py"]' $work
+    ${buildah} commit --quiet --rm $work localhost/model:1`);
+  return "localhost/model:1";
+}
+
+/**
+ * It has the npm packages that the build would download, but nothing that Deno makes of them.
+ * A new base replaces the old one, and the images that were built on it.
+ */
 async function buildBase(): Promise<string> {
   const inputs = [
     Deno.version.deno,
@@ -45,7 +68,10 @@ async function buildBase(): Promise<string> {
   const name = `localhost/base:${hash("sha1", inputs.join())}`;
   if (await succeeds(`${buildah} inspect --type image ${name}`)) return name;
   await sh(
-    `${buildah} rm --all; ${buildah} rmi --all --force
+    `${buildah} rm --all
+    for old in $(${buildah} images --format '{{.Name}}:{{.Tag}}' | grep -E '^localhost/(base|conveyor):'); do
+      ${buildah} rmi $old
+    done
     work=$(${buildah} from scratch); root=$(${buildah} mount $work)
     cp --archive ${home}/debian/. $root
     install ${Deno.execPath()} $root/usr/bin/deno

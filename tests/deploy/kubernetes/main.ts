@@ -6,6 +6,7 @@
 import { Cluster, ipv4, ipv6 } from "./cluster.ts";
 import * as faults from "./fault_steps.ts";
 import { sh } from "./programs.ts";
+import { sidecars } from "./sidecar_step.ts";
 import { Site } from "./site.ts";
 import { unit } from "./unit_step.ts";
 import { adopt, update } from "./update_step.ts";
@@ -38,6 +39,7 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   "tls": onChart(values.tls),
   "update": async () => update(await cluster()),
   "adopt": async () => adopt(await cluster()),
+  "sidecars": async () => sidecars(await cluster()),
   "unit": unit,
 };
 
@@ -49,7 +51,8 @@ async function enterLab(): Promise<number> {
     console.log(`0 passed, 0 failed, ${names.length} ignored`);
     return 0;
   }
-  for (const name of ["helm", "postgres18", "kubernetes"]) {
+  const python = names.includes("sidecars") ? ["grpc_python"] : [];
+  for (const name of ["helm", "postgres18", "kubernetes", ...python]) {
     const { code } = await new Deno.Command(`.ci/servers/${name}`).spawn()
       .status;
     if (code !== 0) return code;

@@ -60,8 +60,8 @@ export class Routers {
     await this.kubectl("apply -f -", JSON.stringify({ ...secret, stringData }));
   }
 
-  async pods(): Promise<Pod[]> {
-    const list = await this.kubectl(`get pods -l app=${this.name} -o json`);
+  async pods(app: string = this.name): Promise<Pod[]> {
+    const list = await this.kubectl(`get pods -l app=${app} -o json`);
     // deno-lint-ignore no-explicit-any -- the objects of Kubernetes
     return JSON.parse(list).items.map(({ metadata, status }: any): Pod => ({
       name: metadata.name,

@@ -27,16 +27,27 @@ function priced(id: string, factor: number, source: object): {
   };
 }
 
-/** An edit of the ConfigMap, also of an imported file alone, applies without a restart. */
+/**
+ * An edit of the ConfigMap, also of an imported file alone, applies without a restart.
+ * The first edit also removes a pipeline. The second brings it back, and no tick may be missing or repeated.
+ */
 export async function edit(site: Site): Promise<void> {
   const { routers, traffic: { server: { sql } } } = site;
   const pods = await routers.pods();
+  const all = routers.values.pipelines as Record<string, string>;
+  const { "ticks.yaml": _, ...others } = all;
+  const upgrade = async (files: object, factor: number) => {
+    const prices = priced("prices", factor, { generate: { rate: 5 } });
+    await routers.upgrade({ pipelines: { ...files, ...prices } });
+    const rows = () => sql`select from prices where cents = ${7 * factor}`;
+    await until(async () => (await rows().catch(() => [])).length > 0, 500);
+  };
+  const ticks = () => sql`select from ticks where at > now() - interval '2 s'`;
   await site.expect("planned", async () => {
-    for (const factor of [100, 3]) {
-      await site.addFiles(priced("prices", factor, { generate: { rate: 5 } }));
-      const rows = () => sql`select from prices where cents = ${7 * factor}`;
-      await until(async () => (await rows().catch(() => [])).length > 0, 500);
-    }
+    await until(async () => (await ticks()).length > 0, 500);
+    await upgrade(others, 100);
+    await until(async () => (await ticks()).length === 0, 500);
+    await upgrade(all, 3);
   });
   assertEquals(await routers.pods(), pods);
 }
