@@ -68,6 +68,8 @@ export interface Command<Options> {
    * environment variables on import.
    */
   readonly make: (options: Options) => Promise<Served>;
+  /** True if its pipelines load no code after `make`. */
+  readonly hasAllCode?: boolean;
 }
 
 /** Runs the command. Resolves with the exit code of the process. */
@@ -101,7 +103,8 @@ export async function runCommand<Options>(
     using files = new CredentialFiles(config, readerOf(config));
     const served = await make(await optionsOf(config, files.readFirst));
     void files.watch((renewal) => served.renew(renewal));
-    using _trims = (await import("./heap_trim.ts")).keepHeapTrimmed();
+    const { keepHeapTrimmed } = await import("./heap_trim.ts");
+    using _trims = keepHeapTrimmed(command.hasAllCode);
     return await serve(name, served);
   } catch (error) {
     return failed(config?.inOperatorsWords(error) ?? error, args);

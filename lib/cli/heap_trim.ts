@@ -33,16 +33,19 @@ export function needsTrim(heap: HeapSize, last: Trim, nowMs: number): boolean {
     heap.heapUsed <= heapTrimBytesMax;
 }
 
-/** Trims the heap now, and whenever it has grown. */
-export function keepHeapTrimmed(): Disposable {
-  // Loading the modules has made the young generation grow, and the first pipelines will do so again.
+/** Trims the heap now, and whenever it has grown. Only a server that loads more code gains by an early second trim. */
+export function keepHeapTrimmed(hasAllCode = false): Disposable {
+  // Loading the modules has made the young generation grow.
   trimHeap();
-  return trimWhenGrown();
+  return trimWhenGrown(Infinity, hasAllCode ? performance.now() : -Infinity);
 }
 
 /** Costs nothing in the first second, so a short command can use it too. From `frugalRss` on, memory counts as tight. */
-export function trimWhenGrown(frugalRss = Infinity): Disposable {
-  let last = { ...heapNow(), atMs: -Infinity };
+export function trimWhenGrown(
+  frugalRss = Infinity,
+  trimmedAtMs = -Infinity,
+): Disposable {
+  let last = { ...heapNow(), atMs: trimmedAtMs };
   const malloc = openMallocTrim(frugalRss);
   // A process that has just grown is likely to grow again, so the next looks come sooner.
   let quickLooks = 0;

@@ -14,6 +14,7 @@ export const sidecarCommand: Command<SidecarOptions> = {
   settings: sidecarSettings,
   optionsOf: (config, read) => toSidecarOptions(config, read, firstAddress),
   needsOf: sidecarNeeds,
+  hasAllCode: true,
   make: async (options) => {
     const { Sidecar } = await import("../sidecar/sidecar.ts");
     const sidecar = new Sidecar(options);
