@@ -1,0 +1,137 @@
+/** Goal: a sidecar finds the replicas and relays of a stage. Method: made-up addresses, which nothing dials. */
+import { assertEquals } from "@std/assert";
+import { nextTurn } from "../../../lib/base/pause.ts";
+import type { InstanceRequest } from "../../../lib/records/flow/ports.ts";
+import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
+import { RoutingTable } from "../../../lib/sidecar/routing_table.ts";
+import { podReplicas } from "../../../lib/metadata/state/pod_replicas.ts";
+import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
+import { UnpluggedPool } from "../../fixtures/net/unplugged_pool.ts";
+import { podOf } from "../../fixtures/sidecars/local_instances.ts";
+import { withPods } from "../../fixtures/state/pods.ts";
+
+const routers = ["http://localhost:8", "http://localhost:9"];
+const remoteSidecar = { sidecarId: "old", endpoint: "http://localhost:7" };
+const own = ["http://localhost:1", "http://localhost:2"];
+const replicas = podReplicas(
+  withPods(own.map((localEndpoint) => ({ localEndpoint })), [{}]).state,
+);
+
+/** The table of a pod, with a pipeline whose sink the cluster has placed at an old sidecar. */
+function podWith(labels: Record<string, string> = {}, sidecarId = "pod-1") {
+  const broken = new Set<string>(), pool = new UnpluggedPool();
+  const kept: string[][] = [];
+  pool.keepOnly = (urls) => void kept.push([...urls]);
+  const stated = replicas.filter((each) => each.sidecarId === sidecarId).map((
+    { service },
+  ) => service!);
+  const services = podOf(stated, broken);
+  const table = new RoutingTable({
+    sidecarId,
+    pool,
+    ownUrl: () => "http://localhost:3",
+    services,
+    routers,
+  });
+  const config = pipelineConfig({
+    stages: [stage("orders", "source"), stage("store", "sink")],
+    edges: [edge("orders", "store")],
+  });
+  config.stages[1]!.serviceSelector!.labels = labels;
+  const compiled = compilePipeline(config, true);
+  if (compiled.kind === "invalid") throw new Error("invalid pipeline");
+  const { pipeline } = compiled, { selector } = pipeline.stages[1]!;
+  const stages = [{
+    stageId: "store",
+    stageType: 3,
+    serviceName: "store",
+    nextStages: [],
+    remoteSidecar,
+  }];
+  const assign = (
+    pipelineId = "p",
+  ) => [
+    ...table.set({
+      pipelineId,
+      isLocalComplete: false,
+      pipelineVersion: 1n,
+      stages,
+    }, pipeline),
+  ];
+  const pick = async (
+    more: Partial<InstanceRequest> = {},
+  ): Promise<string | undefined> => {
+    const picked = table.pick({
+      kind: "sink",
+      pipelineId: "p",
+      stageId: "store",
+      selector,
+      pulled: false,
+      keyHash: 0,
+      leaveOut: () => false,
+      ...more,
+    });
+    // A replica is first asked for its limits.
+    if (picked === "busy") return await nextTurn().then(() => pick(more));
+    return typeof picked === "object" ? picked.id : picked;
+  };
+  return { table, broken, kept, selector, assign, pick };
+}
+
+Deno.test("RoutingTable takes turns in its own pod, and leaves it if no service there works", async () => {
+  const { table, broken, pick } = podWith();
+  table.setPods({ version: "1", replicas });
+  assertEquals([await pick(), await pick()].sort(), [
+    "pod-1/store@localhost:1",
+    "pod-1/store@localhost:2",
+  ]);
+  for (const url of own) broken.add(url);
+  table.servicesChanged();
+  assertEquals(await pick(), "pod-2/store@localhost:1");
+});
+
+Deno.test("RoutingTable gives a key the same replica in all pods", async () => {
+  const [first, second] = await Promise.all(["pod-1", "pod-2"].map((id) => {
+    const pod = podWith({}, id);
+    pod.table.setPods({ version: "1", replicas });
+    const selector = {
+      ...pod.selector,
+      loadBalance: "consistent_hash",
+    } as const;
+    return Array.fromAsync(
+      { length: 40 },
+      (_, at) => pod.pick({ selector, keyHash: at * 100_000_007 }),
+    );
+  }));
+  assertEquals(first, second);
+  assertEquals(new Set(first).size, 3);
+});
+
+Deno.test("RoutingTable relays to an old sidecar until a newer pod has the service", async () => {
+  const { table, assign, pick } = podWith({}, "pod-3");
+  assertEquals(assign(), ["store"]);
+  assertEquals(await pick({ kind: "relay" }), "old http://localhost:7");
+  table.setPods({ version: "1", replicas });
+  assertEquals(assign(), []);
+});
+
+Deno.test("RoutingTable sends the records of a pulled stage to a router, or to the next one", async () => {
+  const { assign, pick } = podWith({ "conveyor/delivery": "pull" });
+  const [first, second] = routers.map((url) => `router ${url}`);
+  assertEquals(assign(), ["store"]);
+  assertEquals(await pick({ kind: "relay" }), first);
+  assertEquals(
+    await pick({ kind: "relay", leaveOut: (id) => id === first }),
+    second,
+  );
+});
+
+Deno.test("RoutingTable closes the connection to a pod once no pipeline relays to it", () => {
+  const { table, kept, assign } = podWith();
+  assign("p");
+  assign("q");
+  table.delete("p");
+  assertEquals(kept, []);
+  table.delete("q");
+  assertEquals(kept, [[]]);
+});
