@@ -113,6 +113,12 @@ export class AssignedPipelines {
     this.#parts.flow.servicesChanged();
   }
 
+  /** Notes that no router has answered a heartbeat. */
+  missRouters(leaseMs: number): void {
+    const { table, flow } = this.#parts;
+    if (table.missRouters(leaseMs)) flow.servicesChanged();
+  }
+
   /** Applies a command of the cluster. */
   apply({ assign, revoke, drain }: SidecarCommand): void {
     if (assign) this.assign(assign);

@@ -128,6 +128,8 @@ export class ClusterAssignments {
       } catch (error) {
         if (signal.aborted) return;
         failures++;
+        const leaseMs = this.#intervalMs * leaseTtlPerHeartbeat;
+        this.#parts.assigned.missRouters(leaseMs);
         const isRefused = hasCode(error, Code.PermissionDenied);
         const event = isRefused
           ? "The router refuses this sidecar: check --node-token-file"

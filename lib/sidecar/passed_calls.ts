@@ -117,7 +117,9 @@ export class PassedCalls {
         } is not in this pod`,
       );
     }
-    if (!this.#isDraining || path === flush.path) return method;
+    // A caller whose question for the capacity is refused sends no flush either.
+    const isForFlush = path === flush.path || path === getCapacity.path;
+    if (!this.#isDraining || isForFlush) return method;
     throw new ConveyorError(Code.FailedPrecondition, "The sidecar is stopping");
   }
 }

@@ -90,10 +90,16 @@ export class RoutingTable implements ServiceDirectory {
 
   /** Takes the answer to `request`. Returns true if it has changed. */
   setPods(pods: PodDirectory | undefined): boolean {
-    if (pods?.version === this.#pods?.version) return false;
+    const haveReturned = this.#directory.giveUpAfter(Infinity);
+    if (pods?.version === this.#pods?.version) return haveReturned;
     this.#pods = pods;
     this.servicesChanged();
     return true;
+  }
+
+  /** Without routers no lease ends, so the keys of a dead pod would wait for them. Returns true if keys have moved. */
+  missRouters(leaseMs: number): boolean {
+    return this.#directory.giveUpAfter(leaseMs);
   }
 
   /** The sidecar knows the health of its own services best, and calls them even while it drains. */

@@ -13,6 +13,7 @@ import {
   AdminClient,
   Code,
   ConveyorError,
+  LoadBalanceStrategy,
   type PodService,
   Sidecar,
   type SidecarSettings,
@@ -170,6 +171,85 @@ test("a sidecar prefers its own pod, obeys selectors, and calls other pods while
     [],
     upTo(100),
   ]);
+});
+
+test("another pod helps a transform that is behind in the pod of its source", async () => {
+  await using setup = await RouterSetup.start();
+  const [from, model, to] = line("model", "store").stages;
+  const stages = [from!, { ...model!, autoParallelism: true }, to!];
+  await (await setup.admin()).createPipeline({
+    ...line("model", "store"),
+    stages,
+  });
+  const far = await serviceOf(setup, "model", "transform");
+  const near = await serviceOf(
+    setup,
+    "model",
+    "transform",
+    () => far.got.length > 0 || pause(600),
+  );
+  const store = await serviceOf(setup, "store", "sink");
+  await podOf(setup, "far", [far]);
+  await (await sourceInPod(setup, near, store)).push(numbers(20));
+  assert(far.got.length > 0);
+  assertEquals([near.got[0], near.got.length + far.got.length], [1, 20]);
+  assertEquals(store.got, upTo(20));
+});
+
+test("apply and status say which labels a pod lacks, and records arrive once it has them", async () => {
+  await using setup = await RouterSetup.start();
+  const store = await serviceOf(setup, "store", "sink");
+  const source = await sourceInPod(setup, store);
+  const file = `${setup.dataDir}/eu.yaml`;
+  await Deno.writeTextFile(
+    file,
+    `id: eu
+enabled: true
+stages:
+  - { id: in, source: numbers }
+  - { id: out, stage_type: sink, service_selector: { service_name: store, labels: { region: eu } } }
+edges: [in -> out]
+`,
+  );
+  const run = (...words: string[]) => ctl([...words, "--router", setup.url]);
+  const advice = "write +label:region=eu after its type in LOCAL_SERVICES";
+  assertStringIncludes((await run("apply", "-f", file)).stderr, advice);
+  const pushed = source.push(numbers(1));
+  await until(async () => (await run("status", "eu")).stdout.includes(advice));
+  await podOf(setup, "eu", [{ ...store, labels: { region: "eu" } }]);
+  await pushed;
+  assertEquals(store.got, [1]);
+});
+
+test("the keys of a dead replica move while routers are away", async () => {
+  await using setup = await RouterSetup.start();
+  const [from, to] = line("store").stages;
+  const serviceSelector = {
+    serviceName: "store",
+    loadBalance: LoadBalanceStrategy.ConsistentHash,
+  };
+  await (await setup.admin()).createPipeline({
+    ...line("store"),
+    stages: [from!, { ...to!, serviceSelector }],
+  });
+  const near = await serviceOf(setup, "store", "sink");
+  const far = await serviceOf(setup, "store", "sink");
+  await podOf(setup, "far", [far]);
+  const { url } = await podOf(setup, "shop", [producer, near], {
+    heartbeatIntervalMs: 400,
+  });
+  await using source = await SourceClient.connectToSidecar(url, "numbers");
+  const keyed = (first: number) =>
+    numbers(40, first).map((record) => ({ ...record, key: record.payload }));
+  await source.push(keyed(1));
+  assert(far.got.length > 0);
+  await setup.router.close();
+  await far.server.close();
+  const pushed = source.push(keyed(41));
+  await until(() => near.got.length + far.got.length >= 80);
+  await pushed;
+  await setup.boot(new URL(setup.url).host);
+  assertEquals([...near.got, ...far.got].sort((a, b) => a - b), upTo(80));
 });
 
 test("a pod's sink takes the dead letters of another pod's service, with tokens", async () => {

@@ -12,6 +12,24 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "a backlog stays in its own pod while other pods are idle",
+  job: "integration/pod_replicas",
+  filter: "another pod helps",
+  edits: [{
+    file: "lib/records/flow/stages/dispatcher.ts",
+    from: "mayOverflow(this.#stage.settings)",
+    to: "false",
+  }],
+}, {
+  name: "the keys of a dead pod wait for routers that are away",
+  job: "integration/pod_replicas",
+  filter: "keys of a dead replica",
+  edits: [{
+    file: "lib/sidecar/routing_table.ts",
+    from: "giveUpAfter(leaseMs)",
+    to: "giveUpAfter(Infinity)",
+  }],
+}, {
   name: "a passed call reaches an address outside of the pod",
   job: "lib/sidecar/passed_calls",
   edits: [{

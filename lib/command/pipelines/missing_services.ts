@@ -5,8 +5,13 @@ import { asConveyorError, quote } from "../../base/errors.ts";
 import { ServiceType } from "../../../proto/messages/common.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { RegisteredService } from "../../../proto/messages/registry.ts";
+import { lackOfPod } from "../../metadata/state/listings.ts";
 import { isHosted } from "../../metadata/state/pipeline_outline.ts";
-import { type Selected, selectedBy } from "../../plan/selected_services.ts";
+import {
+  type Selected,
+  selectedBy,
+  selects,
+} from "../../plan/selected_services.ts";
 import type { Call } from "../command.ts";
 
 /** Largest number of places that a warning lists. */
@@ -36,6 +41,7 @@ export async function noteMissingServices(
       );
     for (const config of configs) {
       for (const text of oldSidecarWarnings(config, instancesOf)) note(text);
+      for (const text of labelWarnings(config, instancesOf)) note(text);
     }
     unregistered = await outsideOfPods(
       session,
@@ -82,6 +88,23 @@ function oldSidecarWarnings(
         quote(pods[0].sidecarId)
       }, which is too old to pass calls. Records wait at ${each.place} until you update that sidecar`;
     });
+}
+
+/** One warning for each stage that selects none of the pods with its service. */
+function labelWarnings(
+  config: PipelineConfig,
+  instancesOf: (selected: Selected) => readonly RegisteredService[],
+): string[] {
+  return selectedBy(config).flatMap((each) => {
+    const instances = instancesOf(each), pod = instances[0]?.pod;
+    const mayWork = instances.some((service) =>
+      !service.pod?.passesCalls || selects(each, service)
+    );
+    if (!pod || mayWork) return [];
+    return `Warning: records wait at ${each.place}. Service ${
+      quote(each.name)
+    } of sidecar ${quote(pod.sidecarId)} ${lackOfPod(each.selector)}`;
+  });
 }
 
 /** Lists the first places, and the number of others. */

@@ -3,8 +3,7 @@ import { HealthStatus } from "../../../proto/messages/common.ts";
 import type { RegisteredService } from "../../../proto/messages/registry.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { quote } from "../../base/errors.ts";
-import { isSelected } from "../../metadata/state/listings.ts";
-import { selectedBy } from "../../plan/selected_services.ts";
+import { selectedBy, selects } from "../../plan/selected_services.ts";
 import type { Call } from "../command.ts";
 
 /** Largest number of pods that a line names. */
@@ -19,22 +18,12 @@ export async function podLines(
   const services = await podServices(session).catch(() => []);
   const byName = Map.groupBy(services, ({ identity }) => identity?.name);
   return configs.flatMap((config) =>
-    selectedBy(config).flatMap(({ stageId, name, type }) => {
-      const written = config.stages.find(({ id }) => id === stageId)
-        ?.serviceSelector;
-      if (written === undefined) return [];
-      const selector = { ...written, labels: Object.entries(written.labels) };
-      const serving = (byName.get(name) ?? []).filter((
-        { identity, metadata },
-      ) =>
-        (identity!.serviceType || type) === type &&
-        isSelected(selector, {
-          name,
-          groupIds: [identity!.groupId],
-          labels: metadata?.labels ?? {},
-        })
+    selectedBy(config).flatMap((selected) => {
+      const { stageId, name } = selected;
+      const serving = (byName.get(name) ?? []).filter((each) =>
+        selects(selected, each)
       );
-      if (serving.length === 0) return [];
+      if (stageId === "" || serving.length === 0) return [];
       return `${config.id}: Stage ${quote(stageId)} is served in pods: ${
         podsOf(serving)
       }`;

@@ -8,7 +8,6 @@ import {
   type PodState,
   unregisteredReplicas,
 } from "./pod_replicas.ts";
-import { healthOf } from "./services.ts";
 import type { RegisteredService } from "./types.ts";
 
 /** An instance of a service. */
@@ -89,6 +88,16 @@ export function isSelected(
   return true;
 }
 
+/** What to do about a service of a pod that has the right name, but is not selected. */
+export function lackOfPod({ groupId, labels }: ListingSelector): string {
+  const parts = [...labels].filter(([name]) => !name.startsWith("conveyor/"))
+    .map(([name, value]) => `+label:${name}=${value}`);
+  if (groupId !== "") parts.push(`+group:${groupId}`);
+  return `lacks the labels or the group that the stage selects: write ${
+    parts.join("")
+  } after its type in LOCAL_SERVICES, or change the selector`;
+}
+
 /** The instances that can have a role. A service without a type yields to a namesake in its pod that has this type. */
 export function ofType(
   listings: readonly Listing[],
@@ -109,6 +118,11 @@ export function isCallable({ pod }: Listing): boolean {
 
 export function takesCalls(listing: Listing): boolean {
   return listing.isHealthy && !listing.isDraining && isCallable(listing);
+}
+
+/** The health that a service reported, or unhealthy if its lease ran out. */
+export function healthOf(service: RegisteredService): HealthStatus {
+  return service.expired ? HealthStatus.Unhealthy : service.health.status;
 }
 
 function registeredListing(

@@ -19,6 +19,7 @@ import {
   type SetServiceHealth,
   type SnapshotEntry,
 } from "../../../proto/messages/state.ts";
+import { healthOf } from "./listings.ts";
 import { NameIndex } from "./name_index.ts";
 import { OrderedTable } from "./ordered_table.ts";
 import { done, noRoomFor, notFound, refuse } from "./rules.ts";
@@ -52,11 +53,6 @@ export interface ServicesView {
   get(serviceId: string): RegisteredService | undefined;
   /** The matching services, in order of their id. */
   list(query?: ServiceQuery): RegisteredService[];
-}
-
-/** The health that a service reported, or unhealthy if its lease ran out. */
-export function healthOf(service: RegisteredService): HealthStatus {
-  return service.expired ? HealthStatus.Unhealthy : service.health.status;
 }
 
 /** True if a service matches a query. */

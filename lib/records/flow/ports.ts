@@ -125,6 +125,8 @@ export interface ServedStage<Kind extends ServedKind = ServedKind> {
   readonly selector: ServiceSelection;
   /** True for a sink stage from which consumers pull. */
   readonly pulled: boolean;
+  /** The replicas that a backlog needs. If its own pod has fewer, a sidecar calls other pods too. @default 0 */
+  readonly replicasWanted?: number;
 }
 
 /** Describes the call that needs an instance. */

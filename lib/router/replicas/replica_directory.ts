@@ -3,11 +3,13 @@
  * The selection is computed when services change, not for each batch. A sidecar prefers the instances in its own pod.
  */
 import { ServiceType } from "../../../proto/messages/common.ts";
-import { quote } from "../../base/errors.ts";
+import { systemClock } from "../../base/clock.ts";
+import { quote, UnansweredError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import {
   isCallable,
   isSelected,
+  lackOfPod,
   type Listing,
   ofType,
   takesCalls,
@@ -62,6 +64,10 @@ export class ReplicaDirectory {
   #byName: ReadonlyMap<string, readonly Listing[]> = new Map();
   /** Instances that have left the list with calls in flight. */
   readonly #leaving: Set<Listing> = new Set();
+  /** Since when no call has reached an instance, by id. */
+  readonly #unreachedMs: Map<string, number> = new Map();
+  /** The instances whose keys have moved, although they are listed as healthy. */
+  #givenUp: ReadonlySet<string> = new Set();
 
   constructor(channels: ReplicaChannels, random: Random) {
     this.#channels = channels;
@@ -78,9 +84,25 @@ export class ReplicaDirectory {
     for (const before of this.#listed) {
       if (!ids.has(before.id)) this.#finishCalls(before);
     }
+    for (const id of this.#unreachedMs.keys()) {
+      if (!ids.has(id)) this.#unreachedMs.delete(id);
+    }
     this.#listed = listings;
     this.#byName = Map.groupBy(listings, ({ name }) => name);
     this.hangUp();
+  }
+
+  /** Moves the keys of the instances that have been out of reach for so long, and returns all others. True if any move. */
+  giveUpAfter(ms: number): boolean {
+    const latestMs = systemClock.monotonicMs() - ms;
+    const ids = new Set(
+      this.#unreachedMs.entries().filter(([, sinceMs]) => sinceMs <= latestMs)
+        .map(([id]) => id),
+    );
+    if (ids.symmetricDifference(this.#givenUp).size === 0) return false;
+    this.#givenUp = ids;
+    this.set([...this.#listed]);
+    return true;
   }
 
   /** Closes the connections that no instance needs. A healthy old sidecar may still settle records that were relayed to it. */
@@ -97,15 +119,20 @@ export class ReplicaDirectory {
 
   pick<Kind extends ServedKind>(request: InstanceRequest<Kind>): Picked<Kind> {
     const { near, all } = this.#find(request);
-    const picked = near?.pick(request);
+    const { replicasWanted = 0 } = request;
+    const overflows = near && replicasWanted > near.healthy.length &&
+      near.healthy.every(({ calls }) => calls > 0);
+    const picked = overflows ? undefined : near?.pick(request);
     return picked && picked !== "unaccepted" ? picked : all.pick(request);
   }
 
   replicas(stage: ServedStage): Replicas {
     const { near, all, absence } = this.#find(stage);
-    const { healthy, isFull } = near ?? all;
-    const { dropsRepeats } = all;
-    return { healthy: healthy.length, absence, dropsRepeats, isFull };
+    const preferred = near ?? all;
+    const wanted = Math.min(stage.replicasWanted ?? 0, all.healthy.length);
+    const healthy = Math.max(wanted, preferred.healthy.length);
+    const { isFull } = wanted > preferred.healthy.length ? all : preferred;
+    return { healthy, absence, dropsRepeats: all.dropsRepeats, isFull };
   }
 
   /** A stream does not name its pod. So outside of that pod, a source has only what all pods state for its name. */
@@ -146,7 +173,9 @@ export class ReplicaDirectory {
     const named = this.named(selector.serviceName);
     const fitting = ofType(named, roleTypes[role])
       .filter((each) => isSelected(selector, each) && isCallable(each));
-    const healthy = fitting.filter(takesCalls);
+    const working = fitting.filter(takesCalls);
+    const reached = working.filter(({ id }) => !this.#givenUp.has(id));
+    const healthy = isByKey(stage) && reached.length > 0 ? reached : working;
     const replicaOf = (listing: Listing) => this.#replica(listing, role);
     const all = known?.all ?? new ReplicaSet(selector, this.#random);
     all.set(healthy.map(replicaOf), fitting.map(replicaOf));
@@ -179,12 +208,24 @@ export class ReplicaDirectory {
       call: async (method, request, limits) => {
         this.calls.start(id, limits.records);
         try {
-          return await call(method, request, limits);
+          const answer = await call(method, request, limits);
+          this.#unreachedMs.delete(id);
+          return answer;
+        } catch (error) {
+          this.#noteFailure(id, error);
+          throw error;
         } finally {
           this.calls.end(id, limits.records);
         }
       },
     });
+  }
+
+  #noteFailure(id: string, error: unknown): void {
+    if (!(error instanceof UnansweredError)) this.#unreachedMs.delete(id);
+    else if (error.reason === "unsent" && !this.#unreachedMs.has(id)) {
+      this.#unreachedMs.set(id, systemClock.monotonicMs());
+    }
   }
 
   #connection({ url, name, pod }: Listing): InstanceConnection {
@@ -219,7 +260,7 @@ function whyNone(
   if (inPod && selector.serviceName !== "") {
     const sidecar = `sidecar ${quote(inPod.pod!.sidecarId)}`;
     return isCallable(inPod)
-      ? `the ${service} of ${sidecar} lacks the labels or the group that the stage selects`
+      ? `the ${service} of ${sidecar} ${lackOfPod(selector)}`
       : `the ${service} is behind ${sidecar}, which is too old to pass calls: update that sidecar`;
   }
   const other = named.find((each) => isSelected(selector, each))?.type;

@@ -11,7 +11,7 @@ import { rawMethod } from "../../../proto/service.ts";
 import { podService, sinkService } from "../../../proto/services.ts";
 
 const { passCall } = podService.methods;
-const { writeBatch, flush } = sinkService.methods;
+const { writeBatch, flush, getCapacity } = sinkService.methods;
 const { signal } = new AbortController();
 const localEndpoint = "http://localhost:1";
 
@@ -89,6 +89,7 @@ Deno.test("a sidecar that stops passes a flush, but no records", async () => {
   const { service, passed, send } = podWith();
   await passed.drain(0);
   await assertUnsent(send);
+  await send(getCapacity.path);
   await send(flush.path);
-  assertEquals(service.calls, 1);
+  assertEquals(service.calls, 2);
 });

@@ -40,3 +40,6 @@ export const overdueMsMin = 3_000;
 export const overdueFactor = 5;
 /** Time between two checks for that. */
 export const overdueLookMs = 1_000;
+/** If records wait this long for a service in the own pod, other pods get calls too, for at least the second time. */
+export const overflowAfterMs = 500;
+export const overflowMs = 10_000;

@@ -67,6 +67,13 @@ export class StageScheduler {
     return this.#models.values();
   }
 
+  /** The longest recent call of the quickest replica. 0 until a call has passed. */
+  get longestCallMs(): number {
+    const times = Array.from(this.models, ({ size }) => size.longestMs)
+      .filter((ms) => ms > 0);
+    return times.length > 0 ? Math.min(...times) : 0;
+  }
+
   choose(demand: Demand, nowMs: number): Choice {
     if (this.#calls >= this.callsMax) return { kind: "busy", ms: Infinity };
     const among = (isOut: Exclusion) => this.#among(demand, nowMs, isOut);

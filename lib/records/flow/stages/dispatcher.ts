@@ -7,7 +7,12 @@ import { lanesForCall } from "../../limits.ts";
 import type { ChosenCall } from "../scheduling/scheduler.ts";
 import type { BatchRun, Callee } from "./batch_run.ts";
 import { Lane } from "./lane.ts";
-import { isAutomatic, isByKey, isByPartition } from "./lane_rules.ts";
+import {
+  isAutomatic,
+  isByKey,
+  isByPartition,
+  mayOverflow,
+} from "./lane_rules.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { Lanes } from "./lanes.ts";
 import { chooseFor } from "./next_call.ts";
@@ -79,6 +84,7 @@ export class Dispatcher {
   #beginBatches(nowMs: number): void {
     const { lanes } = this, { all } = lanes;
     if (all.every(({ queue }) => queue.count === 0)) return;
+    if (mayOverflow(this.#stage.settings)) this.#noteWait(nowMs);
     const replicas = isAutomatic(this.#stage.settings) &&
       this.#service.replicas;
     const { healthy } = replicas || { healthy: 0 };
@@ -88,6 +94,15 @@ export class Dispatcher {
     if (lanes.compete) this.#service.spread(lanes.calls);
     if (all.length > 1 && this.#areCallsScarce(nowMs)) this.#beginOldest(nowMs);
     else this.#beginInTurn(nowMs);
+  }
+
+  #noteWait(nowMs: number): void {
+    let sinceMs = nowMs;
+    for (const { queue } of this.lanes.all) {
+      sinceMs = Math.min(sinceMs, queue.sinceMs);
+    }
+    const { lingerMs } = this.#stage.settings.batch;
+    this.#service.noteWait(nowMs - sinceMs - lingerMs, nowMs);
   }
 
   #areCallsScarce(nowMs: number): boolean {

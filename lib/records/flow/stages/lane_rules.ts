@@ -24,6 +24,11 @@ export function allowsOverlap(stage: CompiledStage): boolean {
   return sharesKeyless(stage) && !stage.hasFixedLanes;
 }
 
+/** True if other pods may help with a backlog. A backlog must not decide in which pod records are stored. */
+export function mayOverflow(stage: CompiledStage): boolean {
+  return stage.kind !== "sink" && (isAutomatic(stage) || stage.parallelism > 1);
+}
+
 /** True if each partition of a group has its own lane, so that it waits only for its own member. */
 export function isByPartition({ selector }: CompiledStage): boolean {
   return selector.loadBalance === "partition";

@@ -21,6 +21,7 @@ import type {
   ServiceInstance,
 } from "../ports.ts";
 import { callGoalMs } from "../scheduling/limits.ts";
+import { Overflow } from "../scheduling/overflow.ts";
 import { Refusals } from "../scheduling/refusals.ts";
 import type { Call, ReplicaModel } from "../scheduling/replica_model.ts";
 import { type NoCall, StageScheduler } from "../scheduling/scheduler.ts";
@@ -65,7 +66,8 @@ export class StageService {
   /** Dead letters without proof since the last success. */
   unproven = 0;
   readonly #stage: StageScope;
-  readonly #served: ServedStage;
+  readonly #served: ServedStage & { replicasWanted: number };
+  readonly #overflow: Overflow;
   #requests = 0;
   /** Why the latest choice has found no member of the group. */
   #noMember: string | undefined;
@@ -87,7 +89,12 @@ export class StageService {
       stageId: settings.id,
       selector: settings.selector,
       pulled: settings.kind === "sink" && settings.delivery === "pull",
+      replicasWanted: 0,
     };
+    this.#overflow = new Overflow(
+      settings.retry.attemptTimeoutMs,
+      () => this.scheduler.longestCallMs,
+    );
     const wake = (): void => {
       stage.wake();
       context.flushAcks();
@@ -102,6 +109,7 @@ export class StageService {
           stageId,
           selector,
           pulled,
+          replicasWanted: served.replicasWanted,
           keyHash,
           recordType,
           leaveOut,
@@ -138,6 +146,12 @@ export class StageService {
     const isWell = this.#overlap && !this.trouble &&
       this.#nowMs >= this.#overlapFromMs;
     return isWell ? this.#overlap : undefined;
+  }
+
+  /** Notes for how long the oldest queued record has been due. */
+  noteWait(waitedMs: number, nowMs: number): void {
+    this.#overflow.noteWait(waitedMs, nowMs);
+    this.#served.replicasWanted = this.#overflow.replicasWanted;
   }
 
   /** Allows so many calls at a time. Round robin alone would let them gather at the slowest replica. */

@@ -6,7 +6,7 @@ import {
   leaseRenewalsWaitMs,
   leaseSweepMs,
 } from "../../../../lib/metadata/limits.ts";
-import { healthOf } from "../../../../lib/metadata/state/services.ts";
+import { healthOf } from "../../../../lib/metadata/state/listings.ts";
 import { HealthStatus } from "../../../../proto/messages/common.ts";
 import type { LeaseRef } from "../../../../proto/messages/state.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";

@@ -1,9 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import {
-  healthOf,
-  type ServiceQuery,
-} from "../../../../lib/metadata/state/services.ts";
+import { healthOf } from "../../../../lib/metadata/state/listings.ts";
+import type { ServiceQuery } from "../../../../lib/metadata/state/services.ts";
 import type { StateEvent } from "../../../../lib/metadata/state/types.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import {
