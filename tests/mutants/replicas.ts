@@ -116,6 +116,14 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "a batch overtakes the records that its sink has lost",
+  job: "lib/records/flow/pending",
+  edits: [{
+    file: "lib/records/flow/stages/lane.ts",
+    from: "run.giveBack()",
+    to: "{}",
+  }],
+}, {
   name: "a lane hands over keys that have pending records",
   job: lanes,
   edits: [{

@@ -66,6 +66,7 @@ export class BatchRun {
   /** Defined once a call has failed. */
   #retries: BatchRetries | undefined;
   #done = 0;
+  #hasGivenBack = false;
   #state: "ready" | "calling" | "finished" | "closed" = "finished";
   #pause: (Pause & { readonly endMs: number }) | undefined;
 
@@ -120,6 +121,7 @@ export class BatchRun {
       if (endMs > nowMs) return endMs - nowMs;
       this.#pause = undefined;
       if (this.#stage.run.isPaused || !this.#stage.mayContinue()) break;
+      if (this.#awaitsFlush) break;
       const waitMs = this.#step(nowMs, chosen);
       if (waitMs !== undefined) return waitMs;
     }
@@ -141,6 +143,20 @@ export class BatchRun {
     this.#advance(skipped.length);
   }
 
+  /** Returns its unfinished records to the front of the queue. No call may be running. */
+  giveBack(): void {
+    if (this.#state !== "ready") return;
+    const { batch } = this;
+    this.#hasGivenBack = true;
+    this.#retries?.inquiry.end();
+    const left = Uint32Array.from(this.#calls.takeOut(() => true)).sort();
+    for (const at of left.toReversed()) {
+      this.#stage.putBack(batch.buffer(at), batch.indexes.slice(at, at + 1));
+    }
+    batch.setAll(left, RecordStatus.Done);
+    this.#advance(left.length);
+  }
+
   clear(): void {
     this.batch.clear();
     this.#done = 0;
@@ -150,6 +166,16 @@ export class BatchRun {
   /** Stops at once. Later answers are ignored. */
   close(): void {
     this.#state = "closed";
+  }
+
+  get #awaitsFlush(): boolean {
+    const { flusher } = this.#stage;
+    if (!flusher) return false;
+    // A record can crash its sink. Without a flush before it, the lane would go back for ever.
+    const isRisky = this.#hasGivenBack && (flusher.isInDoubt || this.#retries);
+    return isRisky
+      ? this.#lane.holder !== undefined
+      : flusher.halts(this.batch);
   }
 
   /** Makes a call, or changes the plan. Returns the time to wait if it can do neither. */
@@ -289,7 +315,7 @@ export class BatchRun {
     this.#advance(this.#outcomes.giveUp(step));
   }
 
-  /** Counts and forwards finished records. `uncounted` of them were skipped, or are dead letters that are not stored yet. */
+  /** Counts and forwards finished records. `uncounted` of them were skipped or given back, or are dead letters that are not stored yet. */
   #advance(uncounted: number): void {
     const { counters, settings } = this.#stage;
     const done = this.batch.count - this.#calls.count;

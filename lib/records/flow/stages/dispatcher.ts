@@ -53,6 +53,9 @@ export class Dispatcher {
       const nowMs = this.#stage.run.context.ports.clock.monotonicMs();
       this.#isDue = false;
       this.#waitMs = Infinity;
+      if (this.#stage.flusher?.hasLost) {
+        for (const lane of this.lanes.all) lane.rewind();
+      }
       this.#continueBatches(nowMs);
       this.#beginBatches(nowMs);
       this.#setTimer(nowMs);

@@ -81,6 +81,13 @@ export class Lane implements BatchLane {
     return !this.isShared && this.#window[0]!.run !== run;
   }
 
+  /** Goes back to the first record that its sink has lost, unless a call is running. */
+  rewind(): void {
+    const run = this.#spare ?? this.#window[0]?.run;
+    if (!run || run.busy) return;
+    this.#stage.flusher?.rewind(run.batch, () => run.giveBack());
+  }
+
   /** Takes the next records as a new batch. */
   begin(records: number): BatchRun {
     const run = this.#spare ?? new BatchRun(this.#stage, this.#callee, this);

@@ -1,9 +1,8 @@
 /** The parts of a stage that its lanes use. */
 import type { DeadLetterQueue } from "./dead_letter_queue.ts";
-import type { SinkFlusher } from "./sink_flusher.ts";
-import type { StageScope } from "./stage_scope.ts";
+import type { FlushedStage, SinkFlusher } from "./sink_flusher.ts";
 
-export interface LaneStage extends StageScope {
+export interface LaneStage extends FlushedStage {
   readonly deadLetters: DeadLetterQueue;
   /** Defined for a sink stage. */
   readonly flusher: SinkFlusher | undefined;

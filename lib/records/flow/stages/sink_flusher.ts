@@ -1,7 +1,10 @@
 /**
  * Flushes and settles records that a sink has accepted but not yet made durable. One flush covers the records of a
  * short time. If it fails, or if the instance may have lost records, they are written again after a pause. The pause
- * grows until a flush succeeds.
+ * grows until a flush succeeds. All later records of their lane follow them again, so that a key ends with its newest:
+ *
+ *   The flush of 1-10 fails, while 11-20 are pending and 21-30 wait for a retry.
+ *   The lane makes no call. When the flush of 11-20 has ended, it queues 1-30.
  */
 import { type Failure, failureOf } from "../failure.ts";
 import type { CallEnd } from "../acks/fence.ts";
@@ -26,6 +29,10 @@ const notDurable = {
 interface Pending {
   readonly buffer: RecordBuffer;
   readonly indexes: Uint32Array;
+  readonly writer: LaneBatch;
+  readonly sink: PendingSink;
+  /** Rises in the order of the writes. */
+  readonly serial: number;
 }
 
 interface Group {
@@ -43,12 +50,21 @@ export interface FlushedStage extends StageScope {
   putBack(buffer: RecordBuffer, indexes: Uint32Array): void;
 }
 
+function isSame({ instance, incarnation }: PendingSink): boolean {
+  return instance.port.incarnation === incarnation;
+}
+
 export class SinkFlusher {
+  /** True from a loss until a flush settles records. */
+  isInDoubt = false;
   readonly #stage: FlushedStage;
   readonly #service: StageService;
   /** Pending records by instance and incarnation. */
   #groups: Map<string, Group> = new Map();
   #flushing: readonly Group[] = [];
+  /** The records that each lane must write again. */
+  readonly #lost: Map<LaneBatch, Pending[]> = new Map();
+  #serial = 0;
   #count = 0;
   #cancelTimer: (() => void) | undefined;
   /** Consecutive failed flushes, the reason of the last one, and the pause after it. */
@@ -70,7 +86,7 @@ export class SinkFlusher {
   /** True while a flush is in flight or about to start. */
   get busy(): boolean {
     return this.#flushing.length > 0 ||
-      this.#count > 0 && this.#trouble === undefined;
+      this.#groups.size > 0 && this.#trouble === undefined;
   }
 
   /** True if the stage must wait for a flush. */
@@ -112,7 +128,8 @@ export class SinkFlusher {
         batch.indexes[position]!
       );
       buffer.retain();
-      added.push({ buffer, indexes });
+      const serial = this.#serial++;
+      added.push({ buffer, indexes, writer: batch, sink, serial });
       from = to;
     }
     group.pending.push(...added);
@@ -127,8 +144,33 @@ export class SinkFlusher {
   /** The instance at which the lane with this batch has pending records. */
   holderOf(batch: LaneBatch): string | undefined {
     if (this.#count === 0) return undefined;
-    return [...this.#groups.values(), ...this.#flushing]
-      .find(({ writers }) => writers.has(batch))?.sink.instance.id;
+    const [first] = this.#lost.get(batch) ?? this.#groupsOf(batch);
+    return first?.sink.instance.id;
+  }
+
+  get hasLost(): boolean {
+    return this.#lost.size > 0;
+  }
+
+  /** True if a call of this batch would overtake records that must be written again. */
+  halts(batch: LaneBatch): boolean {
+    if (this.#count === 0) return false;
+    return this.#lost.has(batch) ||
+      this.#groupsOf(batch).some(({ sink }) => !isSame(sink));
+  }
+
+  /** Queues the lost records of a lane once it has no pending ones. `giveBack` first queues its open batch. */
+  rewind(batch: LaneBatch, giveBack: () => void): void {
+    const lost = this.#lost.get(batch);
+    if (!lost || this.#groupsOf(batch).length > 0) return;
+    this.#lost.delete(batch);
+    giveBack();
+    lost.sort((a, b) => a.serial - b.serial);
+    this.#forEach(lost, ({ buffer, indexes }) => {
+      this.#stage.counters.errors += indexes.length;
+      this.#stage.counters.repeated += indexes.length;
+      this.#stage.putBack(buffer, indexes);
+    });
   }
 
   /** Notes that the sink made records durable without a flush. */
@@ -140,8 +182,7 @@ export class SinkFlusher {
 
   /** Finds the records in these slots. */
   *find(slots: ReadonlySet<number>): Iterable<Sighting> {
-    const groups = [...this.#groups.values(), ...this.#flushing];
-    for (const { buffer, indexes } of groups.flatMap((each) => each.pending)) {
+    for (const { buffer, indexes } of this.#lists.flat()) {
       const slot = buffer.slotAmong(slots, indexes);
       if (slot) {
         yield { slot, state: RecordState.Flushing, sinceMs: buffer.queuedMs };
@@ -154,11 +195,14 @@ export class SinkFlusher {
     this.close();
     for (const group of [...this.#groups.values(), ...this.#flushing]) {
       for (const end of group.ends.splice(0)) end("unanswered");
-      this.#forEach(group, ({ buffer, indexes }) => {
+    }
+    for (const list of this.#lists) {
+      this.#forEach(list, ({ buffer, indexes }) => {
         for (const index of indexes) each(buffer.slots[index]!);
       });
     }
     this.#groups.clear();
+    this.#lost.clear();
   }
 
   close(): void {
@@ -167,6 +211,16 @@ export class SinkFlusher {
     this.#cancelTimer = undefined;
     this.#cancelPause?.();
     this.#cancelPause = undefined;
+  }
+
+  get #lists(): readonly Pending[][] {
+    const groups = [...this.#groups.values(), ...this.#flushing];
+    return [...groups.map(({ pending }) => pending), ...this.#lost.values()];
+  }
+
+  #groupsOf(batch: LaneBatch): readonly Group[] {
+    return [...this.#groups.values(), ...this.#flushing]
+      .filter(({ writers }) => writers.has(batch));
   }
 
   #wait(): void {
@@ -190,11 +244,9 @@ export class SinkFlusher {
 
   #flushGroup(group: Group): void {
     const { settings, run } = this.#stage;
-    const { instance, incarnation } = group.sink;
-    const { port } = instance;
-    const isSame = (): boolean => port.incarnation === incarnation;
-    if (!isSame()) return this.#ended(group, false);
-    port.flush(settings.selector.serviceName, {
+    const { instance } = group.sink;
+    if (!isSame(group.sink)) return this.#ended(group, false);
+    instance.port.flush(settings.selector.serviceName, {
       records: group.pending.reduce((n, { indexes }) => n + indexes.length, 0),
       timeoutMs: settings.retry.attemptTimeoutMs,
       signal: run.signalFor(true),
@@ -205,7 +257,7 @@ export class SinkFlusher {
         this.#failures = 0;
         this.#trouble = undefined;
       }
-      this.#ended(group, durable && isSame());
+      this.#ended(group, durable && isSame(group.sink));
     }, (error) => {
       if (this.#closed) return;
       const failure = failureOf(asConveyorError(error));
@@ -236,29 +288,27 @@ export class SinkFlusher {
     for (const end of group.ends.splice(0)) {
       end(durable ? "answered" : "unanswered");
     }
-    if (durable) {
-      this.#forEach(group, ({ buffer, indexes }) => {
-        run.settle(indexes.map((index) => buffer.slots[index]!));
-      });
-    } else this.#writeAgain(group);
+    const settled: Pending[] = [];
+    for (const pending of group.pending.splice(0)) {
+      const lost = this.#lost.get(pending.writer);
+      if (lost) lost.push(pending);
+      else if (durable) settled.push(pending);
+      else this.#lost.set(pending.writer, [pending]);
+    }
+    this.isInDoubt = this.hasLost;
+    this.#forEach(settled, ({ buffer, indexes }) => {
+      run.settle(indexes.map((index) => buffer.slots[index]!));
+    });
     if (this.#count >= pendingRecordsMax) this.#flush();
     else if (this.#groups.size > 0) this.#wait();
     this.#stage.wake();
     run.callEnded();
   }
 
-  #writeAgain(group: Group): void {
-    this.#forEach(group, ({ buffer, indexes }) => {
-      this.#stage.counters.errors += indexes.length;
-      this.#stage.counters.repeated += indexes.length;
-      this.#stage.putBack(buffer, indexes);
-    });
-  }
-
-  /** Removes the pending records of a group and calls `each` for each buffer. */
-  #forEach(group: Group, each: (pending: Pending) => void): void {
+  /** Empties the list, and calls `each` for each buffer. */
+  #forEach(list: Pending[], each: (pending: Pending) => void): void {
     // In reverse, as each part is queued before the previous one.
-    for (const pending of group.pending.splice(0).reverse()) {
+    for (const pending of list.splice(0).reverse()) {
       this.#count -= pending.indexes.length;
       each(pending);
       pending.buffer.release();

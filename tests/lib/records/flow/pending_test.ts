@@ -207,3 +207,42 @@ Deno.test("Flow rejects records that are being flushed when their pipeline is gi
   assertEquals(world.flow.inFlight, { records: 0, bytes: 0, partitions: 1 });
   world.flow.close();
 });
+
+for (const fault of ["restart", "failed flush", "second failed flush"]) {
+  Deno.test(`Flow leaves no older record behind a newer one after a ${fault}`, () => {
+    const world = new FlowWorld();
+    let calls = 0;
+    const failures = { restart: 0, "failed flush": 1 }[fault] ?? 2;
+    const instance = world.serve("archive", (records) => {
+      if (++calls !== 2 || failures) return { ...takes(records), afterMs: 70 };
+      instance.incarnation++;
+      return { error: Code.Unavailable };
+    }, { flushes: Array(failures).fill(false) });
+    world.flow.setPipeline(straight({ ...batches(2), ...retries(3, 10) }));
+    const source = world.source();
+    source.push(orders(1, 20));
+    assert(world.time.runUntil(() => source.acks.length === 20, 60_000));
+    const written = world.sequencesOf("archive").flat();
+    const all = Array.from({ length: 20 }, (_, at) => at + 1);
+    assertEquals(written.slice(failures ? -20 : 4), all);
+    assertEquals(world.flow.inFlight.bytes, 0);
+    world.flow.close();
+  });
+}
+
+Deno.test("Flow finds a record that makes a sink lose its pending records", () => {
+  const world = new FlowWorld();
+  const instance = world.serve("archive", (records) => {
+    if (records.every(({ id }) => id.sequenceNumber !== 7n)) {
+      return takes(records);
+    }
+    instance.incarnation++;
+    return { error: Code.Internal };
+  });
+  world.flow.setPipeline(straight({ ...batches(4), ...retries(3, 10) }));
+  const source = world.source();
+  source.push(orders(1, 20));
+  assert(world.time.runUntil(() => source.acks.length === 20, 60_000));
+  assertEquals(world.deadSequences, [7]);
+  world.flow.close();
+});
