@@ -163,7 +163,7 @@ export interface HeartbeatRequest {
   registrationId: string;
   /** Its health; absent: unchanged. */
   health?: ServiceHealth | undefined;
-  /** Its load. The router ignores it, and measures its own calls. */
+  /** Its load, which ListServices shows. */
   load?: ServiceLoad | undefined;
 }
 
@@ -190,7 +190,10 @@ export interface ComponentHealth {
   message: string;
 }
 
-/** Load of a service. The router ignores it. */
+/**
+ * Load of a service, for operators. The router ignores it for routing, and
+ * measures its own calls.
+ */
 export interface ServiceLoad {
   /** CPU use, as a share of its limit: 0 to 1. */
   cpuUsage: number;
@@ -310,6 +313,11 @@ export interface RegisteredService {
   assignedPartitions: number[];
   /** Set for a service of a pod. Its endpoint is then that of the sidecar. */
   pod?: ServicePod | undefined;
+  /**
+   * The load that it has reported to the answering router within one lease, if
+   * any.
+   */
+  load?: ServiceLoad | undefined;
 }
 
 /** The pod of a service. */

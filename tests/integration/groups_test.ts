@@ -4,13 +4,20 @@
  */
 import { assertEquals } from "@std/assert";
 import { parse } from "yaml";
-import { AdminClient, RegistryClient, SourceClient } from "@conveyor/grpc";
+import {
+  AdminClient,
+  RegistryClient,
+  ServiceType,
+  SourceClient,
+} from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { serveHandlers } from "../../lib/kit/serve.ts";
+import { onlyItem } from "../../lib/net/only_item.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { WriteStatus } from "../../proto/messages/sink.ts";
 import { sinkService } from "../../proto/services.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
+import { RouterSetup } from "../fixtures/routers/router_setup.ts";
 import { RoutersInProcess } from "../fixtures/routers/routers_in_process.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { until } from "../fixtures/time/until.ts";
@@ -105,6 +112,17 @@ for (const move of ["join", "leave"]) {
     assertEquals(written.sort(), [`b ${held}/2`, `b ${twin}/1`]);
   });
 }
+
+Deno.test("the list of services has the load that a service reports", async () => {
+  await using setup = await RouterSetup.start();
+  await using registry = await RegistryClient.connect(setup.url);
+  const { registrationId } = await registry.register({
+    identity: { serviceId: "a", name: "a", serviceType: ServiceType.Source },
+  });
+  const beat = { serviceId: "a", registrationId, load: { queueDepth: 7n } };
+  await Array.fromAsync(registry.heartbeats(onlyItem(beat)));
+  assertEquals((await registry.listServices())[0]!.load?.queueDepth, 7n);
+});
 
 Deno.test("no call mixes members if the group has more partitions than the stage has lanes", async () => {
   await using stack = new AsyncDisposableStack();

@@ -25,7 +25,9 @@ const serviceColumns: readonly Column[] = [
   [
     "ADDRESS",
     (form) =>
-      `${fieldAt(form, "endpoint.host")}:${fieldAt(form, "endpoint.port")}`,
+      fieldAt(form, "endpoint")
+        ? `${fieldAt(form, "endpoint.host")}:${fieldAt(form, "endpoint.port")}`
+        : "",
   ],
   ["HEALTH", "health.status"],
   ["GROUP", "identity.group_id"],
@@ -46,7 +48,22 @@ export async function services({ session, show }: Call): Promise<void> {
     includePods: true,
   });
   const forms = found.map((each) => writeForm(serviceType, each, true));
-  show({ forms, table: () => rowsOf(serviceColumns, forms) });
+  const columns: readonly Column[] = found.some(({ load }) => load)
+    ? [...serviceColumns, ["LOAD", loadText]]
+    : serviceColumns;
+  show({ forms, table: () => rowsOf(columns, forms) });
+}
+
+function loadText(form: Form): string {
+  if (!fieldAt(form, "load")) return "";
+  const shown = (name: string, factor = 1): number =>
+    Math.round(Number(fieldAt(form, `load.${name}`) ?? 0) * factor);
+  return [
+    `cpu ${shown("cpu_usage", 100)}%`,
+    `memory ${shown("memory_usage", 100)}%`,
+    `${shown("active_requests")} active`,
+    `${shown("queue_depth")} queued`,
+  ].join(", ");
 }
 
 export async function nodes({ session, show, note }: Call): Promise<void> {

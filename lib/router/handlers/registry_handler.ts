@@ -302,6 +302,7 @@ export class RegistryHandler implements RegistryHandlers {
         ? undefined
         : timestampOf(heardAtMs),
       assignedPartitions,
+      load: this.#heartbeats.loads.of(service),
     };
   }
 

@@ -21,6 +21,7 @@ import { overlapped } from "../../net/rpc/overlapped.ts";
 import { normalizedHealth } from "../../metadata/state/service_rules.ts";
 import { GroupCommands } from "./group_commands.ts";
 import { isReplaced } from "./is_replaced.ts";
+import { ReportedLoads } from "./reported_loads.ts";
 import { durationOf } from "../../base/wire_time.ts";
 
 /** The commands already sent on one stream of heartbeats. */
@@ -33,6 +34,7 @@ interface SentCommands {
 type Heard = MessageInit<HeartbeatResponse>;
 
 export class ServiceHeartbeats {
+  readonly loads: ReportedLoads = new ReportedLoads();
   readonly #replicated: ReplicatedState;
   readonly #leases: LeaseKeeper;
 
@@ -79,18 +81,24 @@ export class ServiceHeartbeats {
     if (renewal.kind !== "renewed") return refuse(serviceId, sent);
     this.#release(serviceId, sent);
     if (!this.#bringsNews(request)) {
-      return this.#acknowledge(serviceId, renewal.lastsMs, sent);
+      return this.#acknowledge(request, renewal.lastsMs, sent);
     }
     return this.#noteHealth(request, signal).then((held) =>
       held
-        ? this.#acknowledge(serviceId, renewal.lastsMs, sent)
+        ? this.#acknowledge(request, renewal.lastsMs, sent)
         : refuse(serviceId, sent)
     );
   }
 
-  #acknowledge(serviceId: string, lastsMs: number, sent: SentCommands): Heard {
+  #acknowledge(
+    { serviceId, load }: HeartbeatRequest,
+    lastsMs: number,
+    sent: SentCommands,
+  ): Heard {
     const { services, groups } = this.#replicated.state;
-    const draining = services.get(serviceId)?.draining ?? false;
+    const service = services.get(serviceId);
+    if (service && load) this.loads.note(service, load, lastsMs);
+    const draining = service?.draining ?? false;
     return {
       acknowledged: true,
       nextHeartbeatDeadline: durationOf(lastsMs),
