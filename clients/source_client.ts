@@ -211,7 +211,7 @@ export class SourceClient implements AsyncDisposable {
 
   /**
    * Why the sidecar refuses records that are sent again, or why accepted records wait. Undefined if
-   * all is well, and with routers, which reject records instead.
+   * all is well, and after `connect`, whose protocol rejects records instead.
    */
   get refusal(): string | undefined {
     return this.#ledger.refusal;

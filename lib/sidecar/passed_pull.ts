@@ -16,6 +16,7 @@ import type {
   PullListener,
   PullSession,
 } from "../records/pull/pull_attempt.ts";
+import { isWaitingReason } from "../router/handlers/waiting_source.ts";
 import { passedPullBytesMax } from "./limits.ts";
 
 export class PassedPull implements PullSession {
@@ -56,7 +57,7 @@ export class PassedPull implements PullSession {
   /** Ends the attempt if the router refuses its records for now. The source still has them. */
   endIfRefused(): void {
     const { refusal } = this.#client;
-    if (refusal === undefined) return;
+    if (refusal === undefined || isWaitingReason(refusal)) return;
     this.#listener.failed(new ConveyorError(Code.Unavailable, refusal));
   }
 

@@ -79,6 +79,8 @@ export class PodPushes {
         ? own(stream, stream.call)
         : pass.stream(planePush, stream, stream.call);
       stream.requireWhole();
+    } catch (error) {
+      throw stream.errorFor(error);
     } finally {
       producers.close(stream);
     }
@@ -101,6 +103,8 @@ export class PodPushes {
         if (rest) yield rest;
       }
       stream.requireWhole();
+    } catch (error) {
+      throw stream.errorFor(error);
     } finally {
       producers.close(stream);
     }

@@ -113,11 +113,15 @@ export class PodSources {
       during(() => this.#isPassing, timeoutMs),
     ]);
     if (!drained || this.#isPassing) {
-      log.warn("Drain timeout reached: stopping with unsettled records");
+      log.warn("Drain timeout reached: stopping with unsettled records", {
+        advice: "Raise --drain-timeout-ms, or these records may be repeated",
+      });
       // Revoked pipelines would give their open calls up.
       assigned.close();
-      flow.holdAll();
-      await during(() => flow.hasCalls, options.drainTimeoutMs / 2);
+      await during(() => {
+        flow.holdBacklogs(options.drainTimeoutMs / 4);
+        return flow.hasCalls;
+      }, options.drainTimeoutMs / 2);
       await inTime(options.drainTimeoutMs / 4, flow.commitAll());
     }
     await this.pulls.close();

@@ -1,5 +1,5 @@
 /** The requests of one push stream at a sidecar. The sidecar can end them early, and the producer then connects again. */
-import { Code, ConveyorError } from "../base/errors.ts";
+import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
 import { streamSourcesMax } from "./limits.ts";
 import type { Place, PlaceUser, SourcePlaces } from "./source_places.ts";
@@ -89,6 +89,20 @@ export class ProducerStream
   /** Throws Unavailable if the producer may have records without an ack. */
   requireWhole(): void {
     if (this.#hasLeft || this.#abandoned.signal.aborted) throw connectAgain();
+  }
+
+  /** A producer needs no token of routers for a pipeline in pods, so it must outlast the wait for an assignment. */
+  errorFor(thrown: unknown): unknown {
+    const isEarly = this.place === "router" &&
+      hasCode(thrown, Code.PermissionDenied, Code.Unauthenticated) &&
+      this.#sources.entries().every((it) => this.#places.liesInPods(...it));
+    if (!isEarly) return thrown;
+    return new ConveyorError(
+      Code.Unavailable,
+      `The source's pipelines are not assigned to this sidecar yet, and a router refuses the producer: ${
+        messageOf(thrown)
+      }`,
+    );
   }
 
   close(): void {

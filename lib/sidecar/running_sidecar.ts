@@ -59,7 +59,7 @@ import { replayHanded } from "./handed_letters.ts";
 import { farewellMs } from "./limits.ts";
 import { LocalServices } from "./local_services.ts";
 import { PassedCalls } from "./passed_calls.ts";
-import { PodActivity } from "./pod_activity.ts";
+import { podActivity } from "./pod_activity.ts";
 import { PodSources } from "./pod_sources.ts";
 import { routerServiceNames } from "./router_services.ts";
 import { RoutingTable } from "./routing_table.ts";
@@ -101,7 +101,6 @@ export class RunningSidecar {
   readonly #assignments: ClusterAssignments;
   readonly #services: LocalServices;
   readonly #sources: PodSources;
-  readonly #activity: PodActivity;
   readonly #refusals: SourceRefusals;
   readonly #troubles: TroubleLog;
   readonly #health: Health = new Health(names);
@@ -195,11 +194,6 @@ export class RunningSidecar {
       table: this.#table,
       scheduler: systemScheduler,
       drainTimeoutMs,
-    });
-    this.#activity = new PodActivity({
-      flow: this.#flow,
-      assigned: this.#assigned,
-      scheduler: systemScheduler,
     });
     this.#troubles = new TroubleLog(this.#flow, systemScheduler);
     this.#refusals = new SourceRefusals(
@@ -358,10 +352,9 @@ export class RunningSidecar {
           push: (...stream) => this.#sources.pushes.pushToPlane(...stream),
           replay: (...letter) =>
             replayHanded(this.#flow, deadLetters, ...letter),
-          watchSource: (...source) => this.#activity.watchSource(...source),
         },
         activity: () => ({
-          pipelines: this.#activity.pipelines(),
+          pipelines: podActivity(this.#flow),
           refusedSources: Object.fromEntries(this.#refusals.reasons),
         }),
       }),

@@ -47,6 +47,8 @@ interface Source {
   readonly pipelineId: string;
   readonly users: Set<PlaceUser>;
   place: Place;
+  /** The latest answer of a router. */
+  needsRouter?: boolean;
   /** The number of the latest question that has ended; 0 before the first. */
   asked: number;
   /** Defined while the records in this flow finish. */
@@ -89,6 +91,12 @@ export class SourcePlaces {
   /** True if a pipeline of this flow takes the source. */
   hasPipeline(sourceId: string): boolean {
     return this.#parts.assigned.pipelinesOf(sourceId).length > 0;
+  }
+
+  /** True if the source can run here, at the latest when its pipelines are assigned. */
+  liesInPods(sourceId: string, pipelineId: string): boolean {
+    const source = this.#sources.get(progressName(sourceId, pipelineId));
+    return source?.needsRouter === false;
   }
 
   /** The place of a pulled source. Undefined before the first question, and while the source moves. */
@@ -166,6 +174,7 @@ export class SourcePlaces {
   }
 
   #decide(source: Source, needs?: SourceNeeds): void {
+    if (needs) source.needsRouter = needs.needsRouter;
     const place = this.#placeOf(source, needs);
     if (place === source.place || this.#frozen.signal.aborted) return;
     source.place = place;

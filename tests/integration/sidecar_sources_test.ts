@@ -15,6 +15,9 @@ import {
 import { serveSink, serveSource } from "@conveyor/grpc/connector";
 import { TailClient } from "../../clients/tail_client.ts";
 import { pause } from "../../lib/base/pause.ts";
+import { Channel } from "../../lib/net/channel.ts";
+import { onlyItem } from "../../lib/net/only_item.ts";
+import { sidecarDataService } from "../../proto/services.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
 import {
@@ -218,6 +221,43 @@ Deno.test("a caller does not gain the rights of a sidecar that checks no tokens"
   });
   await source.push(numbers(1, 2));
   assertEquals(stored, [-2]);
+});
+
+Deno.test("a producer without a token may try again while its pipeline only lacks an assignment", async () => {
+  const nodeToken = tokenOf("node");
+  await using setup = await RouterSetup.start({
+    access: { tokens: tokensFor(), nodeToken },
+  });
+  const { url } = await podOf(setup, {
+    source: { ...pushing, name: "other" },
+    settings: { access: { nodeToken } },
+  });
+  await using operator = await AdminClient.connect(url, {
+    bearerToken: tokenOf("operator"),
+  });
+  await operator.createPipeline(line("late"));
+  const channel = await Channel.connect(url);
+  setup.own({ [Symbol.asyncDispose]: () => channel.close() });
+  const answers = channel.stream(
+    sidecarDataService.methods.pushRecords,
+    onlyItem({ init: { sourceId: "numbers" } }),
+  );
+  const { message } = await rejection(
+    Array.fromAsync(answers),
+    Code.Unavailable,
+  );
+  assertStringIncludes(message, "not assigned to this sidecar yet");
+});
+
+Deno.test("a producer learns why its records wait at a router", async () => {
+  await using setup = await RouterSetup.start();
+  const { url } = await podOf(setup, { source: { ...pushing, name: "other" } });
+  await (await setup.admin()).createPipeline(line("late"));
+  await using source = await protocols.SidecarDataPlane(url);
+  const pushed = source.push(numbers(1));
+  await until(() => Boolean(source.refusal?.includes('at stage "late"')));
+  await setup.sink("late", () => {});
+  await pushed;
 });
 
 Deno.test("a stopping sidecar waits for a producer that connects only at its end, and leaves after it", async () => {

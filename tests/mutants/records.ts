@@ -409,7 +409,7 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "under a backlog",
   edits: [{
     file: "lib/sidecar/pod_sources.ts",
-    from: "flow.holdAll();",
+    from: "flow.holdBacklogs(options.drainTimeoutMs / 4);",
     to: "",
   }],
 }, {

@@ -27,6 +27,7 @@ import { Rejection } from "../../records/flow/acks/rejection.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import type { Handover } from "../../records/flow/admission/receiver.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
+import { troubleLogMs } from "../limits.ts";
 import { batchIn, readable } from "./batch_in.ts";
 import {
   handoverIn,
@@ -43,13 +44,16 @@ import {
   type PushWire,
 } from "./push_receiver.ts";
 import { noPipelineReason, type RefusalPort } from "./source_refusal.ts";
+import { type WaitingFlow, waitingReason } from "./waiting_source.ts";
 
 /** The parts that the handlers use. */
 export interface DataPlaneParts {
-  readonly flow: Pick<
-    Flow,
-    "heldPartitions" | "openSource" | "receive" | "report" | "pipelineIds"
-  >;
+  readonly flow:
+    & WaitingFlow
+    & Pick<
+      Flow,
+      "heldPartitions" | "openSource" | "receive" | "pipelineIds"
+    >;
   /** Absent on a sidecar. */
   readonly producers?: ClusterProducers;
   /** Loads the offsets of the source, so that settled records are not processed again. */
@@ -96,14 +100,6 @@ export interface PodParts {
     handover: Handover,
     replayed: ReplayedLetter,
   ): Promise<MessageInit<ReceiveRecordsResponse>>;
-  /**
-   * Reports every few seconds why records of the source wait, until stopped. An empty reason means
-   * that they no longer wait.
-   */
-  watchSource(
-    { sourceId, pipelineId }: PushInit,
-    say: (reason: string) => void,
-  ): () => void;
 }
 
 /** The methods. Messages with records stay bytes. */
@@ -228,18 +224,21 @@ export class DataPlaneHandler implements Required<Handlers<DataPlaneMethods>> {
       { [Symbol.asyncIterator]: () => messages },
       call,
     );
-    const stopWatching = pod?.watchSource(init, (reason) => {
+    const tell = (): void => {
+      const reason = waitingReason(flow, init);
       // While no pipeline takes the records, each ack has the reason.
       if (stream.unclaimed || reason === last.reason) return;
       last.reason = reason;
-      pod.refusals.ended(sourceId);
+      pod?.refusals.ended(sourceId);
       stream.answers.put(pushTroubleMessage(reason));
-    });
+    };
+    const telling = setInterval(tell, troubleLogMs);
     try {
+      tell();
       if (traits) stream.declare(traits);
       yield* stream.answers;
     } finally {
-      stopWatching?.();
+      clearInterval(telling);
       pod?.refusals.ended(sourceId);
       stream.close();
     }

@@ -318,9 +318,11 @@ export class Flow implements AsyncDisposable {
     this.#flushAcks();
   }
 
-  /** No stage of any version begins a new batch. */
-  holdAll(): void {
-    for (const stage of this.#pipelines.stages) stage.isHeld = true;
+  /** A stage begins no new batch if a record has been in its queue for so long. The stages behind it still take its results. */
+  holdBacklogs(ageMs: number): void {
+    for (const stage of this.#pipelines.stages) {
+      stage.isHeld ||= stage.queuedMs >= ageMs;
+    }
   }
 
   /** True while a stage that works has a call in flight. */

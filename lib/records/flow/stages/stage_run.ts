@@ -128,6 +128,12 @@ export class StageRun implements LaneStage, FlushedStage {
     return oldestMsIn([...this.#searches(everySlot)], this.run.context);
   }
 
+  /** The longest time for which a record has been in its queues. Negative if they are empty. */
+  get queuedMs(): number {
+    return this.run.context.ports.clock.monotonicMs() -
+      Math.min(...this.#lanes.map(({ queue }) => queue.sinceMs));
+  }
+
   /** True while a call is in flight or about to start. */
   get busy(): boolean {
     return this.deadLetters.busy || this.flusher?.busy === true ||

@@ -4,9 +4,11 @@ import {
   batches,
   retries,
   straight,
+  through,
 } from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import {
+  passesOn,
   type SeenRecord,
   type Service,
   writesAll,
@@ -244,5 +246,21 @@ Deno.test("Flow finds a record that makes a sink lose its pending records", () =
   source.push(orders(1, 20));
   assert(world.time.runUntil(() => source.acks.length === 20, 60_000));
   assertEquals(world.deadSequences, [7]);
+  world.flow.close();
+});
+
+Deno.test("Flow writes and flushes the last results of a stage whose backlog is held", () => {
+  const world = new FlowWorld();
+  world.serve("enrich", (records) => ({ ...passesOn(records), afterMs: 400 }));
+  world.serve("archive", takes);
+  world.flow.setPipeline(through("transform", batches(2)));
+  const source = world.source();
+  source.push(orders(1, 20));
+  world.time.pass(1_000);
+  world.flow.endLingering();
+  world.flow.holdBacklogs(900);
+  assert(world.time.runUntil(() => !world.flow.hasCalls));
+  assertEquals(world.sequencesOf("enrich").flat().length, 6);
+  assertEquals(source.acks.length, 6);
   world.flow.close();
 });

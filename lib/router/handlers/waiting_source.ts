@@ -1,0 +1,31 @@
+/** Tells a producer why its accepted records wait, at a sidecar or at a router. */
+import type { PushInit } from "../../../proto/messages/sidecar.ts";
+import { quote } from "../../base/errors.ts";
+import type { Flow } from "../../records/flow/front/flow.ts";
+import { textOf } from "./stage_status.ts";
+
+export type WaitingFlow = Pick<Flow, "entriesOf" | "report" | "troubledIds">;
+
+const opening = "records wait at stage";
+
+/** Empty if no records wait. An empty `pipelineId` means any pipeline. */
+export function waitingReason(
+  flow: WaitingFlow,
+  { sourceId, pipelineId }: PushInit,
+): string {
+  for (const id of flow.troubledIds) {
+    if (pipelineId !== "" && pipelineId !== id) continue;
+    if (flow.entriesOf(id, sourceId).length === 0) continue;
+    for (const [stageId, stage] of flow.report(id)?.stages ?? []) {
+      if (stage.trouble === undefined || stage.buffered === 0) continue;
+      const place = `${quote(stageId)} of pipeline ${quote(id)}`;
+      return `${opening} ${place}: ${textOf(stage.trouble)}`;
+    }
+  }
+  return "";
+}
+
+/** False if the reason is that of records which were not accepted. */
+export function isWaitingReason(reason: string): boolean {
+  return reason.startsWith(opening);
+}
