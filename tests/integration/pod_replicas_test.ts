@@ -246,9 +246,8 @@ test("the keys of a dead replica move while routers are away", async () => {
   await setup.router.close();
   await far.server.close();
   const pushed = source.push(keyed(41));
-  await until(() => near.got.length + far.got.length >= 80);
-  await pushed;
-  await setup.boot(new URL(setup.url).host);
+  await until(() => near.got.length + far.got.length >= 80, { stallMs: 30_000 })
+    .finally(() => Promise.all([setup.boot(new URL(setup.url).host), pushed]));
   assertEquals([...near.got, ...far.got].sort((a, b) => a - b), upTo(80));
 });
 
