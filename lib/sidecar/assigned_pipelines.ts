@@ -4,7 +4,7 @@
  * Records that do not settle in time return to their senders, which still have them. A disabled
  * pipeline drains without a time limit, as no other sidecar would finish it.
  */
-import type { PipelineConfig } from "../../proto/messages/router.ts";
+import { type PipelineConfig, StageType } from "../../proto/messages/router.ts";
 import type {
   DirectoryRequest,
   PipelineAssignment,
@@ -117,6 +117,16 @@ export class AssignedPipelines {
   missRouters(leaseMs: number): void {
     const { table, flow } = this.#parts;
     if (table.missRouters(leaseMs)) flow.servicesChanged();
+  }
+
+  /** True if no other stage, in any pipeline, can have got a record that waits at this one. */
+  isEntrance(pipelineId: string, stageId: string): boolean {
+    const { assignment, sources } = this.#running.get(pipelineId)!;
+    const firstStages = assignment.stages
+      .filter(({ stageType }) => stageType === StageType.Source)
+      .flatMap(({ nextStages }) => nextStages);
+    return firstStages.every((id) => id === stageId) &&
+      sources.every((source) => this.pipelinesOf(source).length === 1);
   }
 
   /** Applies a command of the cluster. */

@@ -94,6 +94,11 @@ export class PodPulls {
     return this.#passed.size > 0;
   }
 
+  /** The pulled records that are in flight at routers. */
+  get passedRecords(): number {
+    return this.#passed.values().reduce((sum, it) => sum + it.inFlight, 0);
+  }
+
   /** Names of the sources that the sidecar pulls. */
   get sourceIds(): readonly string[] {
     return [

@@ -34,6 +34,8 @@ import type { SourcePlaces } from "./source_places.ts";
 const { pushRecords, requestCredits } = pushService.methods;
 const routerPush = rawMethod(pushRecords);
 const planePush = rawMethod(sidecarDataService.methods.pushRecords);
+/** The first byte of an answer with acks, in both protocols. */
+const ackTag = 0x0a;
 
 type Messages = AsyncIterable<Uint8Array>;
 type Notes = Pick<PushRequest, "producerId" | "traits">;
@@ -49,6 +51,8 @@ export interface PodPushesParts {
 }
 
 export class PodPushes {
+  /** How many messages with acks have come from routers. */
+  passedAcks = 0;
   readonly #parts: PodPushesParts;
   readonly #own: SourceHandler;
   readonly #advance: number;
@@ -77,7 +81,7 @@ export class PodPushes {
       stream.unread(first.value);
       yield* stream.place === "pod"
         ? own(stream, stream.call)
-        : pass.stream(planePush, stream, stream.call);
+        : this.#counted(pass.stream(planePush, stream, stream.call));
       stream.requireWhole();
     } catch (error) {
       throw stream.errorFor(error);
@@ -97,7 +101,7 @@ export class PodPushes {
       const messages = this.#messagesOf(stream, notes, credit);
       const answers = stream.place === "pod"
         ? this.#own.pushRecords(messages, stream.call)
-        : pass.stream(routerPush, messages, stream.call);
+        : this.#counted(pass.stream(routerPush, messages, stream.call));
       for await (const answer of answers) {
         const rest = credit.repaid(answer);
         if (rest) yield rest;
@@ -124,6 +128,13 @@ export class PodPushes {
     return await places.find(sourceId, pipelineId) === "pod"
       ? this.#own.requestCredits(request, call)
       : pass.unary(requestCredits, request, call);
+  }
+
+  async *#counted(answers: Messages): Messages {
+    for await (const answer of answers) {
+      if (answer[0] === ackTag) this.passedAcks++;
+      yield answer;
+    }
   }
 
   /** Answers until a message names a source. Returns what the earlier ones said, or undefined if the stream ends first. */

@@ -97,12 +97,24 @@ export class PodSources {
     await this.#producers.lastRecords(producerWaitMs);
   }
 
-  /** Takes no more records. Waits for the records at routers, which may still need the services of this pod. */
-  async leave(timeoutMs: number): Promise<void> {
+  /**
+   * Takes no more records. Waits for the records at routers, which may still need the services of this pod. With
+   * `extendsDrain`, it also waits for half-done records, and the time begins again whenever a record settles.
+   * Resolves with the monotonic time from which the drain counts.
+   */
+  async leave(timeoutMs: number): Promise<number> {
+    const { extendsDrain } = this.#parts.options;
     this.#places.freeze();
     this.#producers.leave();
     void this.pulls.leave();
-    await during(() => this.#isPassing, timeoutMs);
+    const waits = () => this.#isPassing || extendsDrain && this.#hasHalfDone;
+    for (;;) {
+      const startMs = systemClock.monotonicMs();
+      const before = this.#progress;
+      const hasMoved = () => extendsDrain && this.#progress > before;
+      await during(() => waits() && !hasMoved(), timeoutMs);
+      if (!hasMoved()) return startMs;
+    }
   }
 
   /** Waits for all records. If the time is too short, the open calls still end, so that their records are not repeated. */
@@ -129,6 +141,23 @@ export class PodSources {
 
   close(): Promise<void> {
     return this.#routers.close();
+  }
+
+  /** A number that rises when records settle. */
+  get #progress(): number {
+    return this.pushes.passedAcks - this.pulls.passedRecords -
+      this.#parts.flow.inFlight.records;
+  }
+
+  /** True if records wait that another stage may have got. Their producer's next attempt would repeat them there. */
+  get #hasHalfDone(): boolean {
+    const { flow, assigned } = this.#parts;
+    return assigned.pipelineIds.some((pipelineId) =>
+      flow.report(pipelineId)?.stages.entries().some(([stageId, stage]) =>
+        !stage.isSource && stage.buffered > 0 &&
+        !assigned.isEntrance(pipelineId, stageId)
+      )
+    );
   }
 
   get #isPassing(): boolean {

@@ -260,11 +260,11 @@ export class RunningSidecar {
   /** Drains records until the deadline, then stops. */
   async stop(): Promise<void> {
     const { drainTimeoutMs } = this.#options;
-    const endMs = systemClock.monotonicMs() + drainTimeoutMs;
-    const leftMs = (): number => Math.max(0, endMs - systemClock.monotonicMs());
     this.#unready = "the sidecar is draining";
     this.#health.drain();
-    await this.#sources.leave(drainTimeoutMs * 0.75);
+    const startMs = await this.#sources.leave(drainTimeoutMs * 0.75);
+    const endMs = startMs + drainTimeoutMs;
+    const leftMs = (): number => Math.max(0, endMs - systemClock.monotonicMs());
     await this.#assignments.drain(leftMs() / 4);
     await Promise.all([
       this.#sources.drain(leftMs()),

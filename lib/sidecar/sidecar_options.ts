@@ -109,7 +109,11 @@ export interface SidecarOptions {
 export interface SidecarSettings {
   /** Time between heartbeats, in ms. The lease lasts three of them. @default 5000 */
   readonly heartbeatIntervalMs?: number;
-  /** Time for records in flight to settle when the sidecar closes, in ms. @default 10000 */
+  /**
+   * Time for records in flight to settle when the sidecar closes, in ms. If it is not set, the sidecar first finishes
+   * records that a stop would repeat, as long as they keep settling.
+   * @default 10000
+   */
   readonly drainTimeoutMs?: number;
   /**
    * Time for which a closing sidecar still takes the records of the pod's producers, in ms. The wait
@@ -147,6 +151,8 @@ export interface ResolvedSidecarOptions {
   readonly discovery: DiscoveryRange | undefined;
   readonly heartbeatIntervalMs: number;
   readonly drainTimeoutMs: number;
+  /** True unless the user has set the time of the drain. */
+  readonly extendsDrain: boolean;
   readonly producerWaitMs: number;
   readonly flow: FlowOptions;
   readonly grpc: RpcServerOptions;
@@ -195,6 +201,7 @@ export function resolveSidecarOptions(
       settings.drainTimeoutMs,
       drainTimeoutMs,
     ),
+    extendsDrain: settings.drainTimeoutMs === undefined,
     producerWaitMs: integerOption(
       "settings.producerWaitMs",
       settings.producerWaitMs,

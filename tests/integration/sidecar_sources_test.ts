@@ -293,3 +293,22 @@ Deno.test("a planned stop repeats nothing under a backlog that outlasts the drai
   await next.push(numbers(700));
   assertEquals([...first.stored, ...second.stored], upTo(700));
 });
+
+Deno.test("a planned stop finishes records that another stage has got, also after the usual time of a drain", async () => {
+  const stopWith = async (pipelines: readonly ReturnType<typeof lineOf>[]) => {
+    await using setup = await RouterSetup.start();
+    const admin = await setup.admin();
+    for (const each of pipelines) await admin.createPipeline(each);
+    const { url, sidecar, stored } = await podOf(setup, { callMs: 200 });
+    await using source = await protocols.SidecarDataPlane(url);
+    const pushed = source.push(numbers(700));
+    await until(() => stored.length > 0);
+    await sidecar.close();
+    assertEquals(stored.length, 700 * pipelines.length);
+    assertEquals((await pushed).length, 700);
+  };
+  await Promise.all([
+    stopWith([lineOf(true)]),
+    stopWith([lineOf(), { ...line("store"), id: "fast" }]),
+  ]);
+});

@@ -404,6 +404,15 @@ export const recordMutants: readonly Mutant[] = [{
     to: "undefined",
   }],
 }, {
+  name: "sidecar leaves records that one of two sinks has",
+  job: "integration/sidecar_sources",
+  filter: "another stage has got",
+  edits: [{
+    file: "lib/sidecar/pod_sources.ts",
+    from: "!assigned.isEntrance(pipelineId, stageId)",
+    to: "false",
+  }],
+}, {
   name: "sidecar stops in the middle of a call",
   job: "integration/sidecar_sources",
   filter: "under a backlog",
