@@ -161,8 +161,8 @@ export const sidecarSettings: readonly Setting[] = [
     flag: "drain-timeout-ms",
     option: "settings.drainTimeoutMs",
     rule: { kind: "integer", min: 1, max: timeoutMsMax, unit: "ms" },
-    fallback: drainTimeoutMs,
-    help: "time for records in flight to settle when the sidecar stops",
+    help:
+      `time for records in flight to settle when the sidecar stops; without it, ${drainTimeoutMs} after the records that a stop would repeat`,
   },
   {
     key: "grpc.producer_wait_ms",
