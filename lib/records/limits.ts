@@ -176,6 +176,12 @@ export const tailRecordBytesMax = 64 * 1024;
 /** Time between two messages of a tail, and between two attempts to reach another router. */
 export const tailSendMs = 100;
 export const tailRetryMs = 2_000;
+/** Different errors that a stage remembers. The one that has not occurred for longest is forgotten. */
+export const recentErrorsMax = 10;
+/** Characters of such an error. The rest is cut. */
+export const recentErrorCharsMax = 2_000;
+/** A stage that has had no answer for this long is shown as stuck on a record of its call. */
+export const stuckCallMs = 5_000;
 
 /** Timeout of one attempt at a stage: the default, and the upper bound of the setting. */
 export const attemptTimeoutMs = 30_000;

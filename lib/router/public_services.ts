@@ -20,6 +20,8 @@ import type { LeaseKeeper } from "../metadata/consensus/lease_keeper.ts";
 import type { PeerGate } from "../metadata/consensus/peer_gate.ts";
 import type { RaftPeerPort } from "../metadata/consensus/transport.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
+import { processUse } from "../monitor/process_share.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
 import type { ServiceHost } from "../net/rpc/handler.ts";
 import { Health } from "../net/rpc/health.ts";
 import {
@@ -69,7 +71,11 @@ import {
   type RecordIntakePort,
   SourceHandler,
 } from "./handlers/source_handler.ts";
-import { type TailHandler, tailService } from "./handlers/tail_handler.ts";
+import {
+  stageErrorsIn,
+  type TailHandler,
+  tailService,
+} from "./handlers/tail_handler.ts";
 import { addSourceNeeds } from "./source_needs.ts";
 import manifest from "../../deno.json" with { type: "json" };
 import type {
@@ -104,6 +110,7 @@ export interface PublicServicesParts extends LetterMoverParts {
   readonly flow:
     & RecordIntakePort
     & DataPlaneParts["flow"]
+    & Pick<Flow, "stageErrors">
     & OffsetsPort;
   /** Stages whose records consumers pull. */
   readonly supply: PullSupplyPort;
@@ -169,6 +176,7 @@ export class PublicServices {
     return {
       admin: this.#parts.admin,
       tails: shownTails(this.#parts.replicated, this.#parts.tails),
+      stageErrors: (request) => stageErrorsIn(this.#parts.flow, request),
       letters: this.#letters,
       activity: (request) => this.#activity(request),
       heartbeats: (id) =>
@@ -224,7 +232,10 @@ export class PublicServices {
       )
       .add(deadLetterService, this.#letters)
       .add(traceService, shownTraces(replicated.state, this.#parts.traces))
-      .add(tailService, shownTails(replicated, this.#parts.tails))
+      .add(tailService, {
+        ...shownTails(replicated, this.#parts.tails),
+        getStageErrors: (request) => stageErrorsIn(flow, request),
+      })
       .add(backupService, new BackupHandler(replicated, backups, caughtUp))
       .add(clusterService, this.#cluster());
     addSourceNeeds(server, replicated);
@@ -275,6 +286,7 @@ export class PublicServices {
           count: BigInt(each.count),
         })),
         lags: lags.latest,
+        usage: { ...processUse(), uptimeMs: performance.now() },
       },
     };
   }

@@ -18,7 +18,11 @@ import type { Flow } from "../records/flow/front/flow.ts";
 import { pullService } from "../records/pull/pull_handler.ts";
 import { TraceHandler } from "../records/traces/trace_handler.ts";
 import { pushServices } from "../router/handlers/source_handler.ts";
-import { tailOfSidecar, tailService } from "../router/handlers/tail_handler.ts";
+import {
+  stageErrorsIn,
+  tailOfSidecar,
+  tailService,
+} from "../router/handlers/tail_handler.ts";
 import type { PodPushes } from "./pod_pushes.ts";
 import type { RouterPass } from "./router_pass.ts";
 import { sourceOffsets, type SourceOffsetsParts } from "./source_offsets.ts";
@@ -67,6 +71,7 @@ export function addRouterServices(
         ),
   });
   server.add(tailService, {
+    getStageErrors: (request) => stageErrorsIn(flow, request),
     tail: (request, call) =>
       request.thisRouterOnly
         ? tailOfSidecar(sidecarId, flow.taps, request, call.signal)

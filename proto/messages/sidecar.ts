@@ -746,6 +746,18 @@ export interface RouterActivity {
   deadLetters: DeadLetterCount[];
   /** The lag of the partitions that it reads. */
   lags: StageLag[];
+  /** Absent in the answer of an older router. */
+  usage?: RouterUsage | undefined;
+}
+
+/** The CPU time and the memory of a router's process. */
+export interface RouterUsage {
+  /** Time since the process started. */
+  uptimeMs: number;
+  /** CPU time since then. */
+  cpuMs: number;
+  /** Resident memory. */
+  memoryBytes: number;
 }
 
 /** The lag of one source on one router. */

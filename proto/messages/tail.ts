@@ -14,6 +14,15 @@ export interface RecordTailMethods {
     response: TailResponse;
     kind: "server_stream";
   };
+  /**
+   * The recent errors of a stage in this process alone, and the record that it
+   * is stuck on. The answer is empty if the process does not run the stage.
+   */
+  getStageErrors: {
+    request: StageErrorsRequest;
+    response: StageErrors;
+    kind: "unary";
+  };
 }
 
 /** Selects a stage. */
@@ -54,4 +63,47 @@ export interface TailedRecord {
   record?: Record | undefined;
   /** Size of the whole record in bytes if it is cut, else 0. */
   wholeBytes: number;
+}
+
+/** Selects a stage. After a rename, the ids are the stored ones. */
+export interface StageErrorsRequest {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /** Id of the stage. */
+  stageId: string;
+}
+
+/** The failures of a stage in one process. */
+export interface StageErrors {
+  /** The last 10 different errors, newest first. */
+  errors: RecentError[];
+  /** Absent if the stage is not stuck. */
+  stuck?: StuckRecord | undefined;
+}
+
+/** An error that has occurred once or more. */
+export interface RecentError {
+  /** The status code and the message. */
+  reason: string;
+  /** When it first occurred, in ms since the epoch. */
+  firstMs: number;
+  /** When it last occurred, in ms since the epoch. */
+  lastMs: number;
+}
+
+/** A record that a stage cannot finish. */
+export interface StuckRecord {
+  /**
+   * The record as the stage got it. Above 64 KiB it has only its id and the
+   * start of its payload.
+   */
+  record?: Record | undefined;
+  /** Size of the whole payload. */
+  payloadBytes: number;
+  /** Why it waits. Empty if its call has neither failed nor ended. */
+  reason: string;
+  /** Failed attempts that count against this record. */
+  attempts: number;
+  /** Time since it was queued. */
+  waitedMs: number;
 }

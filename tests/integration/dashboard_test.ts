@@ -61,7 +61,7 @@ testOrSkip(
       await seesPauseInTrouble(page, admin);
     }
     await page.keyboard.press("4");
-    await shows(page, "tr", /leaderup/);
+    await shows(page, "tr", /leaderup.*\d%[\d.]+ MiB/);
     await cluster.nodes[one - 1]!.kill();
     await cluster.nodes[other - 1]!.kill();
     await shows(page, ".notice", `The figures leave out router ${other}`);
@@ -114,6 +114,7 @@ testOrSkip(
               fetch("api/records?pipeline=p&stage=in"),
               fetch("api/pause?pipeline=p", { method: "POST" }),
               fetch("api/resume?pipeline=p", { method: "POST" }),
+              fetch("api/errors?pipeline=p&stage=in"),
               fetch("api/letters"),
               fetch("api/download"),
               fetch("api/discard?pipeline=p", { method: "POST" }),
@@ -123,14 +124,14 @@ testOrSkip(
         );
       await logIn("wrong");
       await shows(page, ".notice", "does not know this token");
-      assertEquals(await statuses(), Array(9).fill(401));
+      assertEquals(await statuses(), Array(10).fill(401));
 
       await logIn(tokens.viewer);
       await shows(page, "h2", markup);
       await page.getByRole("link", { name: "2 dead letters", exact: true })
         .click();
       await shows(page, ".notice", "log in as an operator");
-      assertEquals(await statuses(), [200, 404, ...Array(7).fill(403)]);
+      assertEquals(await statuses(), [200, 404, ...Array(8).fill(403)]);
 
       await using towns = await Towns.open(cluster.urls[1]!, tokens.operator);
       const letters = page.url();
@@ -166,7 +167,7 @@ async function viewsTowns(page: Page, towns: Towns): Promise<void> {
   await openTowns(page);
   await shows(page, ".edge .condition", 'record.payload.town != "Rome"');
   await shows(page, ".bar", "2 written, 1 filtered");
-  await shows(page, ".notice", "To see passing records, log in");
+  await shows(page, ".notice", "To see errors and records, log in");
   assertEquals(await page.locator("main button").count(), 0);
 }
 
@@ -191,6 +192,8 @@ async function operatesTowns(page: Page, towns: Towns): Promise<void> {
   await shows(page, ".stage", /^map.*Waits for out/);
   await shows(page, ".stage.warn", /^out.*Causes the wait/);
   await shows(page, ".notice", "Records wait for stage out");
+  await page.locator(".stage", { hasText: /^out/ }).click();
+  await shows(page, ".stuck", /router 2.*no answer yet.*Oslo/);
   towns.writeMs = 100;
   release();
   await shows(page, ".stage.good", /^out.*Limits the pipeline/);
@@ -287,6 +290,12 @@ async function replaysLetters(
   await click(page, "Replay all");
   await shows(page, ".toast", "2 settled, 0 failed");
   await shows(page, "main", "No dead letters");
+  await page.goto(
+    new URL("#view=pipeline&pipeline=orders&stage=check", page.url()).href,
+  );
+  await shows(page, ".errors p", `Not an order: ${markup}`);
+  await shows(page, ".errors small", "router 1, router 2, router 3");
+  assertEquals(await page.locator("main script, main img, .stuck").count(), 0);
 }
 
 async function seesDeadSink(

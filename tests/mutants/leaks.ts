@@ -18,13 +18,31 @@ export const leakMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "access lets a viewer read the record that a stage is stuck on",
+  job: "lib/net/access/method_roles",
+  filter: "keeps records",
+  edits: [{
+    file: "lib/net/access/method_roles.ts",
+    from: "GetStageErrors: nodes",
+    to: "GetStageErrors: viewers",
+  }],
+}, {
+  name: "the dashboard shows a stuck record to a viewer",
+  job: "integration/dashboard",
+  filter: "operators only",
+  edits: [{
+    file: "lib/router/dashboard/dashboard.ts",
+    from: "requireOperator(session);\n    const { traffic }",
+    to: "requireViewer(session);\n    const { traffic }",
+  }],
+}, {
   name: "access lets a viewer read records",
   job: "lib/net/access/method_roles",
   filter: "keeps records",
   edits: [{
     file: "lib/net/access/method_roles.ts",
-    from: "{ Tail: nodes }",
-    to: "{ Tail: viewers }",
+    from: "{ Tail: nodes",
+    to: "{ Tail: viewers",
   }],
 }, {
   name: "sink shows a secret in the reason of a dead letter",

@@ -96,7 +96,7 @@ export const methodRoles: Readonly<
   },
   "conveyor.trace.RecordTraces": { TraceRecord: viewers },
   // A router merges the tails of the others.
-  "conveyor.tail.RecordTail": { Tail: nodes },
+  "conveyor.tail.RecordTail": { Tail: nodes, GetStageErrors: nodes },
   "conveyor.backup.BackupService": {
     ListSnapshots: viewers,
     GetStateMetadata: viewers,

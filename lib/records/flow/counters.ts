@@ -2,6 +2,7 @@
 import { Histogram } from "../../monitor/histogram.ts";
 import type { StageRate } from "../rate/stage_rate.ts";
 import { recentCallShare } from "../limits.ts";
+import type { RecentErrors } from "./recent_errors.ts";
 
 /** The counters of one router or sidecar. */
 export class FlowCounters {
@@ -33,6 +34,8 @@ export class StageCounters {
   processed = 0;
   /** Failed attempts of a record, and failed calls. */
   errors = 0;
+  /** Undefined until the first error. */
+  recentErrors: RecentErrors | undefined;
   deadLettered = 0;
   /** Records that a service filtered, or that no stage behind this one accepts. */
   filtered = 0;

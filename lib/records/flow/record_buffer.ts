@@ -70,6 +70,14 @@ export class RecordBuffer {
     return undefined;
   }
 
+  /** Serializes the record that `slotAmong` has found. */
+  recordIn(slot: number, records: Records, from = 0): Uint8Array {
+    const index = records === "all"
+      ? this.slots.indexOf(slot, from)
+      : records.subarray(from).find((each) => this.slots[each] === slot)!;
+    return this.view.record(index);
+  }
+
   lineageOf(index: number): number {
     const { lineage } = this;
     return typeof lineage === "number" ? lineage : lineage[index]!;

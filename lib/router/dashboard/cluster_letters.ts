@@ -151,9 +151,9 @@ function replayWarnings(
   ) => places.replayWarnings(id, some.map(({ stage }) => stage)));
 }
 
-function letterOf(letter: DeadLetter, nodeId: number): Letter {
-  const { id, recordType = "", key, payload, metadata = {} } = letter.record ??
-    {};
+/** The identity, type, key and metadata of a record. */
+export function shownFields(record: DeadLetter["record"]): Letter["fields"] {
+  const { id, recordType = "", key, metadata = {} } = record ?? {};
   const fields = [
     ["source", id?.sourceId ?? ""],
     ["partition", `${id?.partition ?? ""}`],
@@ -164,6 +164,11 @@ function letterOf(letter: DeadLetter, nodeId: number): Letter {
       [`metadata.${name}`, value] as const
     ),
   ] as const;
+  return fields.filter(([, value]) => value !== "")
+    .map(([name, value]) => [cut(name), cut(value)]);
+}
+
+function letterOf(letter: DeadLetter, nodeId: number): Letter {
   return {
     id: letter.deadLetterId,
     nodeId,
@@ -173,12 +178,10 @@ function letterOf(letter: DeadLetter, nodeId: number): Letter {
     reason: letter.errorMessage,
     attempts: letter.attempts,
     failedAtMs: msOf(letter.lastFailure) ?? 0,
-    fields: fields.filter(([, value]) => value !== "").map((
-      [name, value],
-    ) => [cut(name), cut(value)]),
+    fields: shownFields(letter.record),
     payload: letter.omittedBytes > 0n
       ? `(${letter.omittedBytes} bytes, too large to show)`
-      : shownBytes(payload),
+      : shownBytes(letter.record?.payload),
   };
 }
 

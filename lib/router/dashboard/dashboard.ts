@@ -21,8 +21,9 @@ import { pageFiles } from "./page_files.ts";
 import { passingRecords } from "./passing_records.ts";
 import { type OwnRouter, Places, type PlacesParts } from "./places.ts";
 import { Query } from "./query.ts";
+import { stageFailures } from "./stage_failures.ts";
 import { Survey } from "./survey.ts";
-import type { Session, Switched } from "./types.ts";
+import type { Session, StageFailures, Switched } from "./types.ts";
 import { frameOf } from "./views.ts";
 
 /** Trusted Types make the browser refuse every attempt to parse text as markup. */
@@ -62,6 +63,7 @@ export class Dashboard {
   readonly #places: Places;
   readonly #state: State;
   readonly #streams: LiveStreams;
+  readonly #survey: Survey;
   readonly #running: Promise<void>;
 
   constructor(parts: DashboardParts) {
@@ -71,6 +73,7 @@ export class Dashboard {
     this.#state = state;
     this.#own = parts.own;
     const survey = new Survey({ state, clock, places: () => places.refresh() });
+    this.#survey = survey;
     this.#logins = new Logins({ ...parts, clock });
     this.#streams = new LiveStreams((search) =>
       frameOf({ ...parts, survey, places }, new Query(search))
@@ -132,6 +135,8 @@ export class Dashboard {
             () => session().mayOperate,
           ),
         );
+      case "GET /api/errors":
+        return json(await this.#failures(new Query(search), session()));
       case "POST /api/pause":
       case "POST /api/resume":
         return json(await this.#switch(pathname, search, session()));
@@ -159,6 +164,13 @@ export class Dashboard {
       `${view}`,
       () => mayReadFiles ? session().mayReadFiles : session().mayRead,
     );
+  }
+
+  /** An error can quote a record, so errors need the same role as dead letters. */
+  #failures(query: Query, session: Session): Promise<StageFailures> {
+    requireOperator(session);
+    const { traffic } = this.#survey;
+    return stageFailures(this.#state, this.#places, traffic, query);
   }
 
   /** The context of an operator's call. Throws for any other browser. */

@@ -15,9 +15,17 @@ import type {
   GetActivityRequest,
   GetActivityResponse,
 } from "../../../proto/messages/sidecar.ts";
+import type {
+  StageErrors,
+  StageErrorsRequest,
+} from "../../../proto/messages/tail.ts";
 import { type Method, rawMethod } from "../../../proto/service.ts";
-import { lettersService, registryService } from "../../../proto/services.ts";
-import { Code, ConveyorError } from "../../base/errors.ts";
+import {
+  lettersService,
+  recordTailService,
+  registryService,
+} from "../../../proto/services.ts";
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { msOf } from "../../base/wire_time.ts";
 import {
@@ -39,6 +47,7 @@ import { shownConfig } from "../../plan/shown_ids.ts";
 
 const { list } = lettersService.methods;
 const { getActivity } = dataPlaneService.methods;
+const { getStageErrors } = recordTailService.methods;
 
 /** Finds the time of a service's last heartbeat. */
 export type Heartbeats = (serviceId: string) => number | undefined;
@@ -48,6 +57,9 @@ export interface OwnRouter {
   readonly activity: Place["activity"];
   readonly admin: Pick<AdminHandler, "enablePipeline" | "disablePipeline">;
   readonly tails: Pick<TailHandler, "tail">;
+  readonly stageErrors: (
+    request: StageErrorsRequest,
+  ) => MessageInit<StageErrors>;
   readonly heartbeats: Heartbeats;
   readonly letters: Pick<
     ClusterLetterHandler,
@@ -71,6 +83,12 @@ export interface Place {
 
 export function routerName(nodeId: number): string {
   return `router ${nodeId}`;
+}
+
+/** Why a process has not answered. */
+export function silenceOf(error: unknown): string {
+  const { code, message } = asConveyorError(error);
+  return code === Code.Unimplemented ? "it runs an older version" : message;
 }
 
 export class Places {
@@ -122,6 +140,35 @@ export class Places {
         activity: () => this.#call(endpoint, getActivity, {}),
       })),
     ];
+  }
+
+  /** A question for each router, and for each live sidecar that has the pipeline, by the name of the process. */
+  stageErrors(
+    request: StageErrorsRequest,
+  ): ReadonlyMap<string, () => Promise<StageErrors>> {
+    const { nodeId, own, replicated: { state } } = this.#parts;
+    const { response } = getStageErrors;
+    const questions = new Map<string, () => Promise<StageErrors>>();
+    for (const id of this.routerIds) {
+      questions.set(
+        routerName(id),
+        async () =>
+          id === nodeId
+            ? response.decode(response.encode(own.stageErrors(request)))
+            : await this.#call(this.#urlOf(id), getStageErrors, request),
+      );
+    }
+    for (
+      const { sidecarId } of state.assignments.ofPipeline(request.pipelineId)
+    ) {
+      const sidecar = state.sidecars.get(sidecarId);
+      if (!sidecar || sidecar.expired) continue;
+      questions.set(
+        `sidecar ${sidecarId}`,
+        () => this.#call(sidecar.endpoint, getStageErrors, request),
+      );
+    }
+    return questions;
   }
 
   /** Only the leader knows the heartbeats. If it cannot be asked, none is found. */

@@ -4,7 +4,6 @@
  */
 import type { RouterActivity } from "../../../proto/messages/sidecar.ts";
 import type { Clock } from "../../base/clock.ts";
-import { asConveyorError, Code } from "../../base/errors.ts";
 import { outlineOf } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import {
@@ -13,7 +12,7 @@ import {
 } from "../../records/pipeline/buffer_stages.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
 import { pointMs, surveyMsMax } from "./limits.ts";
-import type { Place } from "./places.ts";
+import { type Place, silenceOf } from "./places.ts";
 import { type Report, Traffic } from "./traffic.ts";
 import type { LetterGroup } from "./types.ts";
 import { shownIds } from "../../plan/shown_ids.ts";
@@ -38,6 +37,7 @@ export class Survey {
   /** Processes that did not answer, and sources that sidecars refuse. */
   warnings: readonly string[] = [];
   readonly #parts: SurveyParts;
+  #routersBefore = this.routers;
   #lastMs: number;
   #pauseMs = 0;
 
@@ -63,6 +63,7 @@ export class Survey {
     const seconds = Math.max(1, startMs - this.#lastMs) / 1_000;
     const lags = [...routers.values()].flatMap(({ lags }) => lags);
     this.traffic.add(reports, clock.nowMs(), seconds, lags);
+    this.#routersBefore = this.routers;
     this.routers = routers;
     this.letters = letterGroups(routers.values()).map((group) => {
       const ids = shownIds(this.#parts.state.pipelines, group.pipeline);
@@ -79,6 +80,16 @@ export class Survey {
     this.#pauseMs = pauseMsPer.place * places.length +
       pauseMsPer.pipeline * state.pipelines.size +
       pauseMsPer.reportedStage * stages;
+  }
+
+  /** The cores that a router has used between the last two surveys. Undefined unless one process answered both. */
+  coresOf(name: string): number | undefined {
+    const before = this.#routersBefore.get(name)?.usage;
+    const now = this.routers.get(name)?.usage;
+    if (!before || !now) return undefined;
+    const passedMs = now.uptimeMs - before.uptimeMs;
+    const usedMs = now.cpuMs - before.cpuMs;
+    return passedMs > 0 && usedMs >= 0 ? usedMs / passedMs : undefined;
   }
 
   #stagesOf(pipelineId: string): ReadonlyMap<string, boolean> | undefined {
@@ -112,11 +123,7 @@ async function askAll(places: readonly Place[], isWatched: boolean) {
           warnings.push(`Source "${source}" is refused by ${name}: ${reason}`);
         }
       } catch (error) {
-        const { code, message } = asConveyorError(error);
-        const reason = code === Code.Unimplemented
-          ? "it runs an older version"
-          : message;
-        warnings.push(`The figures leave out ${name}: ${reason}`);
+        warnings.push(`The figures leave out ${name}: ${silenceOf(error)}`);
       }
     }
   };

@@ -13,6 +13,7 @@ import {
   writerSuffix,
 } from "../../records/pipeline/buffer_stages.ts";
 import { reasonText } from "../../records/flow/limit/limit_reason.ts";
+import { RecentErrors } from "../../records/flow/recent_errors.ts";
 import { historiesMax, pointMs, reasonsMax } from "./limits.ts";
 import { Series } from "./series.ts";
 
@@ -33,6 +34,8 @@ export class StageTraffic extends Series {
   callMs = 0;
   conditionFailure = "";
   lagError = "";
+  /** Why a source could not read, as the surveys saw it. The flow does not know these errors. */
+  sourceErrors: RecentErrors | undefined;
   /** The processes at which the stage waits, by reason. */
   readonly troubles: Map<string, string[]> = new Map();
   /** The processes at which it limits its pipeline, by reason and advice. */
@@ -91,7 +94,7 @@ export class Traffic {
     }
     for (const [place, report] of reports) {
       for (const [id, now] of Object.entries(report)) {
-        this.#addPipeline(place, id, now, seconds);
+        this.#addPipeline(place, id, now, atMs, seconds);
       }
     }
     for (const lag of lags) this.#addLag(lag);
@@ -108,6 +111,7 @@ export class Traffic {
     place: string,
     id: string,
     now: StageActivities,
+    atMs: number,
     seconds: number,
   ): void {
     const stages = this.#stagesOf(id);
@@ -146,6 +150,13 @@ export class Traffic {
       stage.conditionFailure ||= status.conditionFailure;
       const { trouble, limit } = status;
       if (trouble !== "") addPlace(stage.troubles, trouble, place);
+      if (
+        trouble !== "" &&
+        (stages.get(stageId) || stageId.endsWith(readerSuffix))
+      ) {
+        stage.sourceErrors ??= new RecentErrors();
+        stage.sourceErrors.note(trouble, atMs);
+      }
       if (limit) addPlace(stage.limits, reasonText(limit), place);
     }
   }

@@ -259,6 +259,29 @@ export interface PassingRecords {
   readonly error: string;
 }
 
+/** The failures of one stage at all routers and sidecars. */
+export interface StageFailures {
+  /** Newest first. */
+  readonly errors: readonly ErrorRow[];
+  /** One record at most for each process. */
+  readonly stuck: Rows<StuckRow>;
+  /** Processes that did not answer. */
+  readonly warnings: readonly string[];
+}
+
+export interface ErrorRow extends Reason {
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
+export interface StuckRow
+  extends Pick<Letter, "attempts" | "fields" | "payload"> {
+  readonly place: string;
+  /** Empty if its call has neither failed nor ended. */
+  readonly reason: string;
+  readonly waitedMs: number;
+}
+
 /** The answer to a pause or a resume. */
 export interface Switched {
   readonly warnings: readonly string[];
@@ -314,6 +337,9 @@ export interface NodeRow {
     readonly applied: number;
     /** Log entries that another router has applied and this one has not. */
     readonly lag: number;
+    /** The use of CPU: 1 is one full core. An older router reports neither this nor its memory. */
+    readonly cores: number | undefined;
+    readonly memoryBytes: number | undefined;
   } | undefined;
 }
 

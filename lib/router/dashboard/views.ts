@@ -238,6 +238,8 @@ function nodesView(
           term: Number(router.term),
           applied: Number(router.appliedIndex),
           lag: latest - Number(router.appliedIndex),
+          cores: survey.coresOf(routerName(id)),
+          memoryBytes: router.usage?.memoryBytes,
         },
     };
   });

@@ -1,5 +1,11 @@
 /** RecordTail: merges the samples of a stage from this router and from all other routers and sidecars. */
-import type { TailRequest } from "../../../proto/messages/tail.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
+import type {
+  RecordTailMethods,
+  StageErrors,
+  StageErrorsRequest,
+  TailRequest,
+} from "../../../proto/messages/tail.ts";
 import { rawMethod, type Service } from "../../../proto/service.ts";
 import { recordTailService } from "../../../proto/services.ts";
 import {
@@ -19,6 +25,7 @@ import type { ConnectOptions } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { reopened } from "../../net/reopening.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
+import type { Flow } from "../../records/flow/front/flow.ts";
 import { StageTap } from "../../records/flow/stage_tap.ts";
 import {
   serviceConnectTimeoutMs,
@@ -30,13 +37,17 @@ import {
 } from "../../records/limits.ts";
 import { MergedBatches } from "../../records/pull/merged_batches.ts";
 
-const { name, methods: { tail } } = recordTailService;
+const { name, methods: { getStageErrors, tail } } = recordTailService;
 const rawTail = rawMethod(tail);
 
 /** RecordTail, for the gRPC server. The answers of other routers pass as bytes. */
 export const tailService: Service<{
   tail: { request: TailRequest; response: Uint8Array; kind: "server_stream" };
-}> = { name, methods: { tail: { ...tail, response: rawTail.response } } };
+  getStageErrors: RecordTailMethods["getStageErrors"];
+}> = {
+  name,
+  methods: { tail: { ...tail, response: rawTail.response }, getStageErrors },
+};
 
 export class TailHandler {
   readonly #taps: Set<StageTap>;
@@ -179,6 +190,18 @@ export async function* tailOfSidecar(
   } finally {
     taps.delete(tap);
   }
+}
+
+/** Answers GetStageErrors from the flow of this router or sidecar. */
+export function stageErrorsIn(
+  flow: Pick<Flow, "stageErrors">,
+  { pipelineId, stageId }: StageErrorsRequest,
+): MessageInit<StageErrors> {
+  if (!pipelineId) {
+    throw invalidArgument("pipeline_id", "must not be empty", "");
+  }
+  if (!stageId) throw invalidArgument("stage_id", "must not be empty", "");
+  return flow.stageErrors(pipelineId, stageId);
 }
 
 function openTap(

@@ -31,7 +31,7 @@ const { methods: source } = serviceOf<SourceServiceMethods>(
 const { methods: plane } = serviceOf<SidecarDataPlaneMethods>(
   dataPlaneService.name,
 );
-const { tail } =
+const { getStageErrors, tail } =
   serviceOf<RecordTailMethods>("conveyor.tail.RecordTail").methods;
 const { createPipeline, deletePipeline } = adminService.methods;
 
@@ -89,6 +89,8 @@ export const recordWalks: readonly Walk[] = [
         recordsPerSecond: 1001,
       });
       await here.answers(tail, stage, { error: "" });
+      await here.answers(getStageErrors, stage, { errors: [] });
+      await here.refuses(Code.InvalidArgument, getStageErrors, { pipelineId });
       await there.answers(deletePipeline, { pipelineId, force: true });
     },
   },

@@ -305,6 +305,9 @@ export class LaneBatch {
         sinceMs: this.buffer(position).queuedMs,
         attempts: this.attempts[position]!,
         failure: isDone ? undefined : this.failures.get(position),
+        read: isDone
+          ? undefined
+          : () => this.buffer(position).view.record(this.indexes[position]!),
       };
     }
   }

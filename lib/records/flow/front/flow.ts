@@ -25,6 +25,7 @@ import type {
 } from "../flow_context.ts";
 import { type FlowOptions, resolveFlowOptions } from "../flow_options.ts";
 import { type PipelineReport, reportOf } from "./flow_report.ts";
+import { stageErrorsOf } from "../stages/stage_errors.ts";
 import { OffsetCommitter } from "../acks/offset_committer.ts";
 import { Pipelines } from "../pipelines/pipelines.ts";
 import { OpenWrites } from "../open_writes.ts";
@@ -228,6 +229,19 @@ export class Flow implements AsyncDisposable {
   /** The status of a pipeline. Undefined if it does not run here. */
   report(pipelineId: string): PipelineReport | undefined {
     return reportOf(this.#pipelines.runsOf(pipelineId));
+  }
+
+  /** The recent errors of a stage, and the record that it is stuck on. */
+  stageErrors(
+    pipelineId: string,
+    stageId: string,
+  ): ReturnType<typeof stageErrorsOf> {
+    const stages = this.#pipelines.runsOf(pipelineId).flatMap(({ stages }) =>
+      stages
+    );
+    return stageErrorsOf(
+      stages.filter(({ settings }) => settings.id === stageId),
+    );
   }
 
   /** Says where a record is in this flow. */

@@ -27,6 +27,7 @@ import { sortAnswer, type SortedAnswer } from "./sorted_answer.ts";
 import type { Held } from "./target_keys.ts";
 import { TurnedAway } from "./turned_away.ts";
 import type { ServiceCall, StageService } from "./stage_service.ts";
+import { noteError } from "./stage_errors.ts";
 
 /** The wait before the next call, and what can end it earlier. */
 export interface Pause {
@@ -108,6 +109,7 @@ export class BatchRetries {
       ? this.#connectorFailure(error, hint)
       : failureOf(error);
     this.#stage.counters.errors++;
+    noteError(this.#stage, failureOf(error));
     if (this.#isTurnedAway(symptom, error, failure, call)) return nextCall;
     if (this.#stage.settings.stopsAtFailure && positions.length === 1) {
       this.#batch.failures.set(positions[0]!, failureOf(error));
@@ -142,6 +144,7 @@ export class BatchRetries {
     this.#countFailures(refused);
     this.#calls.put(this.#batch.positionsWith(positions, RecordStatus.Open));
     this.#stage.counters.errors++;
+    noteError(this.#stage, left);
     this.#service.markUnavailable(instance, left);
     return { ...nextCall, deadLetters: refused };
   }
@@ -154,6 +157,9 @@ export class BatchRetries {
     const { positions } = this.#calls.next;
     const sorted = sortAnswer(batch, positions, sent);
     const { hasPassed, failedForGood, failed, notTried } = sorted;
+    for (const position of [...failedForGood, ...failed]) {
+      noteError(this.#stage, batch.failures.get(position)!);
+    }
     if (this.#stage.settings.stopsAtFailure) return this.#keepAll(sorted, call);
     if (!hasPassed && failedForGood.length === 0 && !sorted.isUnclear) {
       return this.#nonePassed(sorted, call);

@@ -19,6 +19,7 @@ import type { DeadLetter } from "../../../../proto/messages/dead_letters.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
+import { noteError } from "./stage_errors.ts";
 
 interface Tried {
   readonly attempts: number;
@@ -82,6 +83,7 @@ export class DeadLetterQueue {
     const { run, settings } = this.#stage;
     const nowMs = run.context.ports.clock.nowMs();
     const slot = buffer.slots[i]!;
+    noteError(this.#stage, failure);
     run.context.tracker.watched.missed(slot, settings);
     const replay = run.context.replays.get(slot);
     if (replay !== undefined) replay.failure = failure;
@@ -120,9 +122,11 @@ export class DeadLetterQueue {
 
   /** Finds the records in these slots. */
   *find(slots: ReadonlySet<number>): Iterable<Sighting> {
-    for (const { slot, sinceMs, deadLetter: { attempts } } of this.#waiting) {
+    for (const { slot, sinceMs, deadLetter } of this.#waiting) {
       if (slots.has(slot)) {
-        yield { slot, state: RecordState.Waiting, sinceMs, attempts };
+        const { attempts, record } = deadLetter;
+        const read = () => record;
+        yield { slot, state: RecordState.Waiting, sinceMs, attempts, read };
       }
     }
   }
@@ -211,6 +215,7 @@ export class DeadLetterQueue {
     const { scheduler, random } = run.context.ports;
     this.#failures++;
     this.#trouble = failureOf(error);
+    noteError(this.#stage, this.#trouble);
     this.#cancelTimer = scheduler.after(
       backoffMs(settings.retry, this.#failures, random),
       () => {

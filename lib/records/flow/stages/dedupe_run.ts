@@ -25,6 +25,7 @@ import type { KeyMemory } from "../ports.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { Sighting } from "../tracing/sighting.ts";
 import type { StageScope } from "./stage_scope.ts";
+import { noteError } from "./stage_errors.ts";
 
 /** A record with the digest of its key. */
 interface Keyed {
@@ -313,6 +314,7 @@ export class DedupeRun {
 
   #hasNoKey(reason: string): true {
     this.#stage.counters.errors++;
+    noteError(this.#stage, { code: "INVALID_ARGUMENT", message: reason });
     this.#warn("Record has no key and passes the dedupe stage", { reason });
     return true;
   }

@@ -138,7 +138,10 @@ export class LaneQueue {
   ): Iterable<Sighting> {
     for (const { buffer, records, taken } of this.#pieces.slice(this.#first)) {
       const slot = buffer.slotAmong(slots, records, taken);
-      if (slot) yield { slot, state, sinceMs: buffer.queuedMs };
+      if (slot) {
+        const read = () => buffer.recordIn(slot, records, taken);
+        yield { slot, state, sinceMs: buffer.queuedMs, read };
+      }
       state = RecordState.Queued;
     }
   }

@@ -19,6 +19,7 @@ import type { StageScope } from "./stage_scope.ts";
 import type { StageService } from "./stage_service.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
+import { noteError } from "./stage_errors.ts";
 
 const notDurable = {
   code: "UNKNOWN",
@@ -185,7 +186,12 @@ export class SinkFlusher {
     for (const { buffer, indexes } of this.#lists.flat()) {
       const slot = buffer.slotAmong(slots, indexes);
       if (slot) {
-        yield { slot, state: RecordState.Flushing, sinceMs: buffer.queuedMs };
+        yield {
+          slot,
+          state: RecordState.Flushing,
+          sinceMs: buffer.queuedMs,
+          read: () => buffer.recordIn(slot, indexes),
+        };
       }
     }
   }
@@ -272,6 +278,7 @@ export class SinkFlusher {
     const { scheduler, random } = context.ports;
     this.#failures++;
     this.#trouble = failure;
+    noteError(this.#stage, failure);
     this.#cancelPause?.();
     this.#cancelPause = scheduler.after(
       backoffMs(settings.retry, this.#failures, random),

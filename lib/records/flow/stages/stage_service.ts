@@ -29,6 +29,7 @@ import { type CallRecords, fencedCall } from "./fenced_call.ts";
 import { allowsOverlap, isByPartition } from "./lane_rules.ts";
 import { type OverdueWatch, watchOverdue } from "./overdue_call.ts";
 import type { StageScope } from "./stage_scope.ts";
+import { noteError } from "./stage_errors.ts";
 
 export interface ServiceCall {
   readonly instance: ServiceInstance;
@@ -318,6 +319,7 @@ export class StageService {
       message: this.#noMember ??
         `no healthy instance of service "${serviceName}" is registered for the stage`,
     };
+    noteError(this.#stage, this.trouble);
     return this.#countOutage();
   }
 

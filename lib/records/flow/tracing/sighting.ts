@@ -19,6 +19,8 @@ export interface Sighting {
   readonly attempts?: number;
   /** The last failure of the record itself. */
   readonly failure?: Failure | undefined;
+  /** Serializes the record, if the stage has yet to finish it. Only valid until the flow continues. */
+  readonly read?: (() => Uint8Array) | undefined;
 }
 
 /** Tests whether id `i` belongs to the wanted record. */

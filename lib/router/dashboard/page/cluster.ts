@@ -6,7 +6,7 @@ import type {
   SourceView,
 } from "../types.ts";
 import { type Child, h } from "./dom.ts";
-import { ago, count, duration, rate } from "./format.ts";
+import { ago, count, duration, rate, size } from "./format.ts";
 import {
   badge,
   empty,
@@ -84,6 +84,19 @@ export function nodesView({ nodes }: NodesView): Child {
       ["State", ({ status }) => status ? "up" : badge("bad", "no report")],
       ["Address", ({ address }) => address || "–"],
       ["Version", ({ status }) => status?.version ?? "–"],
+      [
+        "CPU",
+        ({ status }) =>
+          status?.cores === undefined
+            ? "–"
+            : `${Math.round(status.cores * 100)}%`,
+        "number",
+      ],
+      [
+        "Memory",
+        ({ status }) => status?.memoryBytes ? size(status.memoryBytes) : "–",
+        "number",
+      ],
       ["Term", ({ status }) => status ? count(status.term) : "–", "number"],
       [
         "Applied",
@@ -95,7 +108,7 @@ export function nodesView({ nodes }: NodesView): Child {
     h(
       "p.dim",
       {},
-      "Lag counts the log entries that a router has not applied yet.",
+      "A CPU use of 100% is one core. Lag counts the log entries that a router has not applied yet.",
     ),
   ];
 }

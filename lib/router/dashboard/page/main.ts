@@ -11,6 +11,7 @@ import { followRecords } from "./passing_records.ts";
 import { followFile } from "./pipeline_file.ts";
 import { overview, pipelineView } from "./pipelines.ts";
 import { hrefOf } from "./route.ts";
+import { followFailures } from "./stage_failures.ts";
 import { badge, empty, notice } from "./widgets.ts";
 
 const tabs = [
@@ -145,6 +146,7 @@ function onKey(event: KeyboardEvent): void {
 addEventListener("changed", followLetters);
 addEventListener("changed", followFile);
 addEventListener("changed", followRecords);
+addEventListener("changed", followFailures);
 addEventListener("changed", draw);
 addEventListener("keydown", onKey);
 addEventListener("hashchange", watch);

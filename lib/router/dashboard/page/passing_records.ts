@@ -48,7 +48,7 @@ function start(): void {
 
 export function passingRecords(): Child {
   if (!live.session?.mayOperate) {
-    return notice("calm", "To see passing records, log in as an operator.");
+    return notice("calm", "To see errors and records, log in as an operator.");
   }
   const isOpen = sample && sample.stream.readyState !== EventSource.CLOSED;
   const onclick = (): void => {

@@ -17,6 +17,7 @@ import { passingRecords } from "./passing_records.ts";
 import { pauseButton, pauseWarnings } from "./pause.ts";
 import { fileAndHistory } from "./pipeline_file.ts";
 import { plots } from "./plots.ts";
+import { stageFailures } from "./stage_failures.ts";
 import {
   badge,
   type Column,
@@ -106,8 +107,13 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
       h("h2", {}, selected ? `Stage ${selected.id}` : "Whole pipeline"),
       selected
         ? link({ view: "pipeline", pipeline }, "Show the whole pipeline")
-        : h("span.dim", {}, "Select a stage to see its plots and records."),
+        : h(
+          "span.dim",
+          {},
+          "Select a stage to see its errors, plots and records.",
+        ),
     ),
+    selected && stageFailures(nowMs),
     plots(trend, nowMs, selected && selected.type !== "source"),
     selected && passingRecords(),
     table(stages, [

@@ -35,6 +35,7 @@ Deno.test("the manual has the table of roles that the code has", () => {
 Deno.test("permittedAt() keeps records and dead letters from viewers, sources and services", () => {
   const paths = [
     "/conveyor.tail.RecordTail/Tail",
+    "/conveyor.tail.RecordTail/GetStageErrors",
     "/conveyor.router.DeadLetters/List",
     "/conveyor.router.DeadLetters/Search",
   ];
