@@ -30,8 +30,7 @@ export const gapIdsMax = 200;
 export const gapsListedMax = 20;
 /** Pause between two looks of a waiting read for the acceptance of its gaps. */
 export const gapAcceptedLookMs = 250;
-/** Pause between two looks for gaps to log, and the time after which a stage's gaps are logged again. */
-export const gapLogLookMs = 2_000;
+/** Time after which a stage's gaps are logged again. */
 export const gapLogAgainMs = 600_000;
 /** Checkpoints with gaps that a deletion empties at once. More take further rounds. */
 export const gapRemovalsAtOnce = 64;

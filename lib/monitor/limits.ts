@@ -7,3 +7,33 @@
 export const loopLagProbeMs = 400;
 /** Time for which a delay of the event loop is reported. It is the default interval of Prometheus. */
 export const loopLagKeptMs = 60_000;
+
+/** Time between two looks for problems. */
+export const problemLookMs = 2_000;
+/** Open problems in a report, and ended ones in the history. The mildest and the oldest are left out. */
+export const problemsListedMax = 500;
+/** Entries of one problem in the history. The shortest is removed. */
+export const problemRepeatsMax = 20;
+/** A longer text of a problem is cut. */
+export const problemTextCharsMax = 1_000;
+/** A problem that is found again this soon after a stop keeps the time when it began. */
+export const problemResumesMs = 600_000;
+/** Time between writes of the history while a problem is open. A crash shortens the problem by this much at most. */
+export const historyRenewMs = 60_000;
+/** The longest time that `status --check` waits for a finding to open or pass. */
+export const undecidedMsMax = 10_000;
+/** Time for which a single event, such as a failed condition, stays a problem. */
+export const eventLastsMs = 600_000;
+/** Refusals count as continuous if no pause between them is this long. */
+export const refusalPauseMs = 300_000;
+/** The failure of a stage without records is past after this time. */
+export const idleFailureMs = 60_000;
+/** A stage hangs if it gets no answer for this long, and for much longer than its calls take. */
+export const hangingMs = 60_000;
+/** A stage is slow while more records wait. */
+export const slowStageRecords = 5_000;
+/** Ages from which a record in flight and the lag of a source are problems. */
+export const oldRecordMs = 300_000;
+export const oldLagMs = 600_000;
+/** A process is overloaded while its event loop is later than this. */
+export const overloadedLagMs = 100;

@@ -20,6 +20,11 @@ export class ProcessMetrics {
     this.#cancel = this.#probe();
   }
 
+  /** The longest recent delay of the event loop. */
+  get loopLagMs(): number {
+    return Math.max(0, ...this.#lagsMs);
+  }
+
   /** The current metrics. Reading changes nothing, so several scrapers see the same. */
   *metrics(): Generator<Metric, void, void> {
     const { rss, heapUsed, external } = Deno.memoryUsage();
@@ -51,7 +56,7 @@ export class ProcessMetrics {
       "conveyor_event_loop_lag_seconds",
       "gauge",
       "Longest delay of the event loop in the last minute.",
-      Math.max(0, ...this.#lagsMs) / 1_000,
+      this.loopLagMs / 1_000,
     );
     yield {
       name: "conveyor_build_info",

@@ -365,8 +365,6 @@ export const replayLingerMsMax = 1_000;
 export const letterClockSkewMsMax = 60 * 60_000;
 /** Ids in a filter of dead letters. */
 export const letterIdsMax = 1_000;
-/** Newly failed conditions that wait to be logged. More are shown only by the status. */
-export const failedConditionsMax = 1_000;
 
 /** Longest `<pipeline>/<stage>` of a hosted stage. The ids of its checkpoints are a little longer. */
 export const hostedNameCharsMax = 500;

@@ -92,7 +92,7 @@ export const memberLooksPerElection = 4;
 /** Time for a router to answer a greeting, and for the leader to take a router in. Then the router asks again. */
 export const greetTimeoutMs = 2_000;
 export const joinTimeoutMs = 30_000;
-/** Time between checks for waiting stages to log. */
+/** Time between checks for waiting stages to tell producers of. */
 export const troubleLogMs = 2_000;
 
 /** Time for another router or a sidecar to find a record. Then it is named as not answering. */

@@ -22,6 +22,7 @@ import type { RaftPeerPort } from "../metadata/consensus/transport.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
 import { processUse } from "../monitor/process_share.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
+import type { ProblemList } from "../monitor/problems/problem_list.ts";
 import type { ServiceHost } from "../net/rpc/handler.ts";
 import { Health } from "../net/rpc/health.ts";
 import {
@@ -119,6 +120,8 @@ export interface PublicServicesParts extends LetterMoverParts {
   readonly menders?: ReadonlyMap<string, Mend>;
   readonly activity: FlowActivity;
   readonly lags: SourceLags;
+  readonly problems: ProblemList;
+  readonly clusterProblems: OwnRouter["problems"];
   readonly admin: AdminHandler;
   readonly hosted: HostedLifecycle;
   readonly resets: SourceResets;
@@ -178,6 +181,7 @@ export class PublicServices {
       tails: shownTails(this.#parts.replicated, this.#parts.tails),
       stageErrors: (request) => stageErrorsIn(this.#parts.flow, request),
       letters: this.#letters,
+      problems: this.#parts.clusterProblems,
       activity: (request) => this.#activity(request),
       heartbeats: (id) =>
         this.#parts.leases.heardAtMs({ kind: LeaseKind.Service, id }),
@@ -270,6 +274,10 @@ export class PublicServices {
 
   async #activity(request: GetActivityRequest): Promise<GetActivityResponse> {
     const { activity, lags, letters, replicated } = this.#parts;
+    if (request.problems) {
+      const problems = this.#parts.problems.report(request.problems);
+      return { pipelines: {}, refusedSources: {}, problems };
+    }
     if (request.lagWaitMs !== undefined) {
       await lags.refresh(Math.min(request.lagWaitMs, lagWaitMs));
     }

@@ -22,12 +22,14 @@ export interface RouterParts {
 /** By their RouterServer. */
 export const routerParts: WeakMap<object, RouterParts> = new WeakMap();
 
-/** What the readiness of a router needs to know of the files of `serve`. */
+/** What a router needs to know of the files of `serve`. */
 export interface FilesState {
   /** True once each file was applied or refused. */
   readonly isApplied: boolean;
   /** The pipelines that were read, but not accepted. */
   readonly refused: readonly Plan[];
+  /** The errors of the latest pass. Empty if it had none. */
+  readonly errors: string;
 }
 
 /** By their RouterServer, before it starts. */

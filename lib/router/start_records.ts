@@ -33,10 +33,11 @@ import { FlowActivity } from "./flow_activity.ts";
 import { GroupRoutes } from "./groups/group_routes.ts";
 import { AdminHandler } from "./handlers/admin_handler.ts";
 import { SourceResets } from "./handlers/source_resets.ts";
-import { TroubleLog } from "./handlers/trouble_log.ts";
+import type { ProblemList } from "../monitor/problems/problem_list.ts";
+import { ClusterProblems } from "./problems/cluster_problems.ts";
+import { startProblems } from "./problems/start_problems.ts";
 import { ConnectorWorkers } from "../hosting/stages/connector_workers.ts";
 import { DedupeFiles } from "../hosting/stages/dedupe_files.ts";
-import { logOpenGaps } from "../hosting/stages/gap_log.ts";
 import { HostedLifecycle } from "../hosting/stages/hosted_lifecycle.ts";
 import { HostedStages } from "../hosting/stages/hosted_stages.ts";
 import { lateWritesOf, targetKeyOf } from "../hosting/stages/late_writes.ts";
@@ -91,6 +92,8 @@ export interface StartedRecords {
   readonly activity: FlowActivity;
   readonly admin: AdminHandler;
   readonly lags: SourceLags;
+  readonly problems: ProblemList;
+  readonly clusterProblems: ClusterProblems["report"];
   /** Not started yet: the node must be a member of its cluster first. */
   readonly supervisor: PipelineSupervisor;
   /** For a router without ports, whose caller reads the sources. */
@@ -154,8 +157,6 @@ export async function startRecords(
   }, options.flow);
   logBounds(options.flow);
   targets.addresses.onChange = () => flow.servicesChanged();
-  started.add(new TroubleLog(flow, systemScheduler));
-  if (!options.local) started.add(logOpenGaps(state, time));
   started.add(flow);
   const pulls: PullSupervisor = later.pulls = started.add(
     new PullSupervisor({
@@ -201,6 +202,10 @@ export async function startRecords(
   );
   const process = started.add(new ProcessMetrics(systemScheduler, systemClock));
   const sidecars = new SidecarActivity({ state, dial, clock: systemClock });
+  const problems = started.add(
+    await startProblems(options, { node, flow, pulls, letters, lags, process }),
+  );
+  const clusterProblems = new ClusterProblems(node, problems, dial).report;
   const activity = new FlowActivity(
     flow,
     directory.calls,
@@ -223,7 +228,9 @@ export async function startRecords(
       () => nodeMetrics(nodeId, metadata, letters),
       () => flowMetrics(flow, targets.host.workers.backlog),
       () => [node.histories.metric()],
-    ].map((source) => shownMetrics(state, source)),
+    ].map((source) => shownMetrics(state, source)).concat(
+      () => [problems.metric()],
+    ),
   );
   return {
     flow,
@@ -236,6 +243,8 @@ export async function startRecords(
     rates,
     groups,
     lags,
+    problems,
+    clusterProblems,
     hosted: targets.lifecycle,
     resets: new SourceResets(replicated, targets.host),
     placement,
@@ -261,6 +270,7 @@ export async function startRecords(
         status: (leader, signal) => node.leader.status(leader, signal),
         notes: () => node.presence?.steward.notes(),
         alert: () => node.histories.alert,
+        problems: clusterProblems,
       },
     ),
     supervisor: new PipelineSupervisor(

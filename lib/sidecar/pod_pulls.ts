@@ -7,6 +7,7 @@ import type { Metric } from "../monitor/sample.ts";
 import type { Transport } from "../net/transport.ts";
 import type { PullListener } from "../records/pull/pull_attempt.ts";
 import { pullMetrics } from "../records/pull/pull_metrics.ts";
+import { pullTroubles } from "../records/pull/pull_troubles.ts";
 import { type PullPorts, SourcePull } from "../records/pull/source_pull.ts";
 import type { KnownService } from "./known_service.ts";
 import { PassedPull } from "./passed_pull.ts";
@@ -112,6 +113,10 @@ export class PodPulls {
       if (pull.target.sourceId === sourceId) this.#end(key, pull);
     }
     this.look();
+  }
+
+  troubles(): ReturnType<typeof pullTroubles> {
+    return pullTroubles(this.#pulls.values());
   }
 
   metrics(): Iterable<Metric> {

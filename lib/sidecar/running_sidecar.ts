@@ -21,6 +21,7 @@ import { log } from "../base/log.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { HttpServer } from "../monitor/http_server.ts";
+import { ProblemList } from "../monitor/problems/problem_list.ts";
 import { ProcessMetrics } from "../monitor/process_metrics.ts";
 import { ProcessShare } from "../monitor/process_share.ts";
 import { ChannelPool } from "../net/channel_pool.ts";
@@ -44,7 +45,7 @@ import {
   DataPlaneHandler,
   dataPlaneService,
 } from "../router/handlers/data_plane_handler.ts";
-import { TroubleLog } from "../router/handlers/trouble_log.ts";
+import { processFinders } from "../router/problems/process_finders.ts";
 import { relayTimeoutMs } from "../router/limits.ts";
 import { AssignedPipelines } from "./assigned_pipelines.ts";
 import {
@@ -102,7 +103,7 @@ export class RunningSidecar {
   readonly #services: LocalServices;
   readonly #sources: PodSources;
   readonly #refusals: SourceRefusals;
-  readonly #troubles: TroubleLog;
+  readonly #problems: ProblemList;
   readonly #health: Health = new Health(names);
   readonly #server: RpcServer;
   readonly #share = new ProcessShare(systemClock);
@@ -195,7 +196,6 @@ export class RunningSidecar {
       scheduler: systemScheduler,
       drainTimeoutMs,
     });
-    this.#troubles = new TroubleLog(this.#flow, systemScheduler);
     this.#refusals = new SourceRefusals(
       sidecarId,
       (sourceId) =>
@@ -225,6 +225,7 @@ export class RunningSidecar {
       replaced,
       heartbeatIntervalMs,
     });
+    this.#problems = this.#problemList();
     this.#server = this.#serverOf(offsets, deadLetters);
   }
 
@@ -273,7 +274,7 @@ export class RunningSidecar {
     this.#looking.abort();
     await this.#assignments.close(Math.max(drainTimeoutMs / 4, leftMs()));
     this.#assigned.close();
-    this.#troubles.close();
+    await this.#problems.close();
     await this.#flow.close();
     // Streams of sources stay open until they are ended here.
     await this.#server.close(farewellMs);
@@ -310,6 +311,18 @@ export class RunningSidecar {
     };
   }
 
+  #problemList(): ProblemList {
+    const { sidecarId, guard } = this.#options;
+    const time = { clock: systemClock, scheduler: systemScheduler };
+    const list = new ProblemList({ ...time, place: `sidecar ${sidecarId}` });
+    const { pulls } = this.#sources, process = this.#metrics;
+    list.add(
+      ...processFinders({ ...time, flow: this.#flow, pulls, guard, process }),
+      () => this.#refusals.findings(),
+    );
+    return list;
+  }
+
   #listenToReaders(address: string): Promise<HttpServer> {
     return HttpServer.listen(address, {
       metrics: [
@@ -319,6 +332,7 @@ export class RunningSidecar {
         () => this.#spans?.metrics() ?? [],
         () => serviceMetrics(this.#services, this.#table),
         () => this.#options.guard.metrics(),
+        () => [this.#problems.metric()],
       ],
       access: this.#options.guard.access,
       unready: () => this.#unready,
@@ -353,10 +367,11 @@ export class RunningSidecar {
           replay: (...letter) =>
             replayHanded(this.#flow, deadLetters, ...letter),
         },
-        activity: () => ({
-          pipelines: podActivity(this.#flow),
-          refusedSources: Object.fromEntries(this.#refusals.reasons),
-        }),
+        activity: ({ problems }) =>
+          problems ? { problems: this.#problems.report(problems) } : ({
+            pipelines: podActivity(this.#flow),
+            refusedSources: Object.fromEntries(this.#refusals.reasons),
+          }),
       }),
     ).add(podService, this.#passed);
     this.#sources.addTo(server);

@@ -7,6 +7,7 @@ import {
   noPipelineReason,
   type RefusalPort,
 } from "../router/handlers/source_refusal.ts";
+import type { Finding } from "../monitor/problems/finding.ts";
 import { sidecarSourcesKeptMax } from "./limits.ts";
 import { log } from "../base/log.ts";
 
@@ -27,6 +28,18 @@ export class SourceRefusals implements RefusalPort {
   /** Reasons by source id. */
   get reasons(): ReadonlyMap<string, string> {
     return this.#reasons;
+  }
+
+  /** A source of the pod is also refused while its pipeline is disabled, which is no fault. */
+  findings(): Finding[] {
+    return [...this.#reasons].filter(([id]) => !this.#hasSource(id)).map((
+      [, detail],
+    ) => ({
+      kind: "source_failing",
+      text: "A sidecar refuses a source that it does not know",
+      detail,
+      stopsNothing: true,
+    }));
   }
 
   refused(sourceId: string, pipelineId: string): string {

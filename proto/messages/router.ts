@@ -1269,7 +1269,64 @@ export interface PendingRecords {
 }
 
 /** Requests the status of the cluster. */
-export type GetClusterStatusRequest = object;
+export interface GetClusterStatusRequest {
+  /**
+   * If set, the router also collects the problems of all routers and sidecars.
+   */
+  problems?: ProblemQuery | undefined;
+}
+
+/** Selects problems. */
+export interface ProblemQuery {
+  /** Only those of this pipeline, and those without a pipeline; empty: all. */
+  pipelineId: string;
+  /** Whether to list the problems that have ended. */
+  includeEnded: boolean;
+}
+
+/** The problems of a process, or of the cluster. */
+export interface ProblemReport {
+  /** The open problems, the worst first. */
+  open: ListedProblem[];
+  /** The problems that have ended, the latest first. */
+  ended: ListedProblem[];
+  /** At least this many more problems are open. */
+  leftOut: number;
+  /**
+   * After this time, a failure that has just begun is a problem or has passed;
+   * 0: there is none.
+   */
+  undecidedMs: number;
+}
+
+/** Something that needs an operator. */
+export interface ListedProblem {
+  /** Such as "stage_waiting". Later versions can add kinds. */
+  kind: string;
+  /** "critical" or "warning". */
+  severity: string;
+  /** Id of the pipeline; empty: it concerns a process or the cluster. */
+  pipelineId: string;
+  /** Id of the stage, if any. */
+  stageId: string;
+  /** Tells problems of one kind and stage apart: "router 2". */
+  subject: string;
+  /** What is wrong. */
+  text: string;
+  /**
+   * The latest error. It is not kept after the end, because it can quote a
+   * record.
+   */
+  detail: string;
+  /** The next step. */
+  advice: string;
+  /** When it began. */
+  beganAt?: Timestamp | undefined;
+  /** When it ended; absent while it is open. */
+  endedAt?: Timestamp | undefined;
+  /** The processes that have found it: "router 1", "sidecar a". */
+  places: string[];
+}
 
 /** The cluster, as the answering node sees it. */
 export interface GetClusterStatusResponse {
@@ -1294,6 +1351,8 @@ export interface GetClusterStatusResponse {
    * met, and what to do.
    */
   alert?: string | undefined;
+  /** Set if the request asks for it, unless the router is too old. */
+  problems?: ProblemReport | undefined;
 }
 
 /** A member of the cluster. */

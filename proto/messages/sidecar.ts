@@ -8,7 +8,13 @@ import type {
 } from "./common.ts";
 import type { DeadLetter, DeadLetterCount } from "./dead_letters.ts";
 import type { Duration, Timestamp } from "./google.ts";
-import type { PipelineConfig, SourceLag, StageStatus } from "./router.ts";
+import type {
+  PipelineConfig,
+  ProblemQuery,
+  ProblemReport,
+  SourceLag,
+  StageStatus,
+} from "./router.ts";
 
 /** Assigns stages to sidecars. Served by the router. */
 export interface SidecarCoordinatorMethods {
@@ -719,6 +725,8 @@ export interface GetActivityRequest {
    * the result. Absent: the lag is that of the last measurement.
    */
   lagWaitMs?: number | undefined;
+  /** If set, the answer has only the problems of this process. */
+  problems?: ProblemQuery | undefined;
 }
 
 /** Status of the pipelines on a sidecar or router. */
@@ -732,6 +740,8 @@ export interface GetActivityResponse {
   refusedSources: { [key: string]: string };
   /** Set by a router only. */
   router?: RouterActivity | undefined;
+  /** Set if the request asks for it, unless the process is too old. */
+  problems?: ProblemReport | undefined;
 }
 
 /** Status of a router, for the dashboards of the others. */

@@ -50,6 +50,7 @@ const hasHangup = Deno.build.os !== "windows";
 export class ServedFiles implements FilesState {
   isApplied = false;
   refused: readonly Plan[] = [];
+  errors = "";
   readonly #options: FilesOptions;
   readonly #router: RouterServer;
   readonly #closed = new AbortController();
@@ -60,8 +61,6 @@ export class ServedFiles implements FilesState {
   #isQueued = false;
   /** By id, what this router has last applied of its files. */
   #applied: ReadonlyMap<string, PipelineConfig> = new Map();
-  /** The errors of the latest pass. */
-  #reported = "";
   /** Only with `disablesRemoved`. */
   #ids: ServedIds | undefined;
 
@@ -132,12 +131,12 @@ export class ServedFiles implements FilesState {
     while (await pause(watchLookMs, signal, onBeat()), !signal.aborted) {
       const before = seen, stamp = seen = await filesStamp(this.#options.path);
       // The cause of a refusal can pass: a cluster without a leader, or a missing table.
-      const retries = this.#reported !== "" && ++looks >= watchRetryLooks;
+      const retries = this.errors !== "" && ++looks >= watchRetryLooks;
       if (stamp !== before || stamp === tried && !retries) continue;
       await (this.#last = this.#last.then(async () => {
         const errors = await this.#pass(stamp);
         if (errors === undefined) return;
-        if (stamp !== tried || textOf(errors) !== this.#reported) {
+        if (stamp !== tried || textOf(errors) !== this.errors) {
           this.#report(errors);
         }
         [tried, looks] = [stamp, 0];
@@ -148,7 +147,7 @@ export class ServedFiles implements FilesState {
   #report(errors: readonly ConveyorError[]): void {
     if (this.#closed.signal.aborted) return;
     const { path = "" } = this.#options;
-    this.#reported = textOf(errors);
+    this.errors = textOf(errors);
     if (path && errors.length === 0) {
       log.info("Pipeline files applied", { path });
     }

@@ -54,7 +54,7 @@ function excludedRouters(nodes: Nodes, pipelineId: string): ExcludedRouter[] {
 }
 
 /** By stage id. A stage that belongs on other routers is in trouble only if no live router runs it. */
-function placementTroubles(
+export function placementTroubles(
   nodes: Nodes,
   pipelineId: string,
 ): ReadonlyMap<string, string> {

@@ -4,6 +4,7 @@
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { MirrorStatus } from "../../../proto/messages/router.ts";
+import type { Pipeline } from "../../../proto/messages/state.ts";
 import { systemClock } from "../../base/clock.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import type { StageName } from "../../connector/contract.ts";
@@ -25,6 +26,7 @@ import { copyReportAgainMs, copyReportTablesMax } from "../limits.ts";
 import {
   gapKey,
   gapKeysOf,
+  gapKeysPrefix,
   type GapState,
   jsonIn,
   noteIn,
@@ -92,6 +94,18 @@ export function copyReports(
     ],
     atMs,
   }));
+}
+
+/** The pipelines that may have a report. It takes no digest of the others' ids. */
+export function reportingPipelines(state: GapState): Readonly<Pipeline>[] {
+  const owners = new Set(
+    state.checkpoints.under(gapKeysPrefix)
+      .filter((each) => each.checkpointId === checkpointId)
+      .map((each) => jsonIn<Entry>(each).owner),
+  );
+  if (owners.size === 0) return [];
+  return state.pipelines.list()
+    .filter(({ pipelineId }) => owners.has(ownerOf(state, pipelineId)!));
 }
 
 /** The tables that the mirrors of a pipeline skip. */

@@ -60,6 +60,14 @@ export class SourceLags {
     });
   }
 
+  /** The last measurements that pass `test`. It is cheap if there are none. */
+  latestWith(test: (lag: SourceLag) => boolean): StageLag[] {
+    const passes = ({ lag }: Pick<StageLag, "lag">) => !!lag && test(lag);
+    return this.#measurements.values().some(passes)
+      ? this.latest.filter(passes)
+      : [];
+  }
+
   /** Measures each source that is due, and waits up to `waitMs` for the results. */
   async refresh(waitMs: number): Promise<void> {
     const all = this.#present().map(([known, partitions]) =>

@@ -125,6 +125,14 @@ export class Guard {
     }
   }
 
+  get expiries(): readonly Expiry[] {
+    return this.#expiries;
+  }
+
+  get callsWithoutRole(): number {
+    return this.#gate?.callsWithoutRole ?? 0;
+  }
+
   *metrics(): Iterable<Metric> {
     yield expiryMetric(this.#expiries);
     if (this.#gate === undefined) return;

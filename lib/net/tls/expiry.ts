@@ -27,13 +27,17 @@ export function expiriesOf(chains: Texts, authorities: Texts): Expiry[] {
   return [...of(chains, Math.min), ...of(authorities, Math.max)];
 }
 
+export function expiresSoon(atMs: number, nowMs: number): boolean {
+  return atMs - nowMs <= expiryNoticeMs;
+}
+
 export function warnOfExpiries(
   expiries: readonly Expiry[],
   nowMs: number,
   warn: Log["warn"] = log.warn,
 ): void {
   for (const { use, atMs } of expiries) {
-    if (atMs - nowMs > expiryNoticeMs) continue;
+    if (!expiresSoon(atMs, nowMs)) continue;
     warn(atMs < nowMs ? "Certificate expired" : "Certificate expires soon", {
       use,
       at: new Date(atMs).toISOString(),

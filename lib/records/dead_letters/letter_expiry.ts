@@ -39,6 +39,11 @@ export class LetterExpiry {
     this.#cancel = this.#sweepLater();
   }
 
+  /** As of the latest sweep, by pipeline id. */
+  get expiring(): ReadonlyMap<string, ExpiringLetters> {
+    return this.#expiring;
+  }
+
   metrics(): Metric[] {
     const samples = (valueOf: (pipelineId: string) => number | undefined) =>
       Array.from(

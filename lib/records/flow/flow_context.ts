@@ -118,13 +118,6 @@ export interface ReplayHistory {
   readonly handedBack: DeadLetter[];
 }
 
-/** The first failure of a condition behind a stage. */
-export interface FailedCondition {
-  readonly pipeline: string;
-  readonly stage: string;
-  readonly reason: string;
-}
-
 /** Shared by all parts of one flow. */
 export interface FlowContext {
   /** True once the flow accepts no more records. */
@@ -148,8 +141,6 @@ export interface FlowContext {
   readonly openWrites: OpenWrites | undefined;
   /** Histories of the dead letters that are being replayed, by slot. */
   readonly replays: Map<number, ReplayHistory>;
-  /** Failed conditions that are not logged yet. */
-  readonly failedConditions: FailedCondition[];
   /** Sends all known acks and schedules offset commits. Called once for many records. */
   readonly flushAcks: () => void;
 }

@@ -16,13 +16,14 @@ import {
   sourceIdFor,
 } from "../../metadata/state/pull_shares.ts";
 import type { Metric } from "../../monitor/sample.ts";
-import { codeName, type Failure } from "../flow/failure.ts";
+import type { Failure } from "../flow/failure.ts";
 import { type FlowOptions, resolveFlowOptions } from "../flow/flow_options.ts";
 import type { PartitionCommit } from "../flow/ports.ts";
 import { pullBeginMs, pullLeaveMs, pullLookMs } from "../limits.ts";
 import { localPull, reread } from "./local_pulls.ts";
 import type { LocalSource } from "./local_source.ts";
 import { leaseMetrics, pullMetrics } from "./pull_metrics.ts";
+import { pullTroubles } from "./pull_troubles.ts";
 import { replicatedProgress } from "./replicated_progress.ts";
 import {
   addressedPull,
@@ -184,19 +185,7 @@ export class PullSupervisor {
 
   /** Why sources cannot be pulled now, by source id. */
   troubles(): ReadonlyMap<string, Failure> {
-    const troubles = new Map<string, Failure>();
-    const pulls = Array.from(
-      this.#pulls.values(),
-      ({ target: { sourceId }, trouble }) => ({ sourceId, trouble }),
-    );
-    for (
-      const { sourceId, trouble } of [...pulls, ...this.#parts.localSources()]
-    ) {
-      if (trouble === undefined) continue;
-      const { code, message } = trouble;
-      troubles.set(sourceId, { code: codeName(code), message });
-    }
-    return troubles;
+    return pullTroubles(this.#pulls.values(), this.#parts.localSources());
   }
 
   get leaseCounts(): { losses: number; takeovers: number } {

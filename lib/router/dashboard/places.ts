@@ -37,6 +37,7 @@ import type { ConnectOptions } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { warningsBehind } from "../../plan/replay_checks.ts";
 import { configOf } from "../../plan/stored_plan.ts";
+import type { ClusterProblems } from "../problems/cluster_problems.ts";
 import type { AdminHandler } from "../handlers/admin_handler.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
 import type { TailHandler } from "../handlers/tail_handler.ts";
@@ -61,6 +62,7 @@ export interface OwnRouter {
     request: StageErrorsRequest,
   ) => MessageInit<StageErrors>;
   readonly heartbeats: Heartbeats;
+  readonly problems: ClusterProblems["report"];
   readonly letters: Pick<
     ClusterLetterHandler,
     "discard" | "list" | "replay" | "search"

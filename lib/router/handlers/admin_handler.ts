@@ -273,10 +273,16 @@ export class AdminHandler implements AdminHandlers {
     };
   };
 
-  getClusterStatus: AdminHandlers["getClusterStatus"] = (
-    _request,
+  getClusterStatus: AdminHandlers["getClusterStatus"] = async (
+    { problems: query },
     { signal },
-  ) => clusterView(this.#replicated.metadata, this.#leader, signal);
+  ) => {
+    const [view, problems] = await Promise.all([
+      clusterView(this.#replicated.metadata, this.#leader, signal),
+      query && this.#leader?.problems?.(query, signal),
+    ]);
+    return { ...view, problems };
+  };
 
   getMetrics: AdminHandlers["getMetrics"] = ({ metricNames }) => {
     const metrics = this.#activity.metrics();

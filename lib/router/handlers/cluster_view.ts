@@ -14,6 +14,7 @@ import type { Member } from "../../metadata/consensus/members.ts";
 import type { Metadata } from "../../metadata/consensus/metadata.ts";
 import { ConveyorError } from "../../base/errors.ts";
 import { clusterStatusTimeoutMs } from "../limits.ts";
+import type { ClusterProblems } from "../problems/cluster_problems.ts";
 import type { Status } from "../../metadata/raft/types.ts";
 
 /** Asks the leader for its view. */
@@ -21,6 +22,7 @@ export interface LeaderStatusPort {
   status(leader: Member, signal: AbortSignal): Promise<StatusResponse>;
   /** Set while this router meets one with another history. */
   alert?(): string | undefined;
+  readonly problems?: ClusterProblems["report"];
   /** What this node says about the members that are away, if it leads. */
   notes?(): ReadonlyMap<number, string> | undefined;
 }

@@ -18,11 +18,7 @@ import { onBeat } from "../../../base/scheduler.ts";
 import { DeadLetterLog } from "../dead_letter_log.ts";
 import { FlowCounters } from "../counters.ts";
 import { stopping } from "../failure.ts";
-import type {
-  FailedCondition,
-  FlowContext,
-  FlowPorts,
-} from "../flow_context.ts";
+import type { FlowContext, FlowPorts } from "../flow_context.ts";
 import { type FlowOptions, resolveFlowOptions } from "../flow_options.ts";
 import { type PipelineReport, reportOf } from "./flow_report.ts";
 import { stageErrorsOf } from "../stages/stage_errors.ts";
@@ -113,7 +109,6 @@ export class Flow implements AsyncDisposable {
       openWrites: ports.noteOpenWrites &&
         new OpenWrites(ports.noteOpenWrites, ports.scheduler),
       replays: new Map(),
-      failedConditions: [],
       hold: new CallHold(() => this.#flushAcks()),
       flushAcks: () => this.#flushAcks(),
     };
@@ -205,9 +200,13 @@ export class Flow implements AsyncDisposable {
     return this.#pipelines.presentIds;
   }
 
-  /** Conditions that failed for the first time. The caller logs and removes them. */
-  get failedConditions(): FailedCondition[] {
-    return this.#context.failedConditions;
+  get usedRuns(): Pipelines["usedRuns"] {
+    return this.#pipelines.usedRuns;
+  }
+
+  /** The source stages of all pipelines that accept records of the source. */
+  entriesOfSource(sourceId: string): ReturnType<Pipelines["entriesOf"]> {
+    return this.#pipelines.entriesOf(sourceId);
   }
 
   /** Ids of the pipelines with a stage that waits for its service or for the store of dead letters. */

@@ -67,13 +67,13 @@ function isStopped({ isTroubled, isPaced }: StageFacts): boolean {
 }
 
 /** No option helps a service that hangs. A low rate or quota makes long pauses too. */
-function isSilent(stage: StageFacts): boolean {
+export function isSilent(stage: StageFacts): boolean {
   if (stage.isAtRate || stage.isPaced) return false;
   const usualMs = Math.max(backlogMs, backlogCalls * stage.callMs);
   return stage.silentMs >= stage.settings.batch.lingerMs + usualMs;
 }
 
-function laterStages(
+export function laterStages(
   stages: readonly StageFacts[],
   { next }: StageFacts,
 ): readonly StageFacts[] {

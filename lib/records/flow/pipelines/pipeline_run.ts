@@ -39,6 +39,7 @@ export class PipelineRun implements PipelineScope {
   #abortUntimed = new AbortController();
   readonly #router: Router;
   #branches = 0;
+  #hasSettled = false;
   #isOpen = false;
   #held: Held[] = [];
   isPaused = false;
@@ -82,6 +83,11 @@ export class PipelineRun implements PipelineScope {
   /** True if a stage has trouble, even without records. */
   get isTroubled(): boolean {
     return this.stages.some(({ trouble }) => trouble !== undefined);
+  }
+
+  /** True if it has records, or has settled some. */
+  get isUsed(): boolean {
+    return this.#hasSettled || this.#branches > 0;
   }
 
   /** Number of branches in the pipeline. */
@@ -195,6 +201,7 @@ export class PipelineRun implements PipelineScope {
 
   settle(slots: Uint32Array): void {
     this.#branches -= slots.length;
+    this.#hasSettled = true;
     this.context.tracker.settleAll(slots);
     if (this.#branches === 0 && this.#onEmpty.length > 0) this.#empty();
   }

@@ -62,6 +62,15 @@ export class Pipelines {
       .map(([id]) => id);
   }
 
+  /** The running version of each enabled pipeline that has had records. */
+  get usedRuns(): readonly PipelineRun[] {
+    const used = [];
+    for (const { active, runs } of this.#versions.values()) {
+      if (active && runs[0]!.isUsed) used.push(runs[0]!);
+    }
+    return used;
+  }
+
   /** The stages of all versions of all pipelines. */
   get stages(): PipelineRun["stages"] {
     return [...this.#all()].flatMap(({ stages }) => stages);

@@ -5,11 +5,7 @@
  */
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
-import {
-  failedConditionsMax,
-  othersAskedMax,
-  stageQueueBytesMax,
-} from "../../limits.ts";
+import { othersAskedMax, stageQueueBytesMax } from "../../limits.ts";
 import { targetsOf } from "../../pipeline/route.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import type { StageCounters } from "../counters.ts";
@@ -274,15 +270,7 @@ export class StageRun implements LaneStage, FlushedStage {
 
   /** Counts failed conditions behind the stage. `reason` is that of one of them. */
   conditionsFailed(failures: number, reason: string): void {
-    const { run: { context, pipeline }, settings } = this;
-    if (this.conditionFailures === 0) {
-      this.conditionFailure = reason;
-      const { failedConditions } = context;
-      if (failedConditions.length < failedConditionsMax) {
-        const stage = settings.id;
-        failedConditions.push({ pipeline: pipeline.id, stage, reason });
-      }
-    }
+    this.conditionFailure ??= reason;
     this.conditionFailures += failures;
   }
 

@@ -78,7 +78,6 @@ Deno.test("Flow sends a record along every edge whose condition is true, and ack
       '"record.payload.delay > 15" failed: No such key: payload at character 8',
     ],
   );
-  assertEquals(world.flow.failedConditions.length, 1);
   world.serve("vip", writesAll);
   world.flow.servicesChanged();
   world.time.pass(10);

@@ -1,0 +1,177 @@
+/** All kinds of problems. A new row reaches `status`, the banner, the log and the metric. */
+
+/** Critical: data stands still or is missing, or the cluster is at risk. */
+export type Severity = "critical" | "warning";
+
+export interface KindRules {
+  readonly severity: Severity;
+  /** How long a finding must last to open a problem. @default 0 */
+  readonly opensAfterMs?: number;
+  /** How long the finding must be gone to end the problem. @default 0 */
+  readonly endsAfterMs?: number;
+  /** The kinds that are only its effects. They do not open in its pipeline. */
+  readonly explains?: readonly string[];
+  /** The next step. PIPELINE and STAGE stand for their ids. */
+  readonly advice: string;
+}
+
+const minuteMs = 60_000;
+/** A little less than the time between two looks. */
+const secondLookMs = 1_500;
+const backlog = [
+  "source_behind",
+  "stage_slow",
+  "records_old",
+  "records_rejected",
+];
+const noInput = ["source_failing", "lag_unknown"];
+
+/** The worst kind is first. */
+const kinds = {
+  no_leader: {
+    severity: "critical",
+    opensAfterMs: 10_000,
+    explains: [
+      ...backlog,
+      ...noInput,
+      "stage_waiting",
+      "stage_hanging",
+      "stage_unplaced",
+      "requests_refused",
+      "file_refused",
+    ],
+    advice:
+      "Start routers until a majority runs, and check that they reach each other on the port of --raft-addr",
+  },
+  other_history: {
+    severity: "critical",
+    advice: 'Run "conveyor nodes" for this router, and do what its alert says',
+  },
+  router_unreachable: {
+    severity: "critical",
+    opensAfterMs: minuteMs,
+    advice: "Read the last line of its log, and start it again",
+  },
+  gap: {
+    severity: "critical",
+    explains: [...backlog, ...noInput],
+    advice: 'Run "conveyor gaps" to see what is missing',
+  },
+  dead_letters_full: {
+    severity: "critical",
+    opensAfterMs: secondLookMs,
+    explains: [...backlog, "stage_hanging"],
+    advice:
+      'Run "conveyor letters --pipeline PIPELINE", and replay or discard them',
+  },
+  stage_unplaced: {
+    severity: "critical",
+    opensAfterMs: 5_000,
+    explains: [...backlog, ...noInput, "stage_waiting"],
+    advice: "Give the router what it lacks, or start a router that has it",
+  },
+  stage_waiting: {
+    severity: "critical",
+    opensAfterMs: secondLookMs,
+    explains: [...backlog, "stage_hanging"],
+    advice: "Remove the cause. The stage then resumes by itself",
+  },
+  stage_hanging: {
+    severity: "critical",
+    explains: backlog,
+    advice: "Check whether its service or server hangs, or waits for a lock",
+  },
+  table_left_out: {
+    severity: "critical",
+    // A new version of a pipeline has no report at first.
+    endsAfterMs: 5_000,
+    advice: 'Run "conveyor status PIPELINE" to see what each table waits for',
+  },
+  requests_refused: {
+    severity: "critical",
+    advice: "Compare the secret and the format of the sender with the source's",
+  },
+  source_failing: {
+    severity: "warning",
+    opensAfterMs: 3_500,
+    // An attempt can read for a moment before it fails again.
+    endsAfterMs: 3_500,
+    explains: ["source_behind", "lag_unknown"],
+    advice: "Remove the cause. The source then resumes by itself",
+  },
+  no_news: {
+    severity: "warning",
+    advice: "Check that the process runs and can be reached, and read its log",
+  },
+  records_never_taken: {
+    severity: "warning",
+    explains: ["records_rejected"],
+    advice: "Find the source in the log, and correct what it sends",
+  },
+  dead_letters_expiring: {
+    severity: "warning",
+    advice:
+      'Run "conveyor letters --pipeline PIPELINE", and replay or discard them',
+  },
+  dead_letters: {
+    severity: "warning",
+    advice:
+      'Run "conveyor letters --pipeline PIPELINE" to see the errors, then replay or discard them',
+  },
+  condition_failing: {
+    severity: "warning",
+    advice: "Correct the condition, so that it allows for such records",
+  },
+  file_refused: {
+    severity: "warning",
+    advice: "Correct the file. Without --watch, then send SIGHUP to the router",
+  },
+  stage_slow: {
+    severity: "warning",
+    opensAfterMs: 10 * minuteMs,
+    endsAfterMs: 10_000,
+    explains: ["source_behind", "records_old"],
+    advice: 'Run "conveyor status PIPELINE" to see what would speed it up',
+  },
+  records_old: {
+    severity: "warning",
+    opensAfterMs: 30_000,
+    endsAfterMs: 10_000,
+    explains: ["source_behind"],
+    advice: 'Repair or speed up the service of stage "STAGE"',
+  },
+  source_behind: {
+    severity: "warning",
+    opensAfterMs: 30_000,
+    advice: 'Run "conveyor status PIPELINE" to see which stage limits it',
+  },
+  lag_unknown: {
+    severity: "warning",
+    opensAfterMs: 2 * minuteMs,
+    advice: "Check the server of the source, and the rights of its user",
+  },
+  records_rejected: {
+    severity: "warning",
+    opensAfterMs: 10 * minuteMs,
+    advice:
+      "Read the reason in the log of the source. Mostly no enabled pipeline takes its records",
+  },
+  certificate: {
+    severity: "warning",
+    advice: "Replace its files. They are read without a restart",
+  },
+  calls_without_role: {
+    severity: "warning",
+    opensAfterMs: 10 * minuteMs,
+    advice: "Find the client in the log, and give it a token with that role",
+  },
+  overloaded: {
+    severity: "warning",
+    opensAfterMs: 5 * minuteMs,
+    advice: "Move some sources to another router, or use a faster processor",
+  },
+} as const satisfies Record<string, KindRules>;
+
+export type ProblemKind = keyof typeof kinds;
+
+export const problemKinds: Readonly<Record<ProblemKind, KindRules>> = kinds;

@@ -1,0 +1,121 @@
+/** Collects the problems of all routers and sidecars. It needs no leader, and a missing answer is a problem too. */
+import type {
+  ProblemQuery,
+  ProblemReport,
+} from "../../../proto/messages/router.ts";
+import { rawMethod } from "../../../proto/service.ts";
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import type { RouterPlace } from "../../metadata/consensus/other_routers.ts";
+import { type Finding, listed } from "../../monitor/problems/finding.ts";
+import { problemKinds } from "../../monitor/problems/kinds.ts";
+import { mergedReport } from "../../monitor/problems/merged_report.ts";
+import type { ProblemList } from "../../monitor/problems/problem_list.ts";
+import type { Dial } from "../../net/rpc/dial.ts";
+import { shownIds, storedIds } from "../../plan/shown_ids.ts";
+import { askRouters } from "../ask_routers.ts";
+import { askSidecars } from "../ask_sidecars.ts";
+import { dataPlaneService } from "../handlers/data_plane_handler.ts";
+import { activityTimeoutMs } from "../limits.ts";
+
+const { getActivity } = dataPlaneService.methods;
+
+export class ClusterProblems {
+  readonly #node: RouterPlace;
+  readonly #own: Pick<ProblemList, "report">;
+  readonly #dial: Dial;
+  /** Since when each process has given no news, by its name. */
+  #silentMs: ReadonlyMap<string | undefined, number> = new Map();
+
+  constructor(node: RouterPlace, own: Pick<ProblemList, "report">, dial: Dial) {
+    this.#node = node;
+    this.#own = own;
+    this.#dial = dial;
+  }
+
+  readonly report = async (
+    query: ProblemQuery,
+    signal: AbortSignal,
+  ): Promise<ProblemReport> => {
+    const { state } = this.#node.replicated;
+    const question = (pipelineId: string) => ({
+      method: rawMethod(getActivity),
+      request: getActivity.request.encode({
+        problems: { ...query, pipelineId },
+      }),
+      timeoutMs: activityTimeoutMs,
+      dial: this.#dial,
+    });
+    const stored = storedIds(state.pipelines, query.pipelineId);
+    const [routers, sidecars] = await Promise.all([
+      askRouters(this.#node, question(query.pipelineId), signal),
+      askSidecars(state.sidecars.list(), question(stored.pipelineId)),
+    ]);
+    const news = [
+      this.#own.report(query),
+      ...routers.map((it) => newsOf(`router ${it.nodeId}`, it.answer)),
+      ...sidecars.map((it) => newsOf(`sidecar ${it.sidecarId}`, it.answer))
+        .map((each) => "open" in each ? this.#withShownIds(each) : each),
+    ];
+    const known = mergedReport(news.filter((each) => "open" in each));
+    const silent = news.filter((each) => "kind" in each);
+    return mergedReport([known, { open: this.#unknown(silent, known) }]);
+  };
+
+  /** Leaves out each silence that an open problem already names. */
+  #unknown(silent: Finding[], { open }: ProblemReport): ProblemReport["open"] {
+    const { nodeId, replicated: { metadata } } = this.#node;
+    const isSaid = open.some(({ kind }) => kind === "no_leader");
+    const all = metadata.role.lead === 0 && !isSaid
+      ? [leaderless, ...silent]
+      : silent;
+    const before = this.#silentMs, nowMs = systemClock.nowMs();
+    const sinceMs = this.#silentMs = new Map(
+      all.map(({ subject }) => [subject, before.get(subject) ?? nowMs]),
+    );
+    return all
+      .filter(({ subject }) => !open.some((it) => it.subject === subject))
+      .map((it) => listed(it, sinceMs.get(it.subject)!, `router ${nodeId}`));
+  }
+
+  /** A sidecar knows only the stored ids. */
+  #withShownIds(report: ProblemReport): ProblemReport {
+    const { pipelines } = this.#node.replicated.state;
+    const shown = (problems: ProblemReport["open"]) =>
+      problems.map((each) => {
+        const ids = shownIds(pipelines, each.pipelineId);
+        return {
+          ...each,
+          pipelineId: ids.pipelineId,
+          stageId: ids.stage(each.stageId),
+          advice: ids.text(each.advice),
+        };
+      });
+    return { ...report, open: shown(report.open), ended: shown(report.ended) };
+  }
+}
+
+const leaderless: Finding = {
+  kind: "no_news",
+  subject: "leader",
+  text: "The router knows no leader at the moment",
+  nextStep: problemKinds.no_leader.advice,
+};
+
+function newsOf(
+  subject: string,
+  answer: Uint8Array | ConveyorError,
+): ProblemReport | Finding {
+  const text = `The problems of ${subject} are unknown`;
+  const unknown: Finding = { kind: "no_news", subject, text };
+  const tooOld = {
+    ...unknown,
+    detail: "its version keeps no list of them",
+    nextStep: `Upgrade ${subject}`,
+  };
+  if (!(answer instanceof ConveyorError)) {
+    return getActivity.response.decode(answer).problems ?? tooOld;
+  }
+  if (answer.code === Code.Unimplemented) return tooOld;
+  return { ...unknown, detail: `it does not answer: ${answer.message}` };
+}

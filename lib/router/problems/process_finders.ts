@@ -1,0 +1,84 @@
+/** Finds the problems that both a router and a sidecar can have. */
+import type { Clock } from "../../base/clock.ts";
+import {
+  eventLastsMs,
+  overloadedLagMs,
+  refusalPauseMs,
+} from "../../monitor/limits.ts";
+import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+import { Growth } from "../../monitor/problems/growth.ts";
+import { safeCause } from "../../monitor/problems/safe_cause.ts";
+import type { ProcessMetrics } from "../../monitor/process_metrics.ts";
+import type { Guard } from "../../net/access/guard.ts";
+import { expiresSoon } from "../../net/tls/expiry.ts";
+import type { Flow } from "../../records/flow/front/flow.ts";
+import type { PullTroubles } from "../flow_activity.ts";
+import { stageFinder } from "./stage_finder.ts";
+
+export interface ProcessParts {
+  readonly clock: Clock;
+  readonly flow: Pick<Flow, "usedRuns" | "counters" | "entriesOfSource">;
+  readonly pulls: Pick<PullTroubles, "troubles">;
+  readonly guard: Pick<Guard, "expiries" | "callsWithoutRole">;
+  readonly process: Pick<ProcessMetrics, "loopLagMs">;
+}
+
+export function processFinders(parts: ProcessParts): Finder[] {
+  return [
+    stageFinder(parts.flow, parts.clock),
+    () => failingSources(parts),
+    refusalFinder(parts),
+    () => certificates(parts),
+    () => overload(parts),
+  ];
+}
+
+function* failingSources({ flow, pulls }: ProcessParts): Iterable<Finding> {
+  for (const [sourceId, failure] of pulls.troubles()) {
+    for (const { run: { pipeline }, stage } of flow.entriesOfSource(sourceId)) {
+      yield {
+        kind: "source_failing",
+        pipeline: pipeline.id,
+        stage: pipeline.stages[stage]!.id,
+        text: `The source fails (${safeCause(failure)})`,
+        detail: failure.message,
+      };
+    }
+  }
+}
+
+function refusalFinder({ clock, flow, guard }: ProcessParts): Finder {
+  const losses = new Growth(clock, eventLastsMs);
+  const refusals = new Growth(clock, refusalPauseMs);
+  return function* () {
+    if (losses.isRecent(flow, flow.counters.neverTaken)) {
+      const text = "A source sends records that are malformed or too large";
+      yield { kind: "records_never_taken", text };
+    }
+    if (refusals.isRecent(flow, flow.counters.rejected)) {
+      const text = "Records of a source are rejected again and again";
+      yield { kind: "records_rejected", text };
+    }
+    if (refusals.isRecent(guard, guard.callsWithoutRole)) {
+      const text = "Clients keep calling without the role that they need";
+      yield { kind: "calls_without_role", text };
+    }
+  };
+}
+
+function* certificates({ guard, clock }: ProcessParts): Iterable<Finding> {
+  for (const { use, atMs } of guard.expiries) {
+    if (!expiresSoon(atMs, clock.nowMs())) continue;
+    const end = new Date(atMs).toISOString();
+    const text = `The ${use} certificate is not valid after ${end}`;
+    yield { kind: "certificate", subject: use, text };
+  }
+}
+
+function* overload({ process }: ProcessParts): Iterable<Finding> {
+  if (process.loopLagMs <= overloadedLagMs) return;
+  yield {
+    kind: "overloaded",
+    text: "The process has more work than it can do",
+  };
+}

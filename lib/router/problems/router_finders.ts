@@ -1,0 +1,169 @@
+/** Finds the problems that only a router can have: those of its cluster, its stored state and its files. */
+import { gapLogAgainMs } from "../../hosting/limits.ts";
+import { placementTroubles } from "../../hosting/placement/excluded_routers.ts";
+import {
+  copyReports,
+  reportingPipelines,
+} from "../../hosting/stages/copy_reports.ts";
+import { openGaps } from "../../hosting/stages/open_gaps.ts";
+import type { SourceLags } from "../../hosting/stages/source_lags.ts";
+import { expectedMembers } from "../../metadata/consensus/other_routers.ts";
+import { exclusionsOf } from "../../metadata/state/exclusions.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { listed } from "../../mirror/name_list.ts";
+import { oldLagMs } from "../../monitor/limits.ts";
+import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+import type { KvDeadLetters } from "../../records/dead_letters/kv_dead_letters.ts";
+import type { FilesState } from "../router_parts.ts";
+import type { StartedNode } from "../start_node.ts";
+
+export interface RouterFinderParts {
+  readonly node: StartedNode;
+  readonly letters: Pick<KvDeadLetters, "counts" | "expiry">;
+  readonly lags: Pick<SourceLags, "latestWith">;
+  readonly files: Pick<FilesState, "errors"> | undefined;
+}
+
+export function routerFinders(parts: RouterFinderParts): Finder[] {
+  const { state } = parts.node.replicated;
+  return [
+    () => cluster(parts.node),
+    () => gaps(state),
+    () => tablesLeftOut(state),
+    () => unplacedStages(state),
+    () => lateSources(parts),
+    () => storedLetters(parts),
+    () => refusedFiles(parts),
+  ];
+}
+
+function* cluster(node: StartedNode): Iterable<Finding> {
+  const { metadata } = node.replicated, { alert } = node.histories;
+  if (alert) {
+    const text = "Two clusters may run the same pipelines";
+    yield { kind: "other_history", text, detail: alert };
+  }
+  if (metadata.role.lead === 0) {
+    const text = "The router knows no leader, so it takes no records";
+    yield { kind: "no_leader", text };
+  }
+  // Only the leader hears from all routers.
+  if (metadata.role.lead !== node.nodeId) return;
+  const away = metadata.status().peers.filter((peer) => !peer.recentActive);
+  for (const { id, address } of expectedMembers(node)) {
+    if (id === node.nodeId || !away.some((peer) => peer.id === id)) continue;
+    const text = `Router ${id} at ${address} does not answer the leader`;
+    yield { kind: "router_unreachable", subject: `router ${id}`, text };
+  }
+}
+
+function* gaps(state: State): Iterable<Finding> {
+  for (const { pipelineId, stageId, gaps } of openGaps(state)) {
+    const stage = hostedName(pipelineId, stageId);
+    yield {
+      kind: "gap",
+      pipeline: pipelineId,
+      stage: stageId,
+      text: "The source has missed data",
+      detail: gaps.summary,
+      stopsNothing: !gaps.waits,
+      line: {
+        message: "Gap not accepted",
+        fields: { stage, reason: gaps.summary },
+        againMs: gapLogAgainMs,
+      },
+    };
+  }
+}
+
+function* tablesLeftOut(state: State): Iterable<Finding> {
+  for (const { pipelineId, enabled, isCutOver } of reportingPipelines(state)) {
+    // A switch has copied such tables, or the user has accepted their absence.
+    if (!enabled || isCutOver) continue;
+    for (const { stageId, tables } of copyReports(state, pipelineId)) {
+      const left = tables.filter(({ phase }) => phase === "left out");
+      if (left.length === 0) continue;
+      yield {
+        kind: "table_left_out",
+        pipeline: pipelineId,
+        stage: stageId,
+        text: `The mirror leaves out ${listed(left.map(({ name }) => name))}`,
+        detail: `${left[0]!.name} waits for ${left[0]!.waitsFor}`,
+      };
+    }
+  }
+}
+
+/** A stage that another router runs instead holds up nothing. */
+function* unplacedStages(state: State): Iterable<Finding> {
+  const live = state.nodes.list().filter(({ expired }) => !expired);
+  const [fewest = []] = live.map((node) => node.exclusions?.pipelines ?? [])
+    .sort((a, b) => a.length - b.length);
+  for (const { pipelineId, stages } of fewest) {
+    if (!state.pipelines.get(pipelineId)?.enabled) continue;
+    for (const { stageId } of stages) {
+      const isNowhere = live.every((node) =>
+        exclusionsOf(node, pipelineId)?.stages
+          .some((each) => each.stageId === stageId)
+      );
+      if (!isNowhere) continue;
+      yield {
+        kind: "stage_unplaced",
+        pipeline: pipelineId,
+        stage: stageId,
+        text: "The stage runs on no router",
+        detail: placementTroubles(live, pipelineId).get(stageId),
+      };
+    }
+  }
+}
+
+function* lateSources({ lags, node }: RouterFinderParts): Iterable<Finding> {
+  const late = lags.latestWith((lag) => !!lag.error || lag.ageMs > oldLagMs);
+  for (const { pipelineId: pipeline, stageId: stage, lag } of late) {
+    const isEnabled = node.replicated.state.pipelines.get(pipeline)?.enabled;
+    if (!lag!.error) {
+      yield {
+        kind: "source_behind",
+        pipeline,
+        stage,
+        text: `The source is over ${oldLagMs / 60_000} minutes behind`,
+        detail: `${lag!.amount} ${lag!.unit} on router ${node.nodeId}`,
+        nextStep: isEnabled
+          ? undefined
+          : "Enable or delete the pipeline. Until then, its server keeps the data",
+      };
+    } else if (isEnabled) {
+      const text = "The lag of the source is unknown";
+      yield { kind: "lag_unknown", pipeline, stage, text, detail: lag!.error };
+    }
+  }
+}
+
+function* storedLetters(
+  { letters: { counts, expiry }, node }: RouterFinderParts,
+): Iterable<Finding> {
+  for (const [pipeline, own] of Map.groupBy(counts, (it) => it.pipelineId)) {
+    for (const [stage, kinds] of Map.groupBy(own, (it) => it.stageId)) {
+      const count = kinds.reduce((sum, { count }) => sum + count, 0);
+      const text = "Records have become dead letters";
+      const detail = `${count} on router ${node.nodeId}`;
+      yield { kind: "dead_letters", pipeline, stage, text, detail };
+    }
+    const firstMs = expiry.expiring.get(pipeline)?.firstMs;
+    if (firstMs === undefined) continue;
+    const first = new Date(firstMs).toISOString();
+    const text = `Dead letters will be deleted for their age, from ${first}`;
+    yield { kind: "dead_letters_expiring", pipeline, text };
+  }
+}
+
+function* refusedFiles({ files }: RouterFinderParts): Iterable<Finding> {
+  if (!files?.errors) return;
+  // An error can quote the file, which a viewer may not read.
+  yield {
+    kind: "file_refused",
+    text: "A pipeline file is refused, and the router's log says why",
+  };
+}

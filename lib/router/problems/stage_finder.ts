@@ -1,0 +1,142 @@
+/** Finds the problems of the stages in one router or sidecar. */
+import type { Clock } from "../../base/clock.ts";
+import {
+  eventLastsMs,
+  hangingMs,
+  idleFailureMs,
+  oldRecordMs,
+  slowStageRecords,
+} from "../../monitor/limits.ts";
+import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+import { Growth } from "../../monitor/problems/growth.ts";
+import { safeCause } from "../../monitor/problems/safe_cause.ts";
+import type { Failure } from "../../records/flow/failure.ts";
+import type { Flow } from "../../records/flow/front/flow.ts";
+import {
+  isHeldBack,
+  isSilent,
+  laterStages,
+} from "../../records/flow/limit/limiting_stages.ts";
+import type { StageFacts } from "../../records/flow/limit/stage_facts.ts";
+import type { PipelineRun } from "../../records/flow/pipelines/pipeline_run.ts";
+import type { StageRun } from "../../records/flow/stages/stage_run.ts";
+import { textOf } from "../handlers/stage_status.ts";
+
+export function stageFinder(
+  flow: Pick<Flow, "usedRuns">,
+  clock: Clock,
+): Finder {
+  const attempts = new Growth(clock, idleFailureMs);
+  const conditions = new Growth(clock, eventLastsMs);
+  const letters = new Growth(clock, eventLastsMs);
+  // Only the next record can show that a service is back, and an idle night has none.
+  const isTried = ({ buffered, counters }: StageRun): boolean =>
+    buffered > 0 || attempts.isRecent(
+      counters,
+      counters.processed + counters.errors + counters.dropped,
+    );
+  return function* () {
+    for (const run of flow.usedRuns) {
+      for (const stage of run.stages) {
+        const { trouble, counters } = stage;
+        if (trouble && isTried(stage)) yield waiting(stage, trouble);
+        if (conditions.isRecent(stage, stage.conditionFailures)) {
+          yield failedCondition(stage);
+        }
+        if (letters.isRecent(counters, counters.deadLettered)) {
+          yield* sentLetters(stage);
+        }
+      }
+      if (run.branches > 0) yield* delays(run);
+    }
+  };
+}
+
+function idsOf({ run, settings }: StageRun) {
+  return { pipeline: run.pipeline.id, stage: settings.id };
+}
+
+function waiting(stage: StageRun, trouble: Failure): Finding {
+  const ids = idsOf(stage), { buffered } = stage;
+  const isFull = trouble.problem?.kind === "dead_letters_full";
+  const lasts = trouble.code === "FAILED_PRECONDITION";
+  return {
+    ...ids,
+    kind: isFull ? "dead_letters_full" : "stage_waiting",
+    text: isFull
+      ? "The stage has no room for more dead letters"
+      : `The stage cannot work (${safeCause(trouble)})`,
+    detail: trouble.message,
+    stopsNothing: buffered === 0,
+    line: {
+      message: "Stage waiting",
+      endMessage: "Stage resumed",
+      fields: { ...ids, buffered, reason: textOf(trouble) },
+      problem: { stage: ids.stage, ...lasts && { kind: "needs_repair" } },
+    },
+  };
+}
+
+function failedCondition(stage: StageRun): Finding {
+  const ids = idsOf(stage), reason = stage.conditionFailure;
+  return {
+    ...ids,
+    kind: "condition_failing",
+    text: "A condition fails on records, and counts as false",
+    detail: reason,
+    line: {
+      message: "Condition failed on a record and counts as false",
+      fields: { ...ids, reason },
+    },
+  };
+}
+
+/** Stored dead letters are found in their store. */
+function* sentLetters(stage: StageRun): Iterable<Finding> {
+  const { sinkService, connector } = stage.run.pipeline.deadLetter;
+  if (!sinkService && !connector) return;
+  yield {
+    ...idsOf(stage),
+    kind: "dead_letters",
+    text: "Records have become dead letters",
+    nextStep: "Read their errors at the pipeline's sink for dead letters",
+  };
+}
+
+function* delays({ stages }: PipelineRun): Iterable<Finding> {
+  const facts = stages.map((stage) => stage.facts);
+  /** If several stages in a row have a backlog, the last one is the cause. */
+  const lastThat = (test: (stage: StageRun) => boolean): StageRun[] =>
+    stages.filter((stage, at) =>
+      test(stage) && !isHeldBack(facts[at]!) &&
+      !laterStages(facts, facts[at]!)
+        .some(({ settings }) => test(stages[settings.index]!))
+    );
+  for (const stage of stages.filter((_, at) => hangs(facts[at]!))) {
+    const text = "Records wait, and the stage gets no answer";
+    yield { ...idsOf(stage), kind: "stage_hanging", text };
+  }
+  for (const stage of lastThat(isCrowded)) {
+    const text = `Over ${slowStageRecords} records wait at the stage`;
+    yield { ...idsOf(stage), kind: "stage_slow", text };
+  }
+  for (const stage of lastThat(hasOldRecord)) {
+    const text = `A record arrived over ${oldRecordMs / 60_000} minutes ago`;
+    yield { ...idsOf(stage), kind: "records_old", text };
+  }
+}
+
+function isCrowded({ unfinished, settings }: StageRun): boolean {
+  return unfinished > Math.max(slowStageRecords, settings.batch.recordsMax);
+}
+
+function hasOldRecord({ oldestMs, settings }: StageRun): boolean {
+  return oldestMs > oldRecordMs + settings.batch.lingerMs;
+}
+
+function hangs(facts: StageFacts): boolean {
+  const dueMs = facts.waitMs - facts.settings.batch.lingerMs;
+  const silentMs = Math.min(facts.silentMs, dueMs);
+  return silentMs >= hangingMs && !facts.isTroubled && !isHeldBack(facts) &&
+    isSilent({ ...facts, silentMs });
+}

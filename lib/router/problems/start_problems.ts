@@ -1,0 +1,49 @@
+/** Starts the list of problems of a router, with its finders and its history. */
+import { systemClock as clock } from "../../base/clock.ts";
+import { systemScheduler as scheduler } from "../../base/scheduler.ts";
+import { privateFileMode } from "../../metadata/store/private_files.ts";
+import { readFile } from "../../metadata/store/replace_file.ts";
+import { ProblemHistory } from "../../monitor/problems/history.ts";
+import { ProblemList } from "../../monitor/problems/problem_list.ts";
+import { shownIds } from "../../plan/shown_ids.ts";
+import type { ResolvedRouterOptions } from "../router_options.ts";
+import { processFinders, type ProcessParts } from "./process_finders.ts";
+import { type RouterFinderParts, routerFinders } from "./router_finders.ts";
+import { stageFinder } from "./stage_finder.ts";
+
+export async function startProblems(
+  { nodeId, dataDir, guard, files, local }: ResolvedRouterOptions,
+  parts: Omit<ProcessParts & RouterFinderParts, "clock" | "guard" | "files">,
+): Promise<ProblemList> {
+  const own = { place: `router ${nodeId}`, clock, scheduler };
+  if (local) {
+    const list = new ProblemList({ ...own, isBrief: true });
+    list.add(stageFinder(parts.flow, clock));
+    return list;
+  }
+  const path = `${dataDir}/problems.json`;
+  const list = new ProblemList({
+    ...own,
+    idsOf: (id) => shownIds(parts.node.replicated.state.pipelines, id),
+    history: await ProblemHistory.open(clock, {
+      read: () => readFile(path),
+      write: (text) => replaceInBackground(path, text),
+    }),
+  });
+  list.add(
+    ...processFinders({ ...parts, clock, guard }),
+    ...routerFinders({ ...parts, files }),
+  );
+  return list;
+}
+
+/** A slow disk must not hold up the event loop. */
+async function replaceInBackground(path: string, text: string): Promise<void> {
+  const draft = `${path}.new`;
+  await Deno.writeTextFile(draft, text, { mode: privateFileMode });
+  {
+    using file = await Deno.open(draft, { write: true });
+    await file.sync();
+  }
+  await Deno.rename(draft, path);
+}
