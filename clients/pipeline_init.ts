@@ -55,6 +55,7 @@ export async function requireSupport(
   const needs: readonly [isUsed: unknown, level: number, what: string][] = [
     [config?.was || has((it) => it.was), 7, '"was"'],
     [has((it) => it.rate), 7, 'a stage that has "rate"'],
+    [has((it) => it.function?.cron ?? it.function?.timeZone), 7, '"cron"'],
     [has((it) => it.address), 6, 'a stage that has a "url"'],
     [has((it) => it.autoParallelism), 6, '"parallelism: auto"'],
     [has((it) => it.replacesBy?.length), 5, 'a stage that has "replaces_by"'],

@@ -29,6 +29,7 @@ const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.router.FunctionConfig.concurrency",
   ".conveyor.router.FunctionConfig.rate",
   ".conveyor.router.FunctionConfig.secrets",
+  ".conveyor.router.PipelineStatus.schedules",
   ".conveyor.router.Stage.routers",
   ".conveyor.router.Stage.replacesBy",
 ]);

@@ -183,7 +183,7 @@ export type PipelineStage = {
   rate?: number | `\${${string}}` | undefined;
   /** A connector that the router hosts. It is a source if no edge leads to it. Otherwise it is a lookup if the stage has `lookup`, and else a sink. */
   connector?: PipelineConnector | undefined;
-  /** A transform that the router hosts, or a source if it has "every". */
+  /** A transform that the router hosts, or a source if it has "every" or "cron". */
   function?: {
     /** A TypeScript or JavaScript module whose default export is the function. */
     code?: string | undefined;
@@ -199,6 +199,10 @@ export type PipelineStage = {
     rate?: number | `\${${string}}` | undefined;
     /** Makes the function a source, which is polled at this interval. */
     every?: string | undefined;
+    /** Makes the function a source, which is polled at the times of this cron pattern. */
+    cron?: string | undefined;
+    /** The time zone of cron, such as "Europe/Berlin"; absent: UTC. */
+    time_zone?: string | undefined;
     /** Texts with ${env:NAME} or ${file:PATH}, by name. The hosting router resolves them, and the function gets them as context.secrets. */
     secrets?: { [name: string]: string } | undefined;
     file?: string | undefined;
@@ -1208,6 +1212,10 @@ export type PipelineConnector = {
     key?: ReadonlyArray<string> | undefined;
     /** How often a router runs `query`. Default: `10s` with `cursor`, else only once. */
     every?: string | undefined;
+    /** The times at which a router runs `query`, in place of `every`. */
+    cron?: string | undefined;
+    /** The time zone of `cron`, such as `Europe/Berlin`. Default: `UTC`. */
+    time_zone?: string | undefined;
     /** With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
     /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
@@ -1523,6 +1531,10 @@ export type PipelineConnector = {
     key?: ReadonlyArray<string> | undefined;
     /** How often a router runs `query`. Default: `10s` with `cursor`, else only once. */
     every?: string | undefined;
+    /** The times at which a router runs `query`, in place of `every`. */
+    cron?: string | undefined;
+    /** The time zone of `cron`, such as `Europe/Berlin`. Default: `UTC`. */
+    time_zone?: string | undefined;
     /** With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
     /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
@@ -2056,6 +2068,10 @@ export type PipelineConnector = {
     key?: ReadonlyArray<string> | undefined;
     /** How often a router runs `query`. Default: `10s` with `cursor`, else only once. */
     every?: string | undefined;
+    /** The times at which a router runs `query`, in place of `every`. */
+    cron?: string | undefined;
+    /** The time zone of `cron`, such as `Europe/Berlin`. Default: `UTC`. */
+    time_zone?: string | undefined;
     /** With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
     overlap?: string | number | boolean | undefined;
     /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */

@@ -329,6 +329,23 @@ export class AdminClient extends Client {
     return accepted;
   }
 
+  /**
+   * Starts a run of the sources with `every` or `cron`, or of one. Resolves with their stage ids when the
+   * cluster has stored the request. A run that is under way ends first.
+   */
+  async trigger(
+    pipelineId: string,
+    stageId = "",
+    options?: CallOptions,
+  ): Promise<readonly string[]> {
+    const { stageIds } = await this.call(
+      sourceAdminService.methods.trigger,
+      { pipelineId: requiredString("pipelineId", pipelineId), stageId },
+      options,
+    );
+    return stageIds;
+  }
+
   /** Copies these tables of a mirror again, or all. Resolves with their names before the copy begins. */
   async recopy(
     pipelineId: string,

@@ -16,7 +16,7 @@ export const helpGroups: HelpGroups = {
     "pause",
     "resume",
   ],
-  "Send and watch records": ["status", "push", "tail", "trace"],
+  "Send and watch records": ["status", "push", "trigger", "tail", "trace"],
   "Repair after a failure": ["letters", "gaps", "offsets"],
   "Look after a mirror": ["verify", "recopy", "cutover"],
   "Write and run services": ["services", "proto", "check-service", "sidecar"],

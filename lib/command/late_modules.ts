@@ -51,6 +51,7 @@ void (() => [
   import("./once/once_replay.ts"),
   import("../connector/login/aws_user_logins.ts"),
   import("../connector/login/oauth_tokens.ts"),
+  import("../connector/schedule/cron.ts"),
   import("../connector/schemas/driver.ts"),
   import("../cutover/mysql/move.ts"),
   import("../cutover/postgres/move.ts"),

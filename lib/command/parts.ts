@@ -61,5 +61,6 @@ export const parts = {
   "./services/proto": () => import("./services/proto.ts"),
   "./sources/gaps": () => import("./sources/gaps.ts"),
   "./sources/offsets": () => import("./sources/offsets.ts"),
+  "./sources/trigger": () => import("./sources/trigger.ts"),
   "./status/status": () => import("./status/status.ts"),
 };

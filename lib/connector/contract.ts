@@ -98,6 +98,12 @@ export interface StageMemory {
   /** Sees every save that was answered. Undefined before the first. */
   load(name: string): Promise<string | undefined>;
   save(name: string, text: string): Promise<void>;
+  /** Resolves with the text as soon as it differs from `known`. Rejects when `signal` aborts. */
+  changed?(
+    name: string,
+    known: string | undefined,
+    signal: AbortSignal,
+  ): Promise<string | undefined>;
 }
 
 /** For a sink that finds that its target has lost data. */

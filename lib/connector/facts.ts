@@ -90,6 +90,8 @@ interface SourceFacts {
   readonly readsPart?: string | undefined;
   /** Set if it announces the type of its rows even if it has none. With `tables`, it reads a snapshot. */
   readonly describes?: "result" | "tables" | undefined;
+  /** True if a `RunTimer` starts its runs. */
+  readonly isScheduled?: boolean;
   /** True if it sends a row again when that row, or a row near it, has changed. */
   readonly sendsRowsAgain?: boolean;
   /** True if a second read from a cursor can give the newer record of a key in place of the first one. */

@@ -4,10 +4,11 @@ import { quote } from "../base/errors.ts";
 import { stagesBehind } from "./edge_checks.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
+import { pollsBy } from "../records/pipeline/function_settings.ts";
 
 export function lateWriteWarnings(plan: Plan): string[] {
   const sources = plan.stages.filter((stage) =>
-    stage.facts.lacksKeys || stage.config.function?.every && !maySetKeys(stage)
+    stage.facts.lacksKeys || pollsBy(stage.config) && !maySetKeys(stage)
   );
   const keyed = plan.stages.filter(maySetKeys).flatMap(({ id }) =>
     stagesBehind(plan, [id]).filter((stage) => stage.id !== id)

@@ -34,6 +34,8 @@ const renameLevel = 7;
 const rateLevel = 7;
 /** The level from which routers know `load_balance: partition`. */
 const partitionLevel = 7;
+/** The level from which routers know `cron`, and answer a trigger with a run. */
+export const scheduleLevel = 7;
 
 export function pipelineLevel({ running }: Plan): number {
   const own = running.reading.letterSink ? letterSinkLevel : 0;
@@ -58,6 +60,7 @@ function stageLevel({ config: stage, spec, facts }: PlannedStage): number {
     stage.routers?.length ? placementLevel : 0,
     stage.replacesBy?.length ? replacesByLevel : 0,
     stage.address || stage.autoParallelism !== undefined ? addressLevel : 0,
+    stage.function?.cron || stage.function?.timeZone ? scheduleLevel : 0,
     stage.rate ? rateLevel : 0,
     routesByPartition(stage) ? partitionLevel : 0,
     facts.level ?? 0,

@@ -68,7 +68,7 @@ export interface RouterAdminMethods {
 }
 
 /**
- * Manages the connectors that are sources: their gaps and their mirrors. Served
+ * Manages the connectors that are sources: their gaps, mirrors and runs. Served
  * by every router.
  */
 export interface SourceAdminMethods {
@@ -108,6 +108,15 @@ export interface SourceAdminMethods {
     request: CutoverRequest;
     response: CutoverResponse;
     kind: "server_stream";
+  };
+  /**
+   * Asks the sources with a schedule for a run. It answers when the cluster has
+   * stored the request.
+   */
+  trigger: {
+    request: TriggerRequest;
+    response: TriggerResponse;
+    kind: "unary";
   };
 }
 
@@ -236,7 +245,9 @@ export interface Stage {
    * Otherwise it is a lookup if the stage has `lookup`, and else a sink.
    */
   connector?: ConnectorConfig | undefined;
-  /** A transform that the router hosts, or a source if it has "every". */
+  /**
+   * A transform that the router hosts, or a source if it has "every" or "cron".
+   */
   function?: FunctionConfig | undefined;
   /** A transform that drops duplicates. */
   dedupe?: DedupeConfig | undefined;
@@ -357,6 +368,13 @@ export interface FunctionConfig {
   rate?: number | undefined;
   /** Makes the function a source, which is polled at this interval. */
   every?: Duration | undefined;
+  /**
+   * Makes the function a source, which is polled at the times of this cron
+   * pattern.
+   */
+  cron?: string | undefined;
+  /** The time zone of cron, such as "Europe/Berlin"; absent: UTC. */
+  timeZone?: string | undefined;
   /**
    * Texts with ${env:NAME} or ${file:PATH}, by name. The hosting router
    * resolves them, and the function gets them as context.secrets.
@@ -778,6 +796,10 @@ export interface PipelineStatus {
    * router that had lost its lease.
    */
   partitionsTakenOver: bigint;
+  /**
+   * The runs of its sources that have a schedule. All routers have the same.
+   */
+  schedules?: SourceSchedule[] | undefined;
 }
 
 /** A router that does not run a stage. */
@@ -1097,6 +1119,38 @@ export interface Gap {
   wayOut: string;
   /** When the source found the gap, by the clock of its router. */
   foundAt?: Timestamp | undefined;
+}
+
+/** The runs of a source with "every" or "cron". */
+export interface SourceSchedule {
+  /** Id of the stage. */
+  stageId: string;
+  /**
+   * The start of the last stored run that has read all its records. Absent
+   * before the first.
+   */
+  lastRun?: Timestamp | undefined;
+  /** When the run after it is due. Absent while the pipeline is disabled. */
+  nextRun?: Timestamp | undefined;
+  /**
+   * Replaces next_run if runs are so frequent that only some are stored: the
+   * time between two.
+   */
+  nextWithin?: Duration | undefined;
+}
+
+/** The sources that are to run now. */
+export interface TriggerRequest {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /** Id of a source stage; empty: all that have a schedule. */
+  stageId: string;
+}
+
+/** Answers a trigger. */
+export interface TriggerResponse {
+  /** The sources that will run. */
+  stageIds: string[];
 }
 
 /** The gaps to accept. */

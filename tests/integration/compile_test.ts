@@ -18,6 +18,7 @@ Deno.test("the binary has the router and the connectors, and nothing of the test
       "dagre",
       "@grpc",
       "ioredis",
+      "croner",
       "saxen",
       "yauzl",
     ];

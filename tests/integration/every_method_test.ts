@@ -134,6 +134,8 @@ Deno.test("every method of every service answers through a follower and through 
       // These answer only for a mirror, which needs the servers of the connector tests.
       "/conveyor.router.SourceAdmin/Verify",
       "/conveyor.router.SourceAdmin/Cutover",
+      // It answers only for a source with a schedule.
+      "/conveyor.router.SourceAdmin/Trigger",
     ]);
   });
 });

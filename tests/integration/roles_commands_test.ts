@@ -41,6 +41,7 @@ const lines: Readonly<Record<string, readonly Role[]>> = {
   "gaps": viewers,
   "gaps accept p": [],
   "recopy p": [],
+  "trigger p": [],
   "verify p --repair": [],
   "cutover p": [],
   "offsets in": roles,

@@ -67,4 +67,28 @@ export const counterMutants: readonly Mutant[] = [{
     from: "Math.max(step + 1, least)",
     to: "step + 1",
   }],
+}, {
+  name: "schedule counts a run whose records were not settled",
+  job: "lib/connector/schedule/run_timer",
+  edits: [{
+    file: "lib/connector/schedule/run_timer.ts",
+    from: "last.cursor !== this.#cursor",
+    to: "false",
+  }],
+}, {
+  name: "schedule forgets its last run at a restart",
+  job: "lib/connector/schedule/run_timer",
+  edits: [{
+    file: "lib/connector/schedule/run_timer.ts",
+    from: "lastRunIn(text)",
+    to: "lastRunIn(undefined)",
+  }],
+}, {
+  name: "schedule stores each frequent run",
+  job: "lib/connector/schedule/run_timer",
+  edits: [{
+    file: "lib/connector/schedule/last_run.ts",
+    from: ">= frequentRunSaveMs",
+    to: ">= 0",
+  }],
 }];

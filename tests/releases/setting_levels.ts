@@ -120,6 +120,8 @@ const laterFields: Readonly<Record<string, object>> = {
   "FunctionConfig.concurrency": hosts,
   "FunctionConfig.rate": hosts,
   "FunctionConfig.every": { function: { every: { seconds: 1n } } },
+  "FunctionConfig.cron": { function: { cron: "@daily" } },
+  "FunctionConfig.timeZone": { function: { timeZone: "UTC" } },
   "FunctionConfig.secrets": { function: { secrets: { a: "${env:A}" } } },
 };
 /** The same for the fields outside of stages. */

@@ -1,5 +1,5 @@
 /**
- * Defines the source behind a function with `every`. No pipeline file names this connector:
+ * Defines the source behind a function with `every` or `cron`. No pipeline file names this connector:
  * `connectorOf` makes its options from the checked settings of the function.
  */
 import { pollingName } from "../../records/pipeline/function_settings.ts";
@@ -24,6 +24,7 @@ const source: Spec<PollOptions> = {
     // A poll can confirm or remove what it returns, and a reread would give new records to one stage only.
     forgetsSettled: true,
     readsLatest: true,
+    isScheduled: true,
   }),
   // The function's own cursor can hold a secret.
   words: wordsBy([

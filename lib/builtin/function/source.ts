@@ -1,5 +1,5 @@
 /**
- * Calls a function at intervals, and turns its pages into records. The cursor of a page is stored when all
+ * Calls a function on its schedule, and turns its pages into records. The cursor of a page is stored when all
  * its records are settled. After a crash, the function gets the cursor of the last such page.
  */
 import { createHash } from "node:crypto";
@@ -25,11 +25,15 @@ import type {
   SourceDriver,
   StageContext,
 } from "../../connector/contract.ts";
+import type { RunEnd } from "../../connector/schedule/last_run.ts";
+import { RunTimer } from "../../connector/schedule/run_timer.ts";
+import { scheduleOf } from "../../connector/schedule/schedule.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
 
 export const driver: SourceDriver<PollOptions> = {
   open: (options, stage) => new Poller(options, stage),
   check: async (options, stage) => {
+    await scheduleOf(options);
     const process = processFor(options, stage);
     await process.load();
     await process.close();
@@ -46,6 +50,12 @@ interface Position {
   readonly cursor: string;
 }
 
+/** What one read keeps between its polls. */
+interface Polling {
+  position: Position;
+  process?: NetworkProcess;
+}
+
 class Poller implements Reader {
   readonly #options: PollOptions;
   readonly #stage: StageContext;
@@ -60,30 +70,25 @@ class Poller implements Reader {
     this.#stage = stage;
   }
 
-  async *read({ cursor, signal, until }: ReadStart): AsyncGenerator<ReadEvent> {
-    const { everyMs, network: { rate } } = this.#options;
+  async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
+    const { cursor, signal } = start;
+    const { everyMs = Infinity, network: { rate } } = this.#options;
     const [, step = 0, own = ""] =
       /^function:(\d+):(.*)$/s.exec(cursor ?? "") ??
         [];
-    let position = { step: Number(step), cursor: own };
-    let process: NetworkProcess | undefined;
-    const end = (): void => void process?.close();
+    const polling: Polling = { position: { step: Number(step), cursor: own } };
+    const end = (): void => void polling.process?.close();
     signal.addEventListener("abort", end);
     try {
-      for (let dueMs = this.#notBeforeMs;;) {
-        await pause(Math.max(0, dueMs - systemClock.monotonicMs()), signal);
-        if (signal.aborted) return;
-        dueMs = systemClock.monotonicMs() + everyMs;
-        if (process?.isClosed !== false) {
-          process = this.#process = processFor(this.#options, this.#stage);
-          await process.load();
-        }
-        position = yield* this.#poll(process, position);
-        this.#failures = 0;
-        yield { kind: until ? "end" : "idle" };
-        if (until) return;
-        if (everyMs > functionIdleMsMax) await process.close();
-      }
+      const waitMs = this.#notBeforeMs - systemClock.monotonicMs();
+      await pause(Math.max(0, waitMs), signal);
+      const schedule = await scheduleOf(this.#options);
+      yield* new RunTimer(schedule!, {
+        run: () => this.#run(polling, signal),
+        rest: async (ms) => {
+          if (ms > functionIdleMsMax) await polling.process?.close();
+        },
+      }, this.#stage).read(start);
     } catch (error) {
       if (signal.aborted) return;
       const { retryDelayMs = 0 } = asConveyorError(error);
@@ -97,12 +102,26 @@ class Poller implements Reader {
       throw error;
     } finally {
       signal.removeEventListener("abort", end);
-      await process?.close();
+      await polling.process?.close();
     }
   }
 
   async close(): Promise<void> {
     await this.#process?.close();
+  }
+
+  async *#run(
+    polling: Polling,
+    signal: AbortSignal,
+  ): AsyncGenerator<ReadEvent, RunEnd> {
+    signal.throwIfAborted();
+    if (polling.process?.isClosed !== false) {
+      polling.process = this.#process = processFor(this.#options, this.#stage);
+      await polling.process.load();
+    }
+    polling.position = yield* this.#poll(polling.process, polling.position);
+    this.#failures = 0;
+    return {};
   }
 
   async *#poll(

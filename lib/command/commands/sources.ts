@@ -1,9 +1,16 @@
-/** The commands for what sources read: gaps, mirrors and offsets. */
+/** The commands for what sources read: runs, gaps, mirrors and offsets. */
 import { verifyRowsNamed } from "../../../clients/limits.ts";
 import { type Command, late } from "../command.ts";
 import { partition } from "./shared_flags.ts";
 
 export const sourceCommands: readonly Command[] = [
+  {
+    name: "trigger",
+    words: ["ID"],
+    help: 'start a run of the sources with "every" or "cron" now',
+    flags: [{ name: "stage", value: "ID", help: "only of this source" }],
+    run: late("./sources/trigger", "trigger"),
+  },
   {
     name: "gaps",
     words: ["[ID]"],

@@ -23,6 +23,7 @@ import { type Column, fieldAt, rowsOf } from "../output.ts";
 import { existing } from "../pipelines/pipelines.ts";
 import { lagText, oldestText } from "./lag_text.ts";
 import { limitLines } from "./limit_lines.ts";
+import { scheduleField, scheduleLines } from "./schedule_lines.ts";
 
 const stageType = schema.lookupType("conveyor.router.StageStatus");
 const mirrorType = schema.lookupType("conveyor.router.MirrorStatus");
@@ -178,6 +179,7 @@ export async function status(call: Call): Promise<void> {
                 : ofRouter(each, stage.id),
               ...gapsOf(each, stage.id),
               ...mirrorOf(each, stage.id),
+              ...scheduleField(each, stage.id),
               ...before &&
                 {
                   records_per_second: rateOf(
@@ -210,6 +212,7 @@ export async function status(call: Call): Promise<void> {
     below: [
       ...limitLines(forms, !isAlone),
       ...mirrors.values(),
+      ...scheduleLines(forms, systemClock.nowMs()),
       ...placeLines,
       ...await podLines(session, [...configs.values()]),
       ...leaseLines,

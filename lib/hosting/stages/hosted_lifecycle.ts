@@ -41,6 +41,7 @@ import { acceptGaps, recopy } from "./mirror_copies.ts";
 import type { PipelineControl } from "./cutover_pipeline.ts";
 import type { OpenGaps } from "./open_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
+import { trigger } from "./scheduled_sources.ts";
 import { SourceProbes } from "./source_probes.ts";
 
 export class HostedLifecycle {
@@ -139,6 +140,10 @@ export class HostedLifecycle {
     signal: AbortSignal,
   ): Promise<readonly OpenGaps[]> {
     return acceptGaps(this.#host, plan, stageId, signal);
+  }
+
+  trigger(plan: Plan, shownId: string): Promise<readonly string[]> {
+    return trigger(this.#host, plan, shownId);
   }
 
   /** Compares the mirrors of a pipeline with their sources, until `signal` aborts. */

@@ -66,7 +66,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly grants: Grants;
   readonly cursors: CursorStore;
   readonly gaps: ReplicatedGaps;
-  readonly memoryOf: (stage: StageName) => StageMemory;
+  readonly memoryOf: (stage: StageName) => Required<StageMemory>;
   readonly feedOf?: (stage: StageName) => MirrorFeed;
   readonly sinksBehind?: (stage: StageName) => SinksBehind;
   /** The routers that have the files of a stored stage. */
@@ -216,6 +216,8 @@ export class RemoteDriver implements Tenant {
           onGap: onGap ?? specOf(stage)!.onGap ?? "continue",
         }),
       loadText: (name) => memory.load(name),
+      changedText: ({ name, known }, signal) =>
+        memory.changed(name, known, signal),
       saveText: ({ name, text }) =>
         memory.save(
           name,

@@ -2,6 +2,7 @@
  * The memory of a hosted stage, in the replicated state. Each text is a checkpoint beside the stage's gaps,
  * and ends with its pipeline. Three names have stored forms of their own, which earlier routers read.
  */
+import { Code, hasCode } from "../../base/errors.ts";
 import type { StageMemory, StageName } from "../../connector/contract.ts";
 import { firstNumber } from "../../connector/cursor/cursor_store.ts";
 import { digest } from "../../connector/digest.ts";
@@ -103,6 +104,34 @@ export class ReplicatedMemory implements StageMemory {
       { saveCheckpoint: gapCheckpoint(this.#keyOf(name), entry) },
       AbortSignal.timeout(cursorTimeoutMs),
     );
+  }
+
+  async changed(
+    name: string,
+    known: string | undefined,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    for (;;) {
+      signal.throwIfAborted();
+      const text = noteIn(this.#replicated.state, this.#stage, name);
+      if (text !== known) return text;
+      await this.#nextSave(this.#keyOf(name), signal);
+    }
+  }
+
+  /** Also resolves if a snapshot replaces the state. */
+  async #nextSave(key: string, signal: AbortSignal): Promise<void> {
+    const { metadata } = this.#replicated;
+    const saves = metadata.watch(
+      metadata.appliedIndex,
+      signal,
+      (event) => event.kind === "checkpointSaved" && event.serviceId === key,
+    );
+    try {
+      for await (const _ of saves) return;
+    } catch (error) {
+      if (!hasCode(error, Code.Aborted)) throw error;
+    }
   }
 
   #keyOf(name: string): string {

@@ -9,8 +9,9 @@ export class SnapshotMemory {
   /** `isRead` is true if the run reads a snapshot. */
   constructor(private readonly isRead: () => boolean) {}
 
-  around(memory: StageMemory): StageMemory {
+  around(memory: Required<StageMemory>): Required<StageMemory> {
     return {
+      changed: (name, known, signal) => memory.changed(name, known, signal),
       load: async (name) => {
         if (!name.startsWith(snapshotName)) return await memory.load(name);
         if (this.#texts.size > 0 || !this.isRead()) {

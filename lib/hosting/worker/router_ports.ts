@@ -12,6 +12,8 @@ export function memoryOf(router: Router): StageMemory {
   return {
     load: (name) => router.call("loadText", name),
     save: (name, text) => router.call("saveText", { name, text }),
+    changed: (name, known, signal) =>
+      router.call("changedText", { name, known }, signal),
   };
 }
 

@@ -221,6 +221,10 @@ export interface RouterCalls {
   saveCursor(cursor: PartitionCursor): Promise<void>;
   loadText(name: string): Promise<string | undefined>;
   saveText(entry: { name: string; text: string }): Promise<void>;
+  changedText(
+    entry: { name: string; known: string | undefined },
+    signal: AbortSignal,
+  ): Promise<string | undefined>;
   keepGap(gap: ReadGap & { readonly partition: number }): Promise<void>;
   /** Resolves when no gap stops the partition. */
   passGaps(partition: number, signal: AbortSignal): Promise<boolean>;

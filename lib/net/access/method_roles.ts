@@ -78,6 +78,7 @@ export const methodRoles: Readonly<
   "conveyor.router.SourceAdmin": {
     AcceptGaps: operators,
     Recopy: operators,
+    Trigger: operators,
     // It shows the keys of rows.
     Verify: operators,
     Cutover: operators,

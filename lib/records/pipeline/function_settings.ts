@@ -1,6 +1,15 @@
-/** The settings of a function. With `every` it is a source, and a connector of the router runs it. */
+/** The settings of a function. With `every` or `cron` it is a source, and a connector of the router runs it. */
 import type { FunctionConfig, Stage } from "../../../proto/messages/router.ts";
 import { hostForm, tcpListenForm } from "../../base/address_forms.ts";
+import {
+  cronRule,
+  hasCronForm,
+  isTimeZone,
+  scheduleConflict,
+  type ScheduleSettings,
+  timeZoneRule,
+} from "../../base/schedule_forms.ts";
+import { msOf } from "../../base/wire_time.ts";
 import {
   functionConcurrencyMax,
   functionEveryMsMax,
@@ -23,8 +32,16 @@ import type {
   PollOptions,
 } from "./types.ts";
 
-/** The name of the connector that runs a function with `every`. */
+/** The name of the connector that runs a polling function. */
 export const pollingName = "function";
+
+/** The setting that makes the stage's function a source, if it has one. */
+export function pollsBy(
+  stage: Pick<Stage, "function">,
+): "every" | "cron" | undefined {
+  if (stage.function?.every) return "every";
+  return stage.function?.cron === undefined ? undefined : "cron";
+}
 
 export function functionSettings(
   config: FunctionConfig,
@@ -34,6 +51,8 @@ export function functionSettings(
   const { code, timeout, memoryMib, secrets = {} } = config;
   const read = new SettingReader(faults);
   if (code.trim() === "") faults.add(`${path}.code`, "must not be empty", code);
+  const conflict = scheduleConflict({ ...config, everyMs: msOf(config.every) });
+  if (conflict) faults.addDescription(path, conflict);
   const network = networkSettings(config, path, faults);
   return {
     kind: "function",
@@ -57,20 +76,22 @@ export function functionSettings(
   };
 }
 
-/** The stage has a function with `every`. */
+/** The stage has a polling function. */
 export function pollSettings(
   stage: Stage,
   path: string,
   faults: Faults,
 ): ConnectorSettings {
-  const { every, concurrency } = stage.function!;
+  const { concurrency } = stage.function!;
   const { code, timeoutMs, memoryMib, network, secrets } = functionSettings(
     { ...stage.function!, concurrency: 0 },
     path,
     faults,
   );
   if (concurrency) {
-    const rule = 'must not be set with "every", as pages come one at a time';
+    const rule = `must not be set with "${
+      pollsBy(stage)
+    }", as pages come one at a time`;
     faults.add(`${path}.concurrency`, rule, concurrency);
   }
   const options: PollOptions = {
@@ -78,13 +99,7 @@ export function pollSettings(
     timeoutMs,
     memoryMib,
     network: network ?? { hosts: [], concurrency: 1, rate: 0 },
-    everyMs: new SettingReader(faults).timeMs(
-      `${path}.every`,
-      every,
-      functionEveryMsMax,
-      functionEveryMsMin,
-      functionEveryMsMax,
-    ),
+    ...scheduleSettings(stage.function!, path, faults),
     config: stage.config,
     secrets,
   };
@@ -94,6 +109,28 @@ export function pollSettings(
     role: "source",
     options: JSON.stringify(options),
   };
+}
+
+function scheduleSettings(
+  { every, cron, timeZone }: FunctionConfig,
+  path: string,
+  faults: Faults,
+): ScheduleSettings {
+  if (cron !== undefined && !hasCronForm(cron)) {
+    faults.add(`${path}.cron`, cronRule, cron);
+  }
+  if (timeZone !== undefined && !isTimeZone(timeZone)) {
+    faults.add(`${path}.time_zone`, timeZoneRule, timeZone);
+  }
+  const everyMs = every &&
+    new SettingReader(faults).timeMs(
+      `${path}.every`,
+      every,
+      functionEveryMsMax,
+      functionEveryMsMin,
+      functionEveryMsMax,
+    );
+  return { everyMs, cron, timeZone };
 }
 
 function networkSettings(

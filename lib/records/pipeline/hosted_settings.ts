@@ -4,7 +4,11 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { hostedNameCharsMax } from "../limits.ts";
 import { dedupeSettings } from "./dedupe_settings.ts";
 import { Faults } from "./faults.ts";
-import { functionSettings, pollSettings } from "./function_settings.ts";
+import {
+  functionSettings,
+  pollsBy,
+  pollSettings,
+} from "./function_settings.ts";
 import type { ConnectorSettings, ServiceSelection } from "./types.ts";
 
 /** The selection of a hosted stage. Undefined if the stage selects registered services. */
@@ -14,14 +18,14 @@ export function hostedSelection(
   path: string,
   faults: Faults,
 ): ServiceSelection | undefined {
-  const hosted = stage.function?.every
+  const hosted = pollsBy(stage)
     ? pollSettings(stage, `${path}.function`, faults)
     : stage.function
     ? functionSettings(stage.function, `${path}.function`, faults)
     : connectorOf(stage) ?? dedupeSettings(stage, path, faults);
   if (hosted === undefined) return undefined;
-  const [what, ...types] = stage.function?.every
-    ? ['function with "every"', "source"]
+  const [what, ...types] = pollsBy(stage)
+    ? [`function with "${pollsBy(stage)}"`, "source"]
     : stage.function
     ? ["function", "transform"]
     : stage.dedupe
@@ -57,7 +61,7 @@ export function hostedSelection(
 }
 
 export function connectorOf(stage: Stage): ConnectorSettings | undefined {
-  if (stage.function?.every) return pollSettings(stage, "", new Faults());
+  if (pollsBy(stage)) return pollSettings(stage, "", new Faults());
   const { connector, stageType } = stage;
   return connector && {
     kind: "connector",

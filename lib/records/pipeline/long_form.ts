@@ -10,6 +10,7 @@ import {
 } from "../../../proto/messages/router.ts";
 import type { FieldViolation } from "../../base/errors.ts";
 import { Faults } from "./faults.ts";
+import { pollsBy } from "./function_settings.ts";
 
 export interface LongForm {
   readonly config: PipelineConfig;
@@ -91,7 +92,7 @@ function longStage(
     const end = hasInput ? later : StageType.Source;
     const implied = stage.connector
       ? end
-      : stage.function?.every
+      : pollsBy(stage)
       ? StageType.Source
       : StageType.Transform;
     return { ...stage, stageType: stage.stageType || implied };

@@ -3,6 +3,7 @@
  * up or checked at run time. A compiled pipeline never changes, so records in flight can stay in the version in which
  * they started.
  */
+import type { ScheduleSettings } from "../../base/schedule_forms.ts";
 import type { ServiceAddress } from "../../../proto/messages/router.ts";
 import type { Condition } from "./condition.ts";
 
@@ -174,13 +175,14 @@ export interface FetchStandIn {
   readonly body?: string | undefined;
 }
 
-/** The options of the connector that runs a function with `every`. */
+/** The options of the connector that runs a function with `every` or `cron`. */
 export interface PollOptions
-  extends Pick<FunctionSettings, "timeoutMs" | "memoryMib" | "secrets"> {
+  extends
+    ScheduleSettings,
+    Pick<FunctionSettings, "timeoutMs" | "memoryMib" | "secrets"> {
   /** Percent-encoded, so that no part of it counts as a reference to a secret. */
   readonly code: string;
   readonly network: NetworkSettings;
-  readonly everyMs: number;
   readonly config: Readonly<Record<string, string>>;
 }
 

@@ -14,6 +14,7 @@ import { layoutOf } from "./graph_layout.ts";
 import { fileLineCharsMax } from "./limits.ts";
 import type { EdgeRow, PipelineGraph, StageRow } from "./types.ts";
 import { shownConfig } from "../../plan/shown_ids.ts";
+import { pollsBy } from "../../records/pipeline/function_settings.ts";
 
 export interface PipelineShape
   extends Pick<PipelineGraph, "description" | "buffer" | "layout"> {
@@ -73,7 +74,7 @@ async function readShape(
 function typeOf(stage: Stage, isTarget: boolean): string {
   if (stage.stageType === StageType.Lookup) return "lookup";
   if (stage.connector) return isTarget ? "sink" : "source";
-  if (stage.function) return stage.function.every ? "source" : "transform";
+  if (stage.function) return pollsBy(stage) ? "source" : "transform";
   return StageType[stage.stageType]?.toLowerCase() ?? "stage";
 }
 

@@ -27,6 +27,7 @@ import {
 import { guardedStages } from "../../hosting/stages/guard_notes.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../../hosting/stages/open_gaps.ts";
+import { sourceSchedules } from "../../hosting/stages/scheduled_sources.ts";
 import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
 import { withExclusions } from "../../hosting/placement/excluded_routers.ts";
 import { audit, authorOf } from "./audit.ts";
@@ -312,6 +313,7 @@ export class AdminHandler implements AdminHandlers {
         pipeline.enabled ? this.#replicated.state.nodes.list() : [],
         pipelineId,
       ),
+      schedules: sourceSchedules(this.#replicated.state, pipeline),
       mirrors: mirrorStatuses(this.#replicated.state, pipelineId),
       gaps: gapsByStage(openGaps(this.#replicated.state, pipelineId)),
       deadLetters: this.#activity.deadLetters(pipelineId),

@@ -1,4 +1,4 @@
-/** SourceAdmin: an operator accepts the gaps of sources, and copies, verifies or cuts over their mirrors. */
+/** SourceAdmin: an operator starts the runs of sources, accepts their gaps, and copies, verifies or cuts over their mirrors. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   CutoverRequest,
@@ -54,6 +54,16 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     const copied = await this.#hosted.recopy(plan, { tables }, signal);
     audit(context, "recopy", { pipeline: pipelineId, tables: copied.length });
     return { tables: copied };
+  };
+
+  trigger: SourceAdminHandlers["trigger"] = async (
+    { pipelineId, stageId },
+    context,
+  ) => {
+    const plan = await this.#planOf(pipelineId, context.signal);
+    const stageIds = await this.#hosted.trigger(plan, stageId);
+    audit(context, "trigger", { pipeline: pipelineId });
+    return { stageIds };
   };
 
   async *verify(

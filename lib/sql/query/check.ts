@@ -3,11 +3,12 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { answerOf } from "../../connector/connection/session_writer.ts";
 import { digest } from "../../connector/digest.ts";
 import { unknownName } from "../../connector/option.ts";
+import { scheduleOf } from "../../connector/schedule/schedule.ts";
 import { requireDistinct } from "../lookup_options.ts";
 import type { Dialect, QuerySession } from "./dialect.ts";
 import { overlapOf } from "./floor.ts";
 import { queryCheckTimeoutMs } from "./limits.ts";
-import type { QueryOptions } from "./options.ts";
+import { type QueryOptions, querySchedule } from "./options.ts";
 
 /** The check of `apply`. It fetches no row of the result. Returns warnings. */
 export async function checkQuery(
@@ -16,6 +17,7 @@ export async function checkQuery(
 ): Promise<readonly string[]> {
   const session = dialect.open();
   try {
+    await scheduleOf(querySchedule(options));
     return await answerOf(
       dialect.server,
       queryCheckTimeoutMs,
@@ -31,12 +33,14 @@ async function warningsOf(
   session: QuerySession,
   options: QueryOptions,
 ): Promise<readonly string[]> {
-  const { cursor, every, overlap } = options, name = quote(cursor);
+  const { cursor, every, cron, overlap } = options, name = quote(cursor);
   await sourceOf(session, options);
   if (cursor === undefined) {
-    return every
+    return every || cron
       ? [
-        'A query sees no deletes. Without "cursor", each "every" sends all rows again',
+        `A query sees no deletes. Without "cursor", each ${
+          cron ? "run" : '"every"'
+        } sends all rows again`,
       ]
       : [];
   }

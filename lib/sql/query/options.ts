@@ -1,4 +1,12 @@
 /** The options of a source that reads the result of a query, and the rules between them. */
+import {
+  cronRule,
+  hasCronForm,
+  isTimeZone,
+  scheduleConflict,
+  type ScheduleSettings,
+  timeZoneRule,
+} from "../../base/schedule_forms.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import { plural, wordsBy } from "../../connector/cursor/words.ts";
 import type { Facts } from "../../connector/facts.ts";
@@ -37,6 +45,8 @@ export interface QueryOptions extends TypesOptions {
   readonly cursor: string | undefined;
   readonly key: readonly string[] | undefined;
   readonly every: number | undefined;
+  readonly cron?: string | undefined;
+  readonly time_zone?: string | undefined;
   readonly overlap: Overlap | undefined;
 }
 
@@ -136,6 +146,16 @@ export const queryFields: {
       since: 4,
     },
   ),
+  cron: optional(
+    text(cronRule, hasCronForm),
+    "The [times](../schedules.md#cron) at which a router runs `query`, in place of `every`.",
+    { since: 7 },
+  ),
+  time_zone: optional(
+    text(timeZoneRule, isTimeZone),
+    "The time zone of `cron`, such as `Europe/Berlin`.",
+    { unset: "`UTC`", since: 7 },
+  ),
   overlap: optional(
     overlap,
     "With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows.",
@@ -159,8 +179,9 @@ export function queryConflict(
   options: GivenOptions,
 ): string | undefined {
   const { query, cursor, key, overlap } = options;
-  const given = (["cursor", "key", "every", "overlap"] as const)
-    .find((name) => options[name] !== undefined);
+  const given =
+    (["cursor", "key", "every", "cron", "time_zone", "overlap"] as const)
+      .find((name) => options[name] !== undefined);
   if (options.types && !selects(options)) {
     return 'has "types", which needs "query" or "snapshot"';
   }
@@ -177,7 +198,14 @@ export function queryConflict(
     ? 'has "cursor", which needs the columns that identify a row, such as key: [id]'
     : overlap && !cursor
     ? 'has "overlap", which needs "cursor"'
-    : undefined;
+    : scheduleConflict(querySchedule(options));
+}
+
+export function querySchedule(
+  { cursor, every, cron, time_zone }: Omit<QueryOptions, "query">,
+): ScheduleSettings {
+  const usualMs = cursor && !cron ? queryEveryMs : undefined;
+  return { everyMs: every ?? usualMs, cron, timeZone: time_zone };
 }
 
 /** The same for a source that has no other mode. */
@@ -197,7 +225,7 @@ export function selects(options: object): boolean {
 
 /** `sendsBlocks` is true if the sessions of the database have `lines`. */
 export function queryFacts(
-  { cursor, every, snapshot, key }: GivenOptions,
+  { cursor, every, cron, snapshot, key }: GivenOptions,
   sendsBlocks?: true,
 ): Facts {
   if (snapshot) {
@@ -207,11 +235,12 @@ export function queryFacts(
       ...sendsBlocks && { sendsBlocks },
     };
   }
-  const sendsRowsAgain = (cursor ?? every) !== undefined;
+  const sendsRowsAgain = (cursor ?? every ?? cron) !== undefined;
   const describes = cursor ? undefined : "result";
   return {
     gives: "data",
     sendsRowsAgain,
+    isScheduled: sendsRowsAgain,
     readsLatest: true,
     describes,
     lacksKeys: !key?.length,
@@ -220,10 +249,12 @@ export function queryFacts(
 
 /** Undefined for a source that reads all rows again in any case. The first table stands for the query. */
 export function queryInput(
-  { query, cursor, every }: GivenOptions,
+  { query, cursor, every, cron }: GivenOptions,
   servers: readonly string[],
 ): Input | undefined {
-  if (query === undefined || !cursor && every !== undefined) return undefined;
+  if (query === undefined || !cursor && (every ?? cron) !== undefined) {
+    return undefined;
+  }
   const [, table = "*"] =
     /\bfrom\s+(?:\w+\.)?(\w+)/.exec(query.toLowerCase().replace(/["`]/g, "")) ??
       [];

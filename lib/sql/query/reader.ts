@@ -5,7 +5,6 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { type Log, warningOnce } from "../../base/log.ts";
-import { pause } from "../../base/pause.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { type DataType, isSameType } from "../../table/data_type.ts";
 import type {
@@ -15,6 +14,12 @@ import type {
   StageContext,
 } from "../../connector/contract.ts";
 import type { Distance, LagMeter } from "../../connector/lag.ts";
+import type { RunEnd } from "../../connector/schedule/last_run.ts";
+import {
+  RunTimer,
+  type TimedWork,
+} from "../../connector/schedule/run_timer.ts";
+import { scheduleOf } from "../../connector/schedule/schedule.ts";
 import { ended } from "../../connector/source/ended.ts";
 import {
   type Hold,
@@ -27,11 +32,10 @@ import type { Dialect, QuerySession } from "./dialect.ts";
 import { fromFloor, overlapOf, raised } from "./floor.ts";
 import {
   queryBlockedMsMax,
-  queryEveryMs,
   queryResultSpansMax,
   querySpansMax,
 } from "./limits.ts";
-import type { QueryOptions } from "./options.ts";
+import { type QueryOptions, querySchedule } from "./options.ts";
 import { Pass } from "./pass.ts";
 import {
   cursorOf,
@@ -78,28 +82,18 @@ export class QueryReader implements Reader {
   }
 
   async *read(start: ReadStart): AsyncGenerator<ReadEvent> {
-    const { signal, until } = start, { cursor, every } = this.#options;
-    const everyMs = every ?? (cursor ? queryEveryMs : Infinity);
+    const { signal, until } = start;
     if (this.#mixed) throw this.#mixed;
-    let position = positionIn(start.cursor);
+    const schedule = await scheduleOf(querySchedule(this.#options));
+    const stored = positionIn(start.cursor);
     try {
-      while (!signal.aborted) {
-        const startMs = systemClock.monotonicMs();
-        position = yield* this.#pass(position, start, everyMs);
-        if (!until && everyMs === Infinity) {
-          return yield* ended(
-            'it needs "every" or "cursor" to read new rows',
-            signal,
-          );
-        }
-        yield { kind: until ? "end" : "idle" };
-        if (until) return;
-        const passedMs = position.endedMs === undefined
-          ? systemClock.monotonicMs() - startMs
-          : systemClock.nowMs() - position.endedMs;
-        await pause(Math.max(0, everyMs - Math.max(0, passedMs)), signal);
-        position = { ...position, endedMs: undefined };
+      if (schedule) {
+        const work = this.#passes(stored, start);
+        return yield* new RunTimer(schedule, work, this.#stage).read(start);
       }
+      yield* this.#pass(stored, start, until !== undefined);
+      if (until) return yield { kind: "end" };
+      yield* ended('it needs "every" or "cursor" to read new rows', signal);
     } catch (error) {
       if (!signal.aborted) throw error;
     }
@@ -109,10 +103,28 @@ export class QueryReader implements Reader {
     this.#dialect.close?.();
   }
 
+  #passes(stored: Position | undefined, start: ReadStart): TimedWork {
+    let position = stored;
+    const pass = () => this.#pass(position, start, true);
+    return {
+      earlier: stored && runEndAt(stored),
+      async *run() {
+        position = yield* pass();
+        return runEndAt(position);
+      },
+      subject: async () => {
+        using _ = await this.#dialect.turn?.(start.signal);
+        await using session = this.#open(start.signal);
+        return await sourceOf(session, this.#options);
+      },
+    };
+  }
+
+  /** Without `repeats`, a result that was sent whole is not sent again. */
   async *#pass(
     stored: Position | undefined,
     start: ReadStart,
-    everyMs: number,
+    repeats: boolean,
   ): Events {
     const { signal, until, isReread } = start;
     using _ = await this.#dialect.turn?.(signal);
@@ -123,8 +135,7 @@ export class QueryReader implements Reader {
         "Query, cursor column or database has changed: the source starts at the first row",
       );
     }
-    const isEarly = systemClock.nowMs() - (from.endedMs ?? -Infinity) < everyMs;
-    if (isEarly && !until) return from;
+    if (from.endedMs !== undefined && !repeats) return from;
     const rows = this.#options.cursor
       ? this.#newRows(session, from)
       : this.#allRows(session, from, until !== undefined && !isReread);
@@ -332,4 +343,8 @@ export class QueryReader implements Reader {
       },
     });
   }
+}
+
+function runEndAt({ source, endedMs }: Position): RunEnd {
+  return { subject: source, endedMs };
 }

@@ -12,7 +12,8 @@ import type { Walk } from "./walk.ts";
 
 const admin = adminService.methods;
 const { listChanges, getVersion, previewEdit } = historyService.methods;
-const { acceptGaps, cutover, recopy, verify } = sourceAdminService.methods;
+const { acceptGaps, cutover, recopy, trigger, verify } =
+  sourceAdminService.methods;
 
 export const adminWalks: readonly Walk[] = [
   {
@@ -35,6 +36,7 @@ export const adminWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, admin.deletePipeline, of);
       await here.refuses(Code.NotFound, recopy, of);
       await here.refuses(Code.NotFound, verify, of);
+      await here.refuses(Code.NotFound, trigger, of);
       await here.refuses(Code.NotFound, cutover, of);
       await here.refuses(Code.NotFound, listChanges, of);
       await here.refuses(Code.NotFound, previewEdit, of);
@@ -74,6 +76,7 @@ export const adminWalks: readonly Walk[] = [
       assertEquals([await listed(false), await listed(true)], [false, true]);
       await there.answers(admin.enablePipeline, of, { success: true });
       await here.answers(recopy, of, { tables: [] });
+      await here.refuses(Code.FailedPrecondition, trigger, of);
       await here.answers(admin.deletePipeline, of, { success: false });
       await here.answers(admin.deletePipeline, { ...of, force: true }, {
         success: true,

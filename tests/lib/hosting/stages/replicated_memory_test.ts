@@ -59,6 +59,16 @@ Deno.test("ReplicatedMemory keeps a text of any name for all routers, until its 
   assertEquals(await load(memoryOf(cluster, 3)), nothing);
 });
 
+Deno.test("ReplicatedMemory tells of a text that another router saves", async () => {
+  await using cluster = await StateCluster.start(3);
+  await create(cluster);
+  const { signal } = new AbortController();
+  const changed = memoryOf(cluster, 2).changed("own", undefined, signal);
+  await memoryOf(cluster, 1).save("other", "a");
+  await memoryOf(cluster, 1).save("own", "b");
+  assertEquals(await changed, "b");
+});
+
 Deno.test("ReplicatedMemory stores notes, types and histories as earlier routers read them", async () => {
   await using cluster = await StateCluster.start(3);
   await create(cluster);

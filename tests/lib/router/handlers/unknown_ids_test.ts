@@ -44,6 +44,7 @@ const refused: Requests = {
   disablePipeline: { pipelineId },
   acceptGaps: { pipelineId },
   recopy: { pipelineId },
+  trigger: { pipelineId },
   verify: { pipelineId },
   cutover: { pipelineId },
   streamSnapshot: { snapshotId },
