@@ -71,6 +71,16 @@ export function replanned(
   return { ...last, ...planned(schedule, nowMs, nextMs) };
 }
 
+/** True if rows can get `ageMs` old merely by waiting for a run, and that run is not late by as much. */
+export function explainsLag(
+  last: LastRun | undefined,
+  ageMs: number,
+  nowMs: number,
+): boolean {
+  return last !== undefined && last.nextMs - last.startedMs > ageMs / 2 &&
+    nowMs < last.nextMs + ageMs;
+}
+
 export function needsSave(last: LastRun, saved: LastRun | undefined): boolean {
   if (last === saved) return false;
   return last.gapMs === undefined || saved?.gapMs === undefined ||

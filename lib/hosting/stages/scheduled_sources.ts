@@ -5,7 +5,9 @@ import type { Pipeline } from "../../../proto/messages/state.ts";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { durationOf, timestampOf } from "../../base/wire_time.ts";
+import type { StageName } from "../../connector/contract.ts";
 import {
+  type LastRun,
   lastRunIn,
   lastRunName,
   triggerName,
@@ -24,7 +26,7 @@ export function sourceSchedules(
 ): MessageInit<SourceSchedule>[] {
   return hostedPlans([pipeline]).flatMap(scheduledIds).map((stageId) => {
     const stage = { pipelineId: pipeline.pipelineId, stageId };
-    const last = lastRunIn(noteIn(state, stage, lastRunName));
+    const last = lastRunOf(state, stage);
     if (last === undefined) return { stageId };
     const lastRun = timestampOf(last.startedMs);
     if (!pipeline.enabled) return { stageId, lastRun };
@@ -36,6 +38,13 @@ export function sourceSchedules(
     const nextRun = timestampOf(Math.min(askedMs, last.nextMs));
     return { stageId, lastRun, nextRun };
   });
+}
+
+export function lastRunOf(
+  state: GapState,
+  stage: StageName,
+): LastRun | undefined {
+  return lastRunIn(noteIn(state, stage, lastRunName));
 }
 
 /** Asks for a run of one source, or of all if `wanted` is empty. Takes and returns the ids that operators see. */

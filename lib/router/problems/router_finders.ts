@@ -1,4 +1,7 @@
 /** Finds the problems that only a router can have: those of its cluster, its stored state and its files. */
+import { systemClock } from "../../base/clock.ts";
+import { explainsLag } from "../../connector/schedule/last_run.ts";
+import { lastRunOf } from "../../hosting/stages/scheduled_sources.ts";
 import { gapLogAgainMs } from "../../hosting/limits.ts";
 import { placementTroubles } from "../../hosting/placement/excluded_routers.ts";
 import {
@@ -124,6 +127,13 @@ function* lateSources({ lags, node }: RouterFinderParts): Iterable<Finding> {
   for (const { pipelineId: pipeline, stageId: stage, lag } of late) {
     const isEnabled = node.replicated.state.pipelines.get(pipeline)?.enabled;
     if (!lag!.error) {
+      const last = lastRunOf(node.replicated.state, {
+        pipelineId: pipeline,
+        stageId: stage,
+      });
+      if (isEnabled && explainsLag(last, oldLagMs, systemClock.nowMs())) {
+        continue;
+      }
       yield {
         kind: "source_behind",
         pipeline,

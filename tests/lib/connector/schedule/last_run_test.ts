@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import {
   afterRun,
+  explainsLag,
   lastRunIn,
   replanned,
 } from "../../../../lib/connector/schedule/last_run.ts";
@@ -40,6 +41,13 @@ Deno.test("replanned() neither repeats a time nor stands still if the clock goes
 Deno.test("afterRun() counts only an interval from the end of a run", () => {
   assertEquals(afterRun(daily, { ...run, endedMs: at(40) }).nextMs, at(64));
   assertEquals(afterRun(atSix, { ...run, endedMs: at(40) }).nextMs, at(30));
+});
+
+Deno.test("explainsLag() holds only for a rare run that is not late", () => {
+  const last = afterRun(daily, run);
+  assertEquals(explainsLag(last, hourMs, at(30.5)), true);
+  assertEquals(explainsLag(last, hourMs, at(31)), false);
+  assertEquals(explainsLag({ ...last, nextMs: at(6.1) }, hourMs, at(6)), false);
 });
 
 Deno.test("lastRunIn() reads the stored form", () => {

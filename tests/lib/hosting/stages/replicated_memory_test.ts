@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { hasRouterBelow } from "../../../../lib/connector/sink/router_level.ts";
 import { History } from "../../../../lib/mirror/history.ts";
 import {
@@ -8,6 +8,8 @@ import {
 import { workDoneIn } from "../../../../lib/mirror/verify/remembered.ts";
 import { gapKey } from "../../../../lib/hosting/stages/gap_checkpoints.ts";
 import { ReplicatedMemory } from "../../../../lib/hosting/stages/replicated_memory.ts";
+import { trigger } from "../../../../lib/hosting/stages/scheduled_sources.ts";
+import type { Plan } from "../../../../lib/plan/plan.ts";
 import { adminService } from "../../../../proto/services.ts";
 import { steadyLead } from "../../../fixtures/consensus/metadata_cluster.ts";
 import { stageOf } from "../../../fixtures/drivers/direct_stage.ts";
@@ -98,12 +100,21 @@ Deno.test("ReplicatedMemory stores notes, types and histories as earlier routers
   assertEquals(await memoryOf(cluster, 3).load("history"), "written");
 });
 
-Deno.test("ReplicatedMemory tells a driver of a router of an earlier version", async () => {
+Deno.test("ReplicatedMemory tells a driver and a trigger of a router of an earlier version", async () => {
   for (const level of [3, 4]) {
     await using cluster = await StateCluster.start(2, steadyLead, [4, level]);
     await create(cluster);
     const stage = { ...stageOf(), memory: memoryOf(cluster, 1) };
     assertEquals(await hasRouterBelow(4, stage), level === 3);
+    const plan = {
+      config: { ...pipelineConfig(), enabled: true },
+      stages: [{ id: "in", facts: { isScheduled: true } }],
+    } as unknown as Plan;
+    await assertRejects(
+      () => trigger({ memoryOf: () => stage.memory }, plan, ""),
+      Error,
+      "all routers must be updated",
+    );
   }
 });
 
