@@ -23,7 +23,7 @@ import type { DataType } from "../table/data_type.ts";
 import type { TypeRule } from "../table/usual_type.ts";
 import type { Pulse } from "./connection/pulse.ts";
 import type { SinksBehind } from "./facts.ts";
-import type { Listener } from "./listener_contract.ts";
+import type { Listener, RequestReport } from "./listener_contract.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { TimeAnswer, TimeQuestion } from "./source/start_time.ts";
 import type { LagMeter } from "./lag.ts";
@@ -58,6 +58,8 @@ export interface StageContext extends StageName {
   readonly memory?: StageMemory;
   /** A note starts the router's timeouts of the stage's open writes again. */
   readonly pulse?: Pulse | undefined;
+  /** For a source with a port, which uses it through a RequestTally. */
+  readonly reportRequests?: (report: RequestReport) => void;
   readonly gaps?: SinkGaps;
   readonly targetKeys?: TargetKeys;
   readonly feed?: MirrorFeed;

@@ -22,3 +22,33 @@ export interface Listener {
 export type Deliver = (
   records: readonly MessageInit<Record>[],
 ) => Promise<readonly string[]>;
+
+/** Why a source refuses a request. These words are labels of a metric. */
+export const refusalReasons = [
+  "token",
+  "signature",
+  "signature_age",
+  "origin",
+  "path",
+  "method",
+  "body",
+  "too_large",
+  "timeout",
+  "busy",
+] as const;
+
+export type RefusalReason = typeof refusalReasons[number];
+
+/** What a source has done with its requests since its last report. */
+export interface RequestReport {
+  hasAccepted: boolean;
+  readonly refused: { [reason in RefusalReason]?: number };
+  /** Refused requests after the last accepted one, which a real sender may have made. */
+  missed?: MissedRequests | undefined;
+}
+
+export interface MissedRequests {
+  readonly reason: RefusalReason;
+  /** How many of them looked like the requests of a sender that knows the source. */
+  readonly familiar: number;
+}

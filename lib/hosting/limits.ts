@@ -73,3 +73,14 @@ export const lagTimeoutMs = 120_000;
 export const unreadStepMs = 5_000;
 /** The time that a running source gets to store the cursor of its last records, before they count as unread. */
 export const unreadSettleMs = 1_500;
+
+/** Refused requests in a row that look like a sender's. Then the source counts as refusing. */
+export const refusalsAtOnceMin = 10;
+/** Fewer of them suffice if they are spread over `refusalsSpanMs`. */
+export const refusalsSpreadMin = 3;
+export const refusalsSpanMs = 300_000;
+/** Other refused posts count if they go on for `refusalsSpanMs` without a pause of this length. */
+export const refusalsPauseMs = 60_000;
+/** Time after which refusals are forgotten, and after which the note about lasting ones is renewed. */
+export const refusalsKeptMs = 24 * 3_600_000;
+export const refusalsRenewMs = 3_600_000;

@@ -51,6 +51,7 @@ import { functionSecrets } from "../hosting/stages/secrets.ts";
 import { DisabledSources } from "../hosting/stages/disabled_sources.ts";
 import { SourceLags } from "../hosting/stages/source_lags.ts";
 import { SnapshotMemory } from "../hosting/stages/snapshot_memory.ts";
+import { SourceRequests } from "../hosting/stages/source_requests.ts";
 import { ValueCounts } from "../hosting/stages/value_counts.ts";
 import { LetterCounts } from "./letters/letter_counts.ts";
 import { letterEnvelopes } from "./letters/letter_envelopes.ts";
@@ -221,6 +222,7 @@ export async function startRecords(
       () => pulls.metrics(),
       () => lags.metrics(),
       () => targets.values.metrics(),
+      () => [targets.host.requests.metric()],
       () => spans?.metrics() ?? [],
       () => [gapMetric(state)],
       () => guard.metrics(),
@@ -326,6 +328,7 @@ async function openTargets(
   });
   const host = {
     values,
+    requests: new SourceRequests(replicated, nodeId),
     local,
     checked: local && started.add(new CheckedFunctions()),
     nodeId,

@@ -2,6 +2,7 @@
  * All planted bugs: reverted fixes, and removed guards against loss, wrong values and leaks. Jobs of
  * `.ci/run all` must catch each of them.
  */
+import { alertMutants } from "./alerts.ts";
 import { connectorMutants } from "./connectors.ts";
 import { diskMutants } from "./disks.ts";
 import { earlierTargetMutants } from "./earlier_targets.ts";
@@ -40,6 +41,7 @@ export const mutants: readonly Mutant[] = [
   ...earlierTargetMutants,
   ...editMutants,
   ...leakMutants,
+  ...alertMutants,
   ...connectorMutants,
   ...mirrorMutants,
   ...counterMutants,

@@ -97,7 +97,7 @@ export interface SignedId {
 }
 
 export type Verdict =
-  | { readonly kind: "refused"; readonly reason: string }
+  | { readonly kind: "refused"; readonly reason: string; readonly isOld?: true }
   | { readonly kind: "valid"; readonly id: SignedId | undefined }
   /** Slack tests the URL, and wants this text back. */
   | { readonly kind: "challenge"; readonly challenge: string };
@@ -166,7 +166,7 @@ export class Signatures {
       const reason = `The signature is ${found}, and "max_age" is ${
         ageMsMax / 1_000
       } s: check the clocks`;
-      return { kind: "refused", reason };
+      return { kind: "refused", reason, isOld: true };
     }
     if (scheme === stripe) {
       // Other senders use this scheme for bodies whose `id` names an order, say, and not the message.
@@ -178,6 +178,12 @@ export class Signatures {
     return type === "url_verification" && typeof challenge === "string"
       ? { kind: "challenge", challenge }
       : valid(eventId, true);
+  }
+
+  /** True if the request has a signature of this scheme, right or wrong. */
+  isClaimed(headers: Headers): boolean {
+    const { signatures } = this.#scheme.read((name) => headers.get(name) ?? "");
+    return signatures.some((each) => each !== "");
   }
 
   #hmacs(id: string, time: string, body: Uint8Array): Buffer[] {

@@ -3,9 +3,16 @@ import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, Code, quote } from "../../base/errors.ts";
 import type { SourceDriver, StageContext } from "../../connector/contract.ts";
 import type { Deliver, Listener } from "../../connector/listener_contract.ts";
-import { requireSender } from "../../connector/http/http_credentials.ts";
+import {
+  requireSender,
+  senderOf,
+} from "../../connector/http/http_credentials.ts";
 import { HttpPort } from "../../connector/http/http_port.ts";
 import { RefusedRequest } from "../../connector/http/refused_request.ts";
+import {
+  RequestTally,
+  type Sender,
+} from "../../connector/http/request_tally.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 import { recordsOfRequest } from "./request_records.ts";
 import { RequestTyping } from "./request_typing.ts";
@@ -26,6 +33,7 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
   const port = new HttpPort(options);
   const signatures = options.signature && new Signatures(options.signature);
   const typing = options.types && new RequestTyping(options.types, stage);
+  const tally = new RequestTally(stage);
   // The body and its records end with this function, because the answer can take long.
   const take = async (request: Request, deliver: Deliver) => {
     let body: Uint8Array | undefined;
@@ -46,7 +54,8 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
       );
       if (signed?.kind === "challenge") return new Response(signed.challenge);
       if (signed?.kind === "refused") {
-        throw new RefusedRequest(401, signed.reason);
+        const reason = signed.isOld ? "signature_age" : "signature";
+        throw new RefusedRequest(401, signed.reason, reason);
       }
       const read = recordsOfRequest(
         headers,
@@ -57,6 +66,7 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
         signed?.id,
       );
       const records = typing ? await typing.typed(read, path) : read;
+      tally.accepted();
       const count = records.length;
       return { count, settled: count > 0 ? deliver(records) : [] };
     } finally {
@@ -77,6 +87,9 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
         ? Response.json({ accepted })
         : Response.json({ accepted, error: reasons[0] }, { status: 422 });
     } catch (error) {
+      if (error instanceof RefusedRequest) {
+        tally.refused(error.reason, senderTo(request, options, signatures));
+      } else tally.refused("busy", "unknown");
       return refusalOf(error);
     } finally {
       port.finish();
@@ -86,7 +99,7 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
     listen: (deliver, backlog) =>
       port.listen((request) => answer(request, deliver), backlog),
     dismissSenders: () => port.dismissSenders(),
-    close: () => port.close(),
+    close: () => port.close().finally(() => tally.close()),
   };
 }
 
@@ -117,6 +130,16 @@ function requireAllowed(
       `The method must be POST or PUT, found ${quote(method)}`,
     );
   }
+}
+
+function senderTo(
+  request: Request,
+  { path, token }: HttpSourceOptions,
+  signatures: Signatures | undefined,
+): Sender {
+  const hasPath = path === undefined || pathOf(request.url) === path;
+  const isSigned = signatures?.isClaimed(request.headers);
+  return senderOf(request, hasPath, token, isSigned);
 }
 
 function refusalOf(error: unknown): Response {

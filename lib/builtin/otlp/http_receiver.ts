@@ -1,9 +1,17 @@
 /** Receives OTLP over HTTP. An answer has the encoding of its request. */
 import { asConveyorError, Code, quote } from "../../base/errors.ts";
-import { requireSender } from "../../connector/http/http_credentials.ts";
+import {
+  requireSender,
+  senderOf,
+} from "../../connector/http/http_credentials.ts";
 import { HttpPort } from "../../connector/http/http_port.ts";
-import { RefusedRequest } from "../../connector/http/refused_request.ts";
+import {
+  reasonOf,
+  RefusedRequest,
+} from "../../connector/http/refused_request.ts";
 import { abortSignalOf } from "../../connector/http/request_signal.ts";
+import type { RequestTally } from "../../connector/http/request_tally.ts";
+import type { RefusalReason } from "../../connector/listener_contract.ts";
 import type { NoteBroken } from "./broken_text.ts";
 import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 import { type Encoding, encodingOf, json, protobuf } from "./http_bodies.ts";
@@ -15,6 +23,7 @@ import { encode } from "./transcoding.ts";
 export function httpReceiver(
   options: OtlpSourceOptions,
   note: NoteBroken,
+  tally: RequestTally,
 ): Receiver {
   const port = new HttpPort(options);
   const answer = async (request: Request, accept: Accept) => {
@@ -40,6 +49,10 @@ export function httpReceiver(
       release();
       return response(encoding, answers[signal], await accepted);
     } catch (error) {
+      tally.refused(
+        refusalReason(error),
+        senderOf(request, signalAt(request.url) !== undefined, options.token),
+      );
       const { message } = asConveyorError(error);
       const words = encode(status, { message });
       return response(encoding ?? json, status, words, statusOf(error));
@@ -62,13 +75,12 @@ function signalOf(
   token: string | undefined,
 ): Signal {
   requireSender(headers, token);
-  const { pathname } = new URL(url);
-  const signal = signals.find((each) => pathname === `/v1/${each}`);
+  const signal = signalAt(url);
   if (signal === undefined) {
     throw new RefusedRequest(
       404,
       `The path must be /v1/traces, /v1/metrics or /v1/logs, found ${
-        quote(pathname)
+        quote(new URL(url).pathname)
       }`,
     );
   }
@@ -79,6 +91,11 @@ function signalOf(
   );
 }
 
+function signalAt(url: string): Signal | undefined {
+  const pathname = URL.parse(url)?.pathname;
+  return signals.find((each) => pathname === `/v1/${each}`);
+}
+
 function unknownType(headers: Headers): RefusedRequest {
   return new RefusedRequest(
     415,
@@ -86,6 +103,12 @@ function unknownType(headers: Headers): RefusedRequest {
       quote(headers.get("content-type") ?? "")
     }`,
   );
+}
+
+export function refusalReason(error: unknown): RefusalReason {
+  return error instanceof RefusedRequest
+    ? error.reason
+    : reasonOf(statusOf(error));
 }
 
 /** Every exporter retries after 503. OTLP forbids a retry after 408, and some SDKs give up at 429. */

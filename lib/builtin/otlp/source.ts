@@ -12,10 +12,11 @@ import type { SourceDriver } from "../../connector/contract.ts";
 import type { Deliver, Listener } from "../../connector/listener_contract.ts";
 import { digest } from "../../connector/digest.ts";
 import { hasToken } from "../../connector/http/http_credentials.ts";
+import { RequestTally } from "../../connector/http/request_tally.ts";
 import { brokenTextWarning } from "./broken_text.ts";
 import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
 import { grpcCoding } from "./grpc_coding.ts";
-import { httpReceiver } from "./http_receiver.ts";
+import { httpReceiver, refusalReason } from "./http_receiver.ts";
 import { itemRecords } from "./items.ts";
 import { otlpDrainMs } from "./limits.ts";
 import {
@@ -30,20 +31,29 @@ import {
 import { OpenKeys } from "./request_keys.ts";
 
 export const driver: SourceDriver<OtlpSourceOptions> = {
-  open(options, { log }): Listener {
+  open(options, stage): Listener {
+    const { log } = stage;
+    const tally = new RequestTally(stage);
     const receiver = options.protocol === "grpc"
-      ? grpcReceiver(options, log)
-      : httpReceiver(options, brokenTextWarning(log));
+      ? grpcReceiver(options, log, tally)
+      : httpReceiver(options, brokenTextWarning(log), tally);
     return {
       listen: (deliver, backlog) =>
-        receiver.listen(acceptor(deliver, options.split), backlog),
+        receiver.listen(acceptor(deliver, options.split, tally), backlog),
       dismissSenders: () => receiver.dismissSenders(),
-      close: () => receiver.close(),
+      close: async () => {
+        await receiver.close();
+        tally.close();
+      },
     };
   },
 };
 
-function acceptor(deliver: Deliver, split: boolean): Accept {
+function acceptor(
+  deliver: Deliver,
+  split: boolean,
+  tally: RequestTally,
+): Accept {
   const openKeys = new OpenKeys();
   // The records end with this function, because the answer can take long.
   const take = (signal: Signal, payload: Uint8Array) => {
@@ -57,6 +67,7 @@ function acceptor(deliver: Deliver, split: boolean): Accept {
     const success = new Uint8Array(0);
     if (payload.length === 0) return success;
     const { itemsEach, release, settled } = take(signal, payload);
+    tally.accepted();
     let isAnswered = false;
     if (release) onLeft(() => isAnswered || release());
     const reasons = await settled.catch((error) => {
@@ -107,8 +118,13 @@ interface Methods {
 function grpcReceiver(
   { listen, token, tls, max_bytes: messageBytesMax }: OtlpSourceOptions,
   log: Log,
+  tally: RequestTally,
 ): Receiver {
   let server: RpcServer | undefined;
+  const refuse = (error: unknown): never => {
+    tally.refused(refusalReason(error), "familiar");
+    throw error;
+  };
   return {
     async listen(accept, backlog) {
       // The port may have been in use at the last attempt.
@@ -131,8 +147,9 @@ function grpcReceiver(
                 (listener) => call.signal.addEventListener("abort", listener),
               );
               releaseBytes(request);
-              return accepted;
+              return accepted.catch(refuse);
             }
+            tally.refused("token", "familiar");
             throw new ConveyorError(
               Code.Unauthenticated,
               "The bearer token is missing or wrong",

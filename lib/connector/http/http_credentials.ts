@@ -1,11 +1,31 @@
 /** Checks the credentials of a request. The time of a comparison reveals no secret. */
 import { RefusedRequest } from "./refused_request.ts";
+import type { Sender } from "./request_tally.ts";
 
 /** True if the value of `Authorization` has the token, or if no token is needed. */
 export function hasToken(header: unknown, token: string | undefined): boolean {
   if (token === undefined) return true;
-  const given = /^bearer +(.+)$/i.exec(String(header))?.[1] ?? "";
-  return isSecret(given, token);
+  return isSecret(tokenIn(header), token);
+}
+
+function tokenIn(header: unknown): string {
+  return /^bearer +(.+)$/i.exec(String(header))?.[1] ?? "";
+}
+
+/** Guesses who has made a refused request. `isSigned` is undefined if the port needs no signature. */
+export function senderOf(
+  { method, headers }: Request,
+  hasPath: boolean,
+  token: string | undefined,
+  isSigned?: boolean,
+): Sender {
+  const given = tokenIn(headers.get("authorization"));
+  if (method !== "POST" && method !== "PUT") return "stranger";
+  if (isSigned || token && isSecret(given, token)) return "familiar";
+  const hasForm = token === undefined
+    ? isSigned === undefined && !headers.has("origin")
+    : given !== "";
+  return hasPath && hasForm ? "familiar" : "unknown";
 }
 
 /** The number of steps depends only on the length of `given`. */

@@ -23,3 +23,5 @@ export const requestBodyMs = 30_000;
 export const lastAnswersMs = 1_000;
 /** Time for the runtime to send an answer that is ready, before the connections are cut. */
 export const answerSendMs = 10;
+/** The least time between two reports of a source about its requests. */
+export const requestReportMs = 1_000;

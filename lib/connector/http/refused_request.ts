@@ -1,14 +1,36 @@
 /** The refusal of a request to a source, and the decompression that can cause one. */
 import { messageOf, quote } from "../../base/errors.ts";
+import type { RefusalReason } from "../listener_contract.ts";
 
 /** A request that is answered with this status and message. */
 export class RefusedRequest extends Error {
   readonly status: number;
+  readonly reason: RefusalReason;
 
-  constructor(status: number, message: string) {
+  constructor(
+    status: number,
+    message: string,
+    reason: RefusalReason = reasonOf(status),
+  ) {
     super(message);
     this.status = status;
+    this.reason = reason;
   }
+}
+
+const reasonsByStatus: Readonly<Record<number, RefusalReason>> = {
+  400: "body",
+  401: "token",
+  403: "origin",
+  404: "path",
+  405: "method",
+  408: "timeout",
+  413: "too_large",
+  415: "body",
+};
+
+export function reasonOf(status: number): RefusalReason {
+  return reasonsByStatus[status] ?? "busy";
 }
 
 export function tooLarge(bytesMax: number): RefusedRequest {

@@ -88,7 +88,11 @@ export function noteIn(
   stage: StageName,
   name: string,
 ): string | undefined {
-  const entry = gapEntryIn(state, state.checkpoints.get(noteKey(stage, name)));
+  return noteAt(state, noteKey(stage, name));
+}
+
+export function noteAt(state: GapState, key: string): string | undefined {
+  const entry = gapEntryIn(state, state.checkpoints.get(key));
   return entry && "note" in entry ? entry.note : undefined;
 }
 

@@ -83,7 +83,8 @@ export class HostedStages {
       selector.hosted ? [keyOf(selector)] : []
     );
     this.#keepOnly(pipelineId, new Set(keys));
-    const { local } = this.#host;
+    const { local, requests } = this.#host;
+    requests?.keepOnly(pipelineId, sources.map(({ id }) => id));
     if (local && local.reads !== pipelineId) return;
     for (const { id: stageId, selector } of sources) {
       const { hosted } = selector;
@@ -139,6 +140,7 @@ export class HostedStages {
   remove(pipelineId: string): void {
     this.#keepOnly(pipelineId, new Set());
     this.#host.values.remove(pipelineId);
+    this.#host.requests?.keepOnly(pipelineId, []);
   }
 
   /** The one instance of a hosted stage. */

@@ -58,6 +58,7 @@ import type { Grants } from "./grants.ts";
 import { explained } from "./plain_errors.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { SourceAcks } from "./source_acks.ts";
+import type { SourceRequests } from "./source_requests.ts";
 import type { ValueCounts } from "./value_counts.ts";
 
 /** The router, as far as its connectors need it. */
@@ -73,6 +74,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly homeOf?: (stage: StageName) => readonly number[] | undefined;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
+  readonly requests?: SourceRequests;
   /** The time that is left of a lease of this router. */
   readonly leaseLeftMs?: (id: string) => number;
   /** The other routers. Absent for a router without ports. */
@@ -175,6 +177,7 @@ export class RemoteDriver implements Tenant {
           )
         ),
       countValues: ({ kind, count }) => values.add(stage, kind, count),
+      reportRequests: (report) => host.requests?.add(stage, report),
       leaseLeftMs: (id) => host.leaseLeftMs?.(id) ?? 0,
       lostAnswer: (id) => this.openWrites.get(id)?.lostAnswer(),
       progressed: () => {

@@ -117,6 +117,7 @@ export class DriverHost implements DriverCalls {
         log,
         countValues: (kind, count) =>
           this.#router.notify("countValues", { kind, count }),
+        reportRequests: (it) => this.#router.notify("reportRequests", it),
         run: runId === undefined ? undefined : {
           id: runId,
           outputClosed: () => this.#router.call("outputClosed", undefined),

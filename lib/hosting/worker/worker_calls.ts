@@ -35,6 +35,7 @@ import type {
 } from "../../connector/inspection.ts";
 import type { SinksBehind } from "../../connector/facts.ts";
 import type { TableRows } from "../../connector/snapshot.ts";
+import type { RequestReport } from "../../connector/listener_contract.ts";
 import type { Lag } from "../../connector/lag.ts";
 import type {
   TimeAnswer,
@@ -198,6 +199,7 @@ export interface DriverCalls {
 export interface RouterCalls {
   log(lines: readonly LogLine[]): void;
   countValues(values: { kind: ValueWarningKind; count: number }): void;
+  reportRequests(report: RequestReport): void;
   /** Resolves when each batch is in the flow, or its read has ended. No read has two of them. */
   admit(batches: readonly OfRead<SentBatch>[]): Promise<unknown>;
   /** The same without an answer. Later batches wait for these. */

@@ -1,0 +1,20 @@
+/** Bugs that hide refused requests, or that let a stranger raise an alert. */
+import type { Mutant } from "./mutant.ts";
+
+export const alertMutants: readonly Mutant[] = [{
+  name: "refused requests of a scanner open a problem",
+  job: "lib/hosting/stages/refusal_streak",
+  edits: [{
+    file: "lib/hosting/stages/refusal_streak.ts",
+    from: "lasts || isFamiliar &&",
+    to: "lasts ||",
+  }],
+}, {
+  name: "refused requests just after an accepted one are forgotten",
+  job: "lib/hosting/stages/refusal_streak",
+  edits: [{
+    file: "lib/connector/http/request_tally.ts",
+    from: "if (!report.hasAccepted)",
+    to: "if (report)",
+  }],
+}];
