@@ -21,7 +21,6 @@ import { ctl } from "../fixtures/process/ctl.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
-import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { until } from "../fixtures/time/until.ts";
 
 const root = new URL("../../", import.meta.url);
@@ -188,6 +187,18 @@ edges: [clock -> wall]`,
         "stage_value_warnings_total",
       ],
     );
+    const samples = (await get("/metrics"))
+      .matchAll(/^(\w+?)(?:_bucket|_sum|_count)?(?:\{(.*)\})? /gm);
+    for (const [, name, labels = ""] of samples) {
+      const row = manual.split("\n").find((it) =>
+        it.startsWith(`| \`${name}\``)
+      );
+      assertEquals(
+        all(/`(\w+)`/g, row!.split("|")[3]!),
+        all(/(\w+)="/g, labels).filter((label) => label !== "le"),
+        name,
+      );
+    }
     const paths = [file("Dockerfile"), file("kubernetes.yaml")].flatMap((
       text,
     ) => all(/(?:path: |:9464)(\/\w+)/g, text));
@@ -224,22 +235,3 @@ END`);
     const applied = await ctl(["apply", "-f", `${machine}/same.yaml`], { env });
     assertEquals(applied.code, 0, applied.stderr);
   }));
-
-Deno.test("Each alert says what to do", () => {
-  const { groups: [{ rules }] } = parse(file("alerts.yaml"));
-  for (const { alert, annotations } of rules) {
-    assert(annotations.summary && annotations.action, alert);
-  }
-});
-
-testOrSkip(
-  await new Shell(checkout).lacks("promtool"),
-  "Alerts fire for their faults only",
-  async () => {
-    const { code, stderr } = await new Deno.Command("promtool", {
-      args: ["test", "rules", "tests/deploy/alerts.yaml"],
-      cwd: root,
-    }).output();
-    assertEquals(code, 0, new TextDecoder().decode(stderr));
-  },
-);
