@@ -206,6 +206,7 @@ export async function startRecords(
   const problems = started.add(
     await startProblems(options, { node, flow, pulls, letters, lags, process }),
   );
+  problems.add(() => targets.host.requests.findings());
   const clusterProblems = new ClusterProblems(node, problems, dial).report;
   const activity = new FlowActivity(
     flow,

@@ -89,7 +89,10 @@ const kinds = {
   },
   requests_refused: {
     severity: "critical",
-    advice: "Compare the secret and the format of the sender with the source's",
+    // Another router may still accept requests.
+    opensAfterMs: 10_000,
+    advice:
+      "Make the source's options match the sender, and have it send the refused requests again",
   },
   source_failing: {
     severity: "warning",

@@ -13,7 +13,7 @@ import { Site } from "./site.ts";
 import { applyHooks, troubles } from "./troubles.ts";
 
 /** Long enough for the requests of the strangers to open a problem, if they could. */
-const idleMs = problemKinds.requests_refused.opensAfterMs + 10_000;
+const idleMs = problemKinds.requests_refused.opensAfterMs! + 10_000;
 const everFired = 'count_over_time(ALERTS{alertstate="firing"}[1h])';
 
 testOrSkip(

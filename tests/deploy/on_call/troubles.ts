@@ -122,7 +122,7 @@ export const troubles: readonly Trouble[] = [{
 }, {
   id: "mirror",
   alert: "table_left_out",
-  stage: "out",
+  stage: "in",
   async prepare(site, id) {
     const { sql, url } = site.postgres;
     await sql`create database copy`;
