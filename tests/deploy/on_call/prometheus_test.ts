@@ -47,6 +47,14 @@ testOrSkip(
         await until(() => Date.now() - idleFromMs > idleMs);
         await reaches(site, "ALERTS", []);
         assertEquals(await site.alerts(everFired), []);
+        const refused = await site.prometheus.query(
+          "sum without (instance, job) (conveyor_source_requests_refused_total) >= 30",
+        );
+        assertEquals(refused, [{
+          pipeline: "hooks",
+          stage: "in",
+          reason: "signature",
+        }]);
       },
     );
 

@@ -17,7 +17,10 @@ export interface Trouble {
 const nowhere = { connector: { log: { level: "debug" } } };
 
 export function applyHooks(site: Site, secret: string): Promise<void> {
-  const http = { listen: "${env:HOOKS}", signature: { header: "X-Sign", secret } };
+  const http = {
+    listen: "${env:HOOKS}",
+    signature: { header: "X-Sign", secret },
+  };
   return site.apply("hooks", { connector: { http } }, nowhere);
 }
 

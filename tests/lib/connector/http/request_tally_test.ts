@@ -48,7 +48,6 @@ Deno.test("an http source counts refused requests by reason", async () => {
     ...portOptions(),
     path: "/v1/logs",
     format: "json",
-    max_bytes: 1_024,
     signature: { scheme: "stripe", secret: "whsec_the-secret" },
   });
   const signed = (text: string, atMs = Date.now()) => {
@@ -62,7 +61,7 @@ Deno.test("an http source counts refused requests by reason", async () => {
     signature_age: signed("{}", 0),
     body: signed("{"),
     busy: signed("{}"),
-    too_large: signed("1".repeat(2_000)),
+    too_large: signed(`[${"1,".repeat(10_000)}1]`),
   });
 });
 
