@@ -11,6 +11,8 @@ import type {
   PendingRecords,
   PipelineConfig,
   PipelineStatus,
+  ProblemQuery,
+  ProblemReport,
   StageGaps,
 } from "../../proto/messages/router.ts";
 import type { RecordTrace } from "../../proto/messages/trace.ts";
@@ -382,6 +384,20 @@ export class AdminClient extends Client {
     options?: CallOptions,
   ): Promise<GetClusterStatusResponse> {
     return await this.call(methods.getClusterStatus, {}, options);
+  }
+
+  /** The problems of all routers and sidecars. It needs no leader. Rejects with Unimplemented if the router is too old. */
+  async problems(
+    query: Partial<ProblemQuery> = {},
+    options?: CallOptions,
+  ): Promise<ProblemReport> {
+    const request = { problems: query };
+    const answer = await this.call(methods.getClusterStatus, request, options);
+    if (answer.problems) return answer.problems;
+    throw new ConveyorError(
+      Code.Unimplemented,
+      `Cannot tell whether a problem is open: the version of router ${answer.nodeId} keeps no list of them. Upgrade it`,
+    );
   }
 
   /** Metrics of the answering router by name: the named ones, or all. */

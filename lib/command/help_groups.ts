@@ -17,7 +17,7 @@ export const helpGroups: HelpGroups = {
     "resume",
   ],
   "Send and watch records": ["status", "push", "trigger", "tail", "trace"],
-  "Repair after a failure": ["letters", "gaps", "offsets"],
+  "Repair after a failure": ["problems", "letters", "gaps", "offsets"],
   "Look after a mirror": ["verify", "recopy", "cutover"],
   "Write and run services": ["services", "proto", "check-service", "sidecar"],
   "Run a cluster": ["nodes", "backup", "recover", "token"],

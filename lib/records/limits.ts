@@ -7,6 +7,8 @@
 export const recordsInFlightMax = 10_000;
 /** Default number of records in a pulled batch. */
 export const pullBatchRecords = 500;
+/** An earlier failure of a pull is past once its new stream has been open for this long. It outlasts a dial. */
+export const pullLastedMs = 15_000;
 
 /** Bytes of acks in one call to a pulled source. More follow in the next call. */
 export const pullAckBytes = 512 * 1024;

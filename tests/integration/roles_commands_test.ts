@@ -29,6 +29,7 @@ const lines: Readonly<Record<string, readonly Role[]>> = {
   "disable p --drain": [],
   "delete p --force": [],
   "status": viewers,
+  "problems": viewers,
   "push in -f rows.jsonl": ["source", "node"],
   "push in -f rows.jsonl --fail-on-dead-letters": ["node"],
   "tail p/in": ["node"],

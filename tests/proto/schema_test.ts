@@ -108,13 +108,21 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.router.DeadLetterStatsRequest",
     "conveyor.router.DiscardDeadLettersRequest",
     "conveyor.router.DiscardResult",
+    // The list of problems, here and below.
+    "conveyor.router.GetClusterStatusRequest",
+    "conveyor.router.GetClusterStatusResponse",
     "conveyor.router.GetDeadLetterRequest",
     "conveyor.router.ListDeadLettersRequest",
+    "conveyor.router.ListedProblem",
     // Routing by the partitions of a group.
     "conveyor.router.LoadBalanceStrategy",
+    "conveyor.router.ProblemQuery",
+    "conveyor.router.ProblemReport",
     "conveyor.router.ReplayDeadLettersRequest",
     "conveyor.router.ReplayResult",
     "conveyor.router.ReplayStatus",
+    "conveyor.sidecar.GetActivityRequest",
+    "conveyor.sidecar.GetActivityResponse",
     // The question whether a source lies wholly in pods.
     "conveyor.sidecar.GetSourceNeedsRequest",
     "conveyor.sidecar.GetSourceNeedsResponse",

@@ -89,8 +89,17 @@ export const pipelineCommands: readonly Command[] = [
     name: "status",
     words: ["[ID]"],
     help: "show the stages of one pipeline, or of all, on each router",
-    flags: [{ name: "rate", help: "measure records/s for one second" }],
+    flags: [
+      { name: "rate", help: "measure records/s for one second" },
+      { name: "check", help: "fail while a problem is open" },
+    ],
     run: late("./status/status", "status"),
+  },
+  {
+    name: "problems",
+    words: ["[ID]"],
+    help: "list the open problems, and those that have ended",
+    run: late("./status/problems", "problems"),
   },
 ];
 

@@ -17,8 +17,12 @@ export function lagText(form: Form): string {
 export function oldestText(form: Form): string {
   const [ms, lagMs, waiting] = ["oldest_ms", "lag.age_ms", "records_buffered"]
     .map((path) => Number(fieldAt(form, path) ?? 0));
-  const seconds = Math.floor(Math.max(ms!, lagMs!) / 1_000);
   if (ms! + lagMs! + waiting! === 0) return "";
+  return ageText(Math.max(ms!, lagMs!));
+}
+
+export function ageText(ms: number): string {
+  const seconds = Math.floor(ms / 1_000);
   if (seconds < 120) return `${seconds} s`;
   if (seconds < 7_200) return `${Math.floor(seconds / 60)} min`;
   return `${Math.floor(seconds / 3_600)} h`;

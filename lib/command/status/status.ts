@@ -24,6 +24,7 @@ import { existing } from "../pipelines/pipelines.ts";
 import { lagText, oldestText } from "./lag_text.ts";
 import { limitLines } from "./limit_lines.ts";
 import { scheduleField, scheduleLines } from "./schedule_lines.ts";
+import { StatusProblems } from "./problems.ts";
 
 const stageType = schema.lookupType("conveyor.router.StageStatus");
 const mirrorType = schema.lookupType("conveyor.router.MirrorStatus");
@@ -119,6 +120,12 @@ const routerColumn: Column = ["ROUTER", "router"];
 const rateColumn: Column = ["RECORDS/S", "records_per_second"];
 
 export async function status(call: Call): Promise<void> {
+  const problems = new StatusProblems(call);
+  await showStages(call, problems);
+  problems.check();
+}
+
+async function showStages(call: Call, problems: StatusProblems): Promise<void> {
   const { session, flags, words: [id] } = call;
   const withRate = flags.isSet("rate");
   const forms: Form[] = [];
@@ -135,10 +142,10 @@ export async function status(call: Call): Promise<void> {
     (router) => session.admin([router]),
     async (admin, router) => {
       // Without a leader, the next calls fail.
-      await admin.clusterStatus().then(
-        (it) => noteAlert(it, call.note),
-        () => {},
-      );
+      await Promise.all([
+        admin.clusterStatus().then((it) => noteAlert(it, call.note), () => {}),
+        problems.ask(admin),
+      ]);
       const places = isAlone
         ? [{ router, statusesOf: allStatuses }]
         : includeSidecars
@@ -195,7 +202,7 @@ export async function status(call: Call): Promise<void> {
       }
     },
   );
-  if (answered === 0) return;
+  if (answered === 0) return problems.lines.forEach((it) => call.note(it));
   call.show({
     forms,
     table: () =>
@@ -216,6 +223,7 @@ export async function status(call: Call): Promise<void> {
       ...placeLines,
       ...await podLines(session, [...configs.values()]),
       ...leaseLines,
+      ...problems.lines,
     ],
   });
   for (const text of warnings) call.note(text);

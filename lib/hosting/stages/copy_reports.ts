@@ -187,7 +187,7 @@ export function mirrorStatuses(
 }
 
 /** A table that waits is in the report. */
-function unfollowedOf(
+export function unfollowedOf(
   state: GapState,
   pipelineId: string,
   { stageId, tables }: StoredReport,

@@ -98,13 +98,29 @@ const kinds = {
     severity: "warning",
     opensAfterMs: 3_500,
     // An attempt can read for a moment before it fails again.
-    endsAfterMs: 3_500,
+    endsAfterMs: secondLookMs,
     explains: ["source_behind", "lag_unknown"],
     advice: "Remove the cause. The source then resumes by itself",
   },
   no_news: {
     severity: "warning",
     advice: "Check that the process runs and can be reached, and read its log",
+  },
+  table_waiting: {
+    severity: "warning",
+    opensAfterMs: minuteMs,
+    endsAfterMs: 5_000,
+    advice: 'Run "conveyor status PIPELINE" to see what each table waits for',
+  },
+  table_unfollowed: {
+    severity: "warning",
+    endsAfterMs: 5_000,
+    advice: 'If that is intended, name the tables in "exclude" of the source',
+  },
+  router_unfit: {
+    severity: "warning",
+    opensAfterMs: 5_000,
+    advice: "Give the router what it lacks",
   },
   records_never_taken: {
     severity: "warning",

@@ -37,7 +37,8 @@ interface Entry {
   isOpen: boolean;
   /** These times are by the monotonic clock. */
   opensMs: number;
-  seenMs: number;
+  /** Set while the finding is gone. */
+  endsMs?: number | undefined;
   loggedMs: number;
 }
 
@@ -68,8 +69,8 @@ export class ProblemList {
       pipelineId === "" || [pipelineId, ""].includes(problem.pipelineId);
     const nowMs = this.#parts.clock.monotonicMs();
     const undecidedMs = this.#entries.values()
-      .filter((entry) => !entry.isOpen && isAsked(this.#listed(entry)))
-      .map(({ opensMs }) => Math.ceil(opensMs - nowMs))
+      .filter((entry) => isAsked(this.#listed(entry)))
+      .map(({ opensMs, endsMs }) => Math.ceil((endsMs ?? opensMs) - nowMs))
       .filter((ms) => ms <= undecidedMsMax)
       .reduce((most, ms) => Math.max(most, ms), 0);
     return mergedReport([{
@@ -116,8 +117,11 @@ export class ProblemList {
         .map((each) => [identityOf(each), each]),
     );
     for (const [key, entry] of this.#entries) {
+      if (found.has(key)) continue;
       const { endsAfterMs = 0 } = problemKinds[entry.finding.kind];
-      if (found.has(key) || nowMs - entry.seenMs < endsAfterMs) continue;
+      entry.finding = { ...entry.finding, detail: "it seems to be over" };
+      entry.endsMs ??= nowMs + endsAfterMs;
+      if (nowMs < entry.endsMs) continue;
       this.#entries.delete(key);
       if (entry.isOpen) this.#end(entry);
     }
@@ -128,7 +132,9 @@ export class ProblemList {
         this.#entries.delete(key);
         continue;
       }
-      this.#entries.set(key, Object.assign(entry, { finding, seenMs: nowMs }));
+      entry.finding = finding;
+      entry.endsMs = undefined;
+      this.#entries.set(key, entry);
       if (nowMs >= entry.opensMs) this.#keepOpen(entry, nowMs);
     }
   }
@@ -140,7 +146,6 @@ export class ProblemList {
       beganMs: this.#parts.clock.nowMs(),
       isOpen: false,
       opensMs: this.#parts.isBrief ? nowMs : nowMs + opensAfterMs,
-      seenMs: nowMs,
       loggedMs: -Infinity,
     };
   }

@@ -22,7 +22,11 @@ import {
 import type { SourceListener } from "../flow/admission/source_listener.ts";
 import type { SourceSession } from "../flow/admission/source_session.ts";
 import { waitsAtRecord } from "../large_record.ts";
-import { pullBatchRecords, pullWatermarkTimeoutMs } from "../limits.ts";
+import {
+  pullBatchRecords,
+  pullLastedMs,
+  pullWatermarkTimeoutMs,
+} from "../limits.ts";
 import { PullAcks } from "./pull_acks.ts";
 import type { Attempt, PullPorts, PullTarget } from "./source_pull.ts";
 
@@ -55,6 +59,7 @@ export class PullAttempt implements Attempt, SourceListener {
   settled = 0;
   hasReceived = false;
   wasReset = false;
+  #openedMs = Infinity;
   readonly #target: PullTarget;
   readonly #ports: PullPorts;
   readonly #signals: PullSignals;
@@ -88,6 +93,10 @@ export class PullAttempt implements Attempt, SourceListener {
           fence: target.tenure?.fence,
         },
       });
+  }
+
+  get hasLasted(): boolean {
+    return systemClock.monotonicMs() - this.#openedMs > pullLastedMs;
   }
 
   async run(): Promise<void> {
@@ -186,6 +195,7 @@ export class PullAttempt implements Attempt, SourceListener {
     const request = await this.#request(signal);
     await this.#waitForRoom(signal);
     const batches = channels.stream(url, pullRecords, request, signal);
+    this.#openedMs = systemClock.monotonicMs();
     for await (const batch of batches) {
       if (signal.aborted) return;
       this.#session.accept(batch);

@@ -69,6 +69,8 @@ export interface Attempt {
   readonly settled: number;
   /** True if the source has sent a batch. */
   readonly hasReceived: boolean;
+  /** True if the stream has been open for a while. A service without records sends no other sign of life. */
+  readonly hasLasted?: boolean;
   /** True if a proxy ended a stream that worked. */
   readonly wasReset?: boolean;
   /** Resolves when the stream has ended and all its records are acked. Rejects with the error that broke it. */
@@ -133,7 +135,8 @@ export class SourcePull {
 
   /** The reason why no records arrive. Undefined while the pull works. */
   get trouble(): ConveyorError | undefined {
-    return this.isReading ? undefined : this.#trouble;
+    const works = this.isReading || this.#current?.hasLasted;
+    return works ? undefined : this.#trouble;
   }
 
   /** Stops reading. Resolves when all records that were read are settled and acked. Idempotent. */

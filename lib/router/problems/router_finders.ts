@@ -7,6 +7,7 @@ import { placementTroubles } from "../../hosting/placement/excluded_routers.ts";
 import {
   copyReports,
   reportingPipelines,
+  unfollowedOf,
 } from "../../hosting/stages/copy_reports.ts";
 import { openGaps } from "../../hosting/stages/open_gaps.ts";
 import type { SourceLags } from "../../hosting/stages/source_lags.ts";
@@ -33,7 +34,7 @@ export function routerFinders(parts: RouterFinderParts): Finder[] {
   return [
     () => cluster(parts.node),
     () => gaps(state),
-    () => tablesLeftOut(state),
+    () => heldTables(state),
     () => unplacedStages(state),
     () => lateSources(parts),
     () => storedLetters(parts),
@@ -80,43 +81,57 @@ function* gaps(state: State): Iterable<Finding> {
   }
 }
 
-function* tablesLeftOut(state: State): Iterable<Finding> {
+function* heldTables(state: State): Iterable<Finding> {
   for (const { pipelineId, enabled, isCutOver } of reportingPipelines(state)) {
     // A switch has copied such tables, or the user has accepted their absence.
     if (!enabled || isCutOver) continue;
-    for (const { stageId, tables } of copyReports(state, pipelineId)) {
-      const left = tables.filter(({ phase }) => phase === "left out");
-      if (left.length === 0) continue;
-      yield {
-        kind: "table_left_out",
-        pipeline: pipelineId,
-        stage: stageId,
-        text: `The mirror leaves out ${listed(left.map(({ name }) => name))}`,
-        detail: `${left[0]!.name} waits for ${left[0]!.waitsFor}`,
-      };
+    for (const report of copyReports(state, pipelineId)) {
+      const { stageId, tables } = report;
+      const ids = { pipeline: pipelineId, stage: stageId };
+      const stale = unfollowedOf(state, pipelineId, report);
+      if (stale.length > 0) {
+        const text = `The mirror no longer follows ${listed(stale)}`;
+        yield { ...ids, kind: "table_unfollowed", text };
+      }
+      const kinds = Map.groupBy(
+        tables.filter((it) => it.isBlocked || it.phase === "left out"),
+        ({ phase }) =>
+          phase === "left out" ? "table_left_out" : "table_waiting",
+      );
+      for (const [kind, held] of kinds) {
+        const verb = kind === "table_waiting" ? "cannot copy" : "leaves out";
+        yield {
+          ...ids,
+          kind,
+          text: `The mirror ${verb} ${listed(held.map(({ name }) => name))}`,
+          detail: `${held[0]!.name} waits for ${held[0]!.waitsFor}`,
+        };
+      }
     }
   }
 }
 
-/** A stage that another router runs instead holds up nothing. */
 function* unplacedStages(state: State): Iterable<Finding> {
   const live = state.nodes.list().filter(({ expired }) => !expired);
-  const [fewest = []] = live.map((node) => node.exclusions?.pipelines ?? [])
-    .sort((a, b) => a.length - b.length);
-  for (const { pipelineId, stages } of fewest) {
+  const excluded = live.flatMap((node) => node.exclusions?.pipelines ?? []);
+  for (
+    const [pipelineId, all] of Map.groupBy(excluded, (it) => it.pipelineId)
+  ) {
+    // Many pipelines may simply belong on another router.
+    const lacks = all.some(({ stages }) => stages.some((it) => it.isLack));
+    if (!lacks && all.length < live.length) continue;
     if (!state.pipelines.get(pipelineId)?.enabled) continue;
-    for (const { stageId } of stages) {
+    for (const [stageId, detail] of placementTroubles(live, pipelineId)) {
       const isNowhere = live.every((node) =>
         exclusionsOf(node, pipelineId)?.stages
           .some((each) => each.stageId === stageId)
       );
-      if (!isNowhere) continue;
       yield {
-        kind: "stage_unplaced",
+        kind: isNowhere ? "stage_unplaced" : "router_unfit",
         pipeline: pipelineId,
         stage: stageId,
-        text: "The stage runs on no router",
-        detail: placementTroubles(live, pipelineId).get(stageId),
+        text: `The stage ${isNowhere ? "runs on no" : "cannot use a"} router`,
+        detail,
       };
     }
   }

@@ -1,0 +1,70 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { AdminClient, Sidecar } from "@conveyor/grpc";
+import type { Call } from "../../../../lib/command/command.ts";
+import { StatusProblems } from "../../../../lib/command/status/problems.ts";
+import type { Transport } from "../../../../lib/net/transport.ts";
+import { CoordinatorClient } from "../../../../clients/coordinator_client.ts";
+import { ctl } from "../../../fixtures/process/ctl.ts";
+import {
+  line,
+  numbers,
+  RouterSetup,
+} from "../../../fixtures/routers/router_setup.ts";
+
+Deno.test("status --check fails while a problem is open, and its history survives a restart", async () => {
+  await using setup = await RouterSetup.start();
+  const run = (...words: string[]) => ctl([...words, "--router", setup.url]);
+  await setup.store();
+  const condition = { expression: "record.payload.a > 1" };
+  await (await setup.admin()).createPipeline({
+    ...line("store"),
+    edges: [{ fromStage: "numbers", toStage: "store", condition }],
+  });
+  await (await setup.source()).push(numbers(1));
+  const { code, stdout } = await run("status", "--check");
+  assertMatch(stdout, /^Problem at line\/numbers on router 1 \(warning, cond/m);
+  assertEquals([code, (await run("status")).code], [1, 0]);
+
+  await run("disable", "line");
+  assertEquals((await run("status", "--check")).code, 0);
+  await setup.router.close();
+  await setup.boot(new URL(setup.url).host);
+  assertMatch((await run("problems")).stdout, /Z .*Z .*condition_failing/);
+});
+
+Deno.test("a sidecar that does not answer is a problem", async () => {
+  await using setup = await RouterSetup.start();
+  const admin = await setup.admin();
+  await setup.own(
+    new Sidecar({
+      sidecarId: "well",
+      routers: setup.url,
+      grpcAddr: "127.0.0.1:0",
+      httpAddr: "",
+    }),
+  ).start();
+  assertEquals((await admin.problems()).open, []);
+  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  listener.close();
+  await setup.own(await CoordinatorClient.connect(setup.url)).register({
+    sidecarId: "silent",
+    sidecarEndpoint: `http://127.0.0.1:${listener.addr.port}`,
+  });
+  assertEquals(
+    (await admin.problems()).open.map(({ kind, subject }) => [kind, subject]),
+    [["no_news", "sidecar silent"]],
+  );
+});
+
+Deno.test("status --check fails against a router that keeps no list", async () => {
+  const errors: unknown[] = [];
+  const problems = new StatusProblems({
+    words: [],
+    flags: { isSet: () => true, text: () => undefined },
+    fail: (error: unknown) => errors.push(error),
+  } as unknown as Call);
+  const older = { unary: () => Promise.resolve({ message: { nodeId: 1n } }) };
+  await problems.ask(new AdminClient(older as unknown as Transport));
+  problems.check();
+  assertMatch(errors.join(), /router 1 keeps no list/);
+});
