@@ -50,6 +50,7 @@ testOrSkip(
     await using browser = await launchBrowser();
     const { page, faults } = await openPage(browser, await here.dashboard());
     await shows(page, "main", "No pipelines yet");
+    await shows(page, ".banner.good", "No open problems");
     {
       await using shop = await Shop.open(cluster.urls);
       await seesFlow(page, shop, one);
@@ -64,10 +65,16 @@ testOrSkip(
     await shows(page, "tr", /leaderup.*\d%[\d.]+ MiB/);
     await cluster.nodes[one - 1]!.kill();
     await cluster.nodes[other - 1]!.kill();
-    await shows(page, ".notice", `The figures leave out router ${other}`);
-    await shows(page, ".notice", "The cluster has no leader");
+    await shows(
+      page,
+      ".notice",
+      `The figures leave out router ${one}, router ${other}`,
+    );
+    assertEquals(await page.locator(".banner.good").count(), 0);
+    await shows(page, ".banner > ol li", /no leader.*Next step/);
     await here.kill();
     await shows(page, ".notice", "The connection to the router is lost");
+    await shows(page, ".banner.calm", "The present problems are unknown");
     assertEquals(faults, []);
   },
 );
@@ -190,7 +197,7 @@ async function operatesTowns(page: Page, towns: Towns): Promise<void> {
   const release = towns.holdSink();
   const pushed = towns.push(...Array(500).fill("Oslo"));
   await shows(page, ".stage", /^map.*Waits for out/);
-  await shows(page, ".stage.warn", /^out.*Causes the wait/);
+  await shows(page, ".stage.calm", /^out.*Causes the wait/);
   await shows(page, ".notice", "Records wait for stage out");
   await page.locator(".stage", { hasText: /^out/ }).click();
   await shows(page, ".stuck", /router 2.*no answer yet.*Oslo/);
@@ -274,10 +281,13 @@ async function replaysLetters(
   routers: readonly number[],
 ): Promise<void> {
   for (const router of routers) await shop.push(router, 1, { payload: markup });
+  await page.keyboard.press("1");
+  await shows(page, ".bar", /^ordersneeds attention 3 dead letters/);
   await page.keyboard.press("2");
   const payloads = page.locator("article pre");
   await until(async () => await payloads.count() === 3);
   assertEquals(await payloads.allTextContents(), [markup, markup, markup]);
+  await shows(page, ".banner.warn > ol li", "orders / check");
   await shows(page, "article p", `Not an order: ${markup}`);
   await click(page, "Replay");
   await shows(page, ".toast", "0 settled, 1 failed");
@@ -296,6 +306,8 @@ async function replaysLetters(
   await shows(page, ".errors p", `Not an order: ${markup}`);
   await shows(page, ".errors small", "router 1, router 2, router 3");
   assertEquals(await page.locator("main script, main img, .stuck").count(), 0);
+  await page.locator(".banner.good .ended summary").click();
+  await shows(page, ".ended [data-kind=dead_letters]", "orders / check");
 }
 
 async function seesDeadSink(
@@ -312,10 +324,12 @@ async function seesDeadSink(
   await shows(page, ".stage.bad", /billing.*40waiting.*no healthy instance/);
   await shows(
     page,
-    ".notice",
-    `no healthy instance of service "billing" is registered for the stage (router ${
-      routers.join(", router ")
-    })`,
+    ".banner.bad > ol li",
+    new RegExp(
+      `^criticalorders / billing.*for .*router ${
+        routers.join(", router ")
+      }.*no healthy instance.*Next step`,
+    ),
   );
   assertEquals(await page.locator(".stage.bad").count(), 1);
 }
@@ -325,7 +339,8 @@ async function seesPauseInTrouble(
   admin: AdminClient,
 ): Promise<void> {
   await admin.disablePipeline("orders");
-  await shows(page, ".bar", /in trouble\s*paused/);
+  await shows(page, ".bar", "paused with 40 records in flight");
+  await shows(page, ".stage", /^billing.*no healthy instance/);
 }
 
 async function fitsPhone(page: Page): Promise<void> {
@@ -341,7 +356,7 @@ async function fitsPhone(page: Page): Promise<void> {
   await assertConditionIsClear(page);
   const topOf = async (selector: string) =>
     (await page.locator(selector).first().boundingBox())!.y;
-  assert(await topOf(".card .notice.bad") < await topOf(".graph"));
+  assert(await topOf(".banner.bad") < await topOf(".graph"));
   assert(await topOf(".graph") < await topOf(".plots"));
   const background = () =>
     page.evaluate("getComputedStyle(document.body).backgroundColor");

@@ -2,6 +2,23 @@
 import type { Mutant } from "./mutant.ts";
 
 export const counterMutants: readonly Mutant[] = [{
+  name: "the dashboard mixes used and idle pipelines",
+  job: "lib/router/dashboard/pipeline_views",
+  filter: "critical pipelines first",
+  edits: [{
+    file: "lib/router/dashboard/pipeline_views.ts",
+    from: 'known ? "used" : "idle"',
+    to: '"used"',
+  }],
+}, {
+  name: "the banner shows an old list of problems as the present one",
+  job: "lib/router/dashboard/latest_problems",
+  edits: [{
+    file: "lib/router/dashboard/latest_problems.ts",
+    from: "<= problemsAgeMsMax",
+    to: ">= 0",
+  }],
+}, {
   name: "restored mirror from mysql counts its steps again",
   job: "lib/builtin/mysql/backfill/positions",
   edits: [{

@@ -13,6 +13,7 @@ import {
   listLetters,
   replayLetters,
 } from "./cluster_letters.ts";
+import { LatestProblems } from "./latest_problems.ts";
 import { selectLetters } from "./letter_selection.ts";
 import { surveyMs } from "./limits.ts";
 import { LiveStreams } from "./live_streams.ts";
@@ -74,11 +75,16 @@ export class Dashboard {
     this.#own = parts.own;
     const survey = new Survey({ state, clock, places: () => places.refresh() });
     this.#survey = survey;
+    const everything = { includeEnded: true, pipelineId: "" };
+    const problems = new LatestProblems(
+      () => parts.own.problems(everything, this.#closing.signal),
+      clock,
+    );
     this.#logins = new Logins({ ...parts, clock });
     this.#streams = new LiveStreams((search) =>
-      frameOf({ ...parts, survey, places }, new Query(search))
+      frameOf({ ...parts, survey, places, problems }, new Query(search))
     );
-    this.#running = this.#run(survey);
+    this.#running = this.#run(survey, problems);
   }
 
   /** Answers a request. Undefined if the dashboard has no such route. */
@@ -231,16 +237,19 @@ export class Dashboard {
     }
   }
 
-  async #run(survey: Survey): Promise<void> {
+  async #run(survey: Survey, problems: LatestProblems): Promise<void> {
     const { signal } = this.#closing;
     while (true) {
       await pause(surveyMs, signal, onBeat());
       if (signal.aborted) return;
-      if (!survey.isDue(this.#streams.isWatched)) continue;
+      const { isWatched } = this.#streams;
+      if (!survey.isDue(isWatched)) continue;
       // A fault of the dashboard must not stop the router.
-      await survey.run(this.#streams.isWatched).catch((error) =>
-        log.error("Dashboard survey failed", { error })
-      );
+      await Promise.all([
+        survey.run(isWatched),
+        isWatched && problems.refresh(),
+      ])
+        .catch((error) => log.error("Dashboard survey failed", { error }));
       await this.#streams.update();
     }
   }

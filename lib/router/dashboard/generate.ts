@@ -32,7 +32,7 @@ if (import.meta.main) {
     "/": { type: "text/html", text: read("index.html") },
     "/page.css": {
       type: "text/css",
-      text: read("page.css") + read("drawings.css"),
+      text: read("page.css") + read("banner.css") + read("drawings.css"),
     },
     "/page.js": { type: "text/javascript", text: await bundle() },
     "/icon.svg": { type: "image/svg+xml", text: read("icon.svg") },

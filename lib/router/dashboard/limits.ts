@@ -8,6 +8,8 @@ export const pointMs = 10_000;
 export const surveyMsMax = 30_000;
 /** Time for a router or sidecar to answer. Then the figures leave it out, and the page says so. */
 export const surveyTimeoutMs = 1_500;
+/** With an older list of problems, a frame waits for a new one. */
+export const problemsAgeMsMax = 5_000;
 /** Age at which a point is removed from its plot. */
 export const historyMs = 3_600_000;
 /** Pipelines and stages with plots, each 40 kB at most. Further ones have their present figures only. */

@@ -1,4 +1,5 @@
 /** Makes the overview and the view of one pipeline, from the state and the last survey. */
+import type { ListedProblem } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { changeText, earlierVersions } from "../../metadata/state/history.ts";
@@ -13,6 +14,7 @@ import {
 } from "../../records/pipeline/buffer_stages.ts";
 import { copyReports } from "../../hosting/stages/copy_reports.ts";
 import { type OpenGaps, openGaps } from "../../hosting/stages/open_gaps.ts";
+import { worstOf } from "./banner.ts";
 import { causesOf } from "./blame.ts";
 import { overviewGraphsMax, rowsMax } from "./limits.ts";
 import { shapeOf } from "./pipeline_shape.ts";
@@ -33,43 +35,49 @@ import { shownIds, storedIds } from "../../plan/shown_ids.ts";
 
 const idlePipeline = new PipelineTraffic(false);
 const idleStage = new StageTraffic(false);
+/** The order of the overview. */
+const ranks = ["critical", "warning", "used", "idle", "disabled"] as const;
+
+/** What is known about the pipelines, besides their files. */
+interface Facts {
+  readonly survey: Survey;
+  readonly gaps: readonly OpenGaps[];
+  /** The open problems, by the shown id of their pipeline. */
+  readonly problems: ReadonlyMap<string, readonly ListedProblem[]>;
+}
 
 export async function overview(
   state: State,
   survey: Survey,
   query: Query,
+  open: readonly ListedProblem[] = [],
 ): Promise<Overview> {
   const { traffic } = survey;
-  const gaps = openGaps(state);
-  const withGaps = new Set(gaps.map(({ pipelineId }) => pipelineId));
-  const rankOf = (pipeline: Readonly<Pipeline>) => {
-    const { pipelineId, enabled } = pipeline;
+  const problems = Map.groupBy(open, ({ pipelineId }) => pipelineId);
+  const facts = { survey, gaps: openGaps(state), problems };
+  const rankOf = ({ pipelineId, enabled }: Readonly<Pipeline>) => {
+    const severity = worstOf(
+      problems.get(shownIds(state.pipelines, pipelineId).pipelineId),
+    );
+    if (severity) return severity;
     const known = traffic.pipelines.get(pipelineId);
-    if (known?.isTroubled || withGaps.has(pipelineId)) return "troubled";
-    if (mirrorOf(state, pipeline).tablesLeftOut > 0) return "partial";
-    return !enabled ? "disabled" : known ? "used" : "idle";
+    if (!enabled && !known?.figures.waiting) return "disabled";
+    return known ? "used" : "idle";
   };
   const found = state.pipelines.list().filter(({ pipelineId }) =>
     query.finds(shownIds(state.pipelines, pipelineId).pipelineId)
   );
-  const { troubled = [], partial = [], used = [], idle = [], disabled = [] } =
-    Object.groupBy(
-      found,
-      rankOf,
-    );
-  const shown = troubled.concat(partial, used, idle, disabled).slice(
-    0,
-    rowsMax,
-  );
+  const byRank = Object.groupBy(found, rankOf);
+  const shown = ranks.flatMap((rank) => byRank[rank] ?? []).slice(0, rowsMax);
   const graphs = [];
   for (const pipeline of shown.slice(0, overviewGraphsMax)) {
-    graphs.push(await graphOf(state, pipeline, survey, gaps, query));
+    graphs.push(await graphOf(state, pipeline, facts, query));
   }
   return {
     kind: "overview",
     trend: traffic.cluster.trend,
     pipelines: {
-      rows: shown.map((pipeline) => rowOf(state, pipeline, survey, gaps)),
+      rows: shown.map((pipeline) => rowOf(state, pipeline, facts)),
       total: found.length,
     },
     graphs,
@@ -80,6 +88,7 @@ export async function pipelineView(
   state: State,
   survey: Survey,
   query: Query,
+  open: readonly ListedProblem[] = [],
 ): Promise<PipelineView> {
   const stored = storedIds(state.pipelines, query.text("pipeline"));
   const id = stored.pipelineId;
@@ -90,13 +99,9 @@ export async function pipelineView(
   const traffic = survey.traffic.pipelines.get(id) ?? idlePipeline;
   const stageId = stored.stage(query.text("stage"));
   const series = stageId === "" ? traffic : traffic.stages.get(stageId);
-  const graph = await graphOf(
-    state,
-    pipeline,
-    survey,
-    openGaps(state, id),
-    query,
-  );
+  const problems = Map.groupBy(open, ({ pipelineId }) => pipelineId);
+  const facts = { survey, gaps: openGaps(state, id), problems };
+  const graph = await graphOf(state, pipeline, facts, query);
   const readers = graph.stages.filter((stage) =>
     graph.buffer && stage.id.endsWith(readerSuffix)
   ).map((stage) => hostedName(id, stored.stage(stage.id)));
@@ -164,8 +169,7 @@ function mirrorOf(
 function rowOf(
   state: State,
   pipeline: Readonly<Pipeline>,
-  { traffic, letters }: Survey,
-  gaps: readonly OpenGaps[],
+  { survey: { traffic, letters }, gaps, problems }: Facts,
 ): PipelineRow {
   const { pipelineId: id, enabled } = pipeline;
   const { figures, isTroubled, lags } = traffic.pipelines.get(id) ??
@@ -177,6 +181,7 @@ function rowOf(
   return {
     id: shown,
     enabled,
+    severity: worstOf(problems.get(shown)),
     isTroubled: isTroubled || gaps.some(({ pipelineId }) => pipelineId === id),
     ...mirrorOf(state, pipeline),
     deadLetters,
@@ -195,10 +200,10 @@ function reasonsOf(places: ReadonlyMap<string, readonly string[]>): Reason[] {
 async function graphOf(
   state: State,
   pipeline: Readonly<Pipeline>,
-  survey: Survey,
-  gaps: readonly OpenGaps[],
+  facts: Facts,
   query: Query,
 ): Promise<PipelineGraph> {
+  const { survey, gaps, problems } = facts;
   const { pipelineId, version } = pipeline;
   const shown = shownIds(state.pipelines, pipelineId);
   const stored = storedIds(state.pipelines, shown.pipelineId);
@@ -207,6 +212,7 @@ async function graphOf(
   const letters = survey.letters.filter((each) =>
     each.pipeline === shown.pipelineId
   );
+  const open = problems.get(shown.pipelineId) ?? [];
   const rows = shape.stages.map((stage) => {
     const traffic = stages.get(stored.stage(stage.id)) ?? idleStage;
     const { figures, errors, troubles, conditionFailure, lags, lagError } =
@@ -215,6 +221,7 @@ async function graphOf(
     return {
       ...stage,
       ...figures,
+      severity: worstOf(open.filter(({ stageId }) => stageId === stage.id)),
       errors,
       written: isSink ? traffic.passed : 0,
       filtered: traffic.filtered,
@@ -233,7 +240,7 @@ async function graphOf(
   const total = (name: keyof Totals) =>
     rows.reduce((sum, row) => sum + row[name], 0);
   return {
-    ...rowOf(state, pipeline, survey, gaps),
+    ...rowOf(state, pipeline, facts),
     ...shape,
     version,
     gaps: gaps.filter((each) => each.pipelineId === pipelineId).map((

@@ -36,6 +36,8 @@ export class Survey {
   letters: readonly LetterGroup[] = [];
   /** Processes that did not answer, and sources that sidecars refuse. */
   warnings: readonly string[] = [];
+  /** The names of the processes that did not answer. */
+  missing: readonly string[] = [];
   readonly #parts: SurveyParts;
   #routersBefore = this.routers;
   #lastMs: number;
@@ -46,11 +48,16 @@ export class Survey {
     this.#lastMs = parts.clock.monotonicMs();
   }
 
+  /** The least time between two surveys while a browser watches. */
+  get watchedPauseMs(): number {
+    return Math.min(this.#pauseMs, surveyMsMax);
+  }
+
   /** A large cluster is surveyed less often, and only while a browser watches. */
   isDue(isWatched: boolean): boolean {
     const passedMs = this.#parts.clock.monotonicMs() - this.#lastMs;
     return isWatched
-      ? passedMs >= Math.min(this.#pauseMs, surveyMsMax)
+      ? passedMs >= this.watchedPauseMs
       : passedMs >= pointMs && this.#pauseMs <= pointMs;
   }
 
@@ -73,6 +80,9 @@ export class Survey {
         stage: ids.stage(group.stage),
       };
     });
+    this.missing = places.map(({ name }) => name).filter((name) =>
+      !reports.has(name)
+    );
     this.warnings = warnings.sort();
     this.#lastMs = startMs;
     const stages = reports.values().flatMap((report) => Object.values(report))

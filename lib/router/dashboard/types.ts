@@ -18,9 +18,40 @@ export interface Frame {
   readonly nowMs: number;
   readonly nodeId: number;
   readonly deadLetters: number;
-  /** Problems of the cluster, such as routers that are missing from the figures. */
+  /** For programs that read the stream. The page shows `problems` and `missing` instead. */
   readonly warnings: readonly string[];
+  readonly problems: Banner;
+  /** The routers and sidecars that the figures leave out. */
+  readonly missing: Rows<string>;
+  /** The usual time until the next frame. */
+  readonly intervalMs: number;
   readonly view: View;
+}
+
+export interface Banner {
+  /** The worst first. */
+  readonly open: Rows<ProblemRow>;
+  /** Newest first. */
+  readonly ended: Rows<ProblemRow>;
+  /** True if the list cannot say yet that all is well. */
+  readonly isUndecided: boolean;
+}
+
+export type Severity = "critical" | "warning";
+
+export interface ProblemRow {
+  readonly kind: string;
+  readonly severity: Severity;
+  /** Empty for a problem of the cluster. */
+  readonly pipeline: string;
+  readonly stage: string;
+  readonly text: string;
+  /** The error of another system, or empty. */
+  readonly detail: string;
+  readonly advice: string;
+  readonly beganAtMs: number | undefined;
+  readonly endedAtMs: number | undefined;
+  readonly places: readonly string[];
 }
 
 export type View =
@@ -70,7 +101,7 @@ export interface Trend {
 export interface Overview {
   readonly kind: "overview";
   readonly trend: Trend;
-  /** Pipelines with trouble come first. */
+  /** Pipelines with problems come first. */
   readonly pipelines: Rows<PipelineRow>;
   /** The graphs of the first pipelines. */
   readonly graphs: readonly PipelineGraph[];
@@ -79,6 +110,9 @@ export interface Overview {
 export interface PipelineRow extends Figures {
   readonly id: string;
   readonly enabled: boolean;
+  /** That of its worst open problem. */
+  readonly severity: Severity | undefined;
+  /** True if a stage waits or has a gap. It is for programs that read the stream: the page shows `severity`. */
   readonly isTroubled: boolean;
   readonly isMirror: boolean;
   /** The number of tables that its mirrors leave out. */
@@ -115,6 +149,8 @@ export interface StageRow extends Figures, Totals {
   readonly type: string;
   /** The service, connector or function that does its work. */
   readonly worker: string;
+  /** That of its worst open problem. */
+  readonly severity: Severity | undefined;
   readonly errors: number;
   /** Empty unless the stage is a source whose lag is known. */
   readonly lags: readonly Amount[];

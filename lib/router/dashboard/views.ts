@@ -3,6 +3,7 @@
  * dashboard also works while the cluster has no leader.
  */
 import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
+import type { ListedProblem } from "../../../proto/messages/router.ts";
 import type { Pipeline, Sidecar } from "../../../proto/messages/state.ts";
 import { hostInUrl } from "../../base/address_forms.ts";
 import { systemClock } from "../../base/clock.ts";
@@ -17,7 +18,9 @@ import type { RegisteredService } from "../../metadata/state/types.ts";
 import { cursorsInWords } from "../../hosting/stages/replicated_cursors.ts";
 import { type Selected, selectedBy } from "../../plan/selected_services.ts";
 import { configOf } from "../../plan/stored_plan.ts";
-import { reasonsMax, rowsMax } from "./limits.ts";
+import { bannerOf } from "./banner.ts";
+import type { LatestProblems } from "./latest_problems.ts";
+import { reasonsMax, rowsMax, surveyMs } from "./limits.ts";
 import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
 import { type Heartbeats, type Places, routerName } from "./places.ts";
 import type { Query } from "./query.ts";
@@ -37,11 +40,13 @@ import type {
 export interface ViewParts extends RouterPlace {
   readonly survey: Survey;
   readonly places: Places;
+  readonly problems: LatestProblems;
 }
 
 export async function frameOf(parts: ViewParts, query: Query): Promise<Frame> {
   const { nodeId, survey, replicated: { metadata } } = parts;
-  const view = await viewOf(parts, query).catch((error): View => {
+  const report = await parts.problems.get();
+  const view = await viewOf(parts, query, report.open).catch((error): View => {
     if (!(error instanceof ConveyorError)) throw error;
     return { kind: "error", message: error.message };
   });
@@ -54,17 +59,30 @@ export async function frameOf(parts: ViewParts, query: Query): Promise<Frame> {
     );
   }
   const deadLetters = letterCount(survey.letters);
-  return { nowMs: systemClock.nowMs(), nodeId, deadLetters, warnings, view };
+  return {
+    nowMs: systemClock.nowMs(),
+    nodeId,
+    deadLetters,
+    warnings,
+    problems: bannerOf(report, view.kind === "pipeline" ? view.graph.id : ""),
+    missing: firstRows(survey.missing),
+    intervalMs: Math.max(surveyMs, survey.watchedPauseMs),
+    view,
+  };
 }
 
-async function viewOf(parts: ViewParts, query: Query): Promise<View> {
+async function viewOf(
+  parts: ViewParts,
+  query: Query,
+  open: readonly ListedProblem[],
+): Promise<View> {
   const { replicated: { state }, survey, places } = parts;
   const view = query.text("view");
   switch (view) {
     case "":
-      return await overview(state, survey, query);
+      return await overview(state, survey, query, open);
     case "pipeline":
-      return await pipelineView(state, survey, query);
+      return await pipelineView(state, survey, query, open);
     case "letters":
       return lettersView(survey, query);
     case "services":

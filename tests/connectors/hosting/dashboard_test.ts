@@ -66,8 +66,8 @@ testOrSkip(
         await shows(page, "main", /it has no key.*Whole pipeline/s);
         await shows(
           page,
-          ".headline.bad b",
-          'Mirror "shop" leaves out 1 table.',
+          ".banner.bad [data-kind=table_left_out]",
+          /shop.*notes/,
         );
         await shows(page, ".bar", /^shopmirror1 table left out/);
         await shows(
@@ -123,15 +123,15 @@ async function seesLag(
   );
   await shows(
     page,
-    ".headline",
+    ".backlog",
     new RegExp(
       `Behind by ${messages} batches .* 500 records in flight. The oldest`,
     ),
   );
   await shows(
     page,
-    ".headline.bad",
-    /^Stage "out" of "visits" cannot work: .*"absent"/,
+    ".banner.bad li",
+    /visits \/ out.*"absent"/,
   );
   await shows(page, ".stage", `${messages} batches`);
   await page.keyboard.press("3");

@@ -3,8 +3,8 @@ import type { Frame, Session } from "../types.ts";
 import { currentRoute, type Route, searchOf } from "./route.ts";
 
 const reconnectMs = 2_000;
-/** The router sends a frame at least every 30 s. After a longer silence, the connection counts as lost. */
-const silenceMsMax = 45_000;
+/** If a frame is this late, the connection counts as lost. */
+const lateFrameMs = 10_000;
 
 export const narrowScreen: MediaQueryList = matchMedia("(max-width: 700px)");
 
@@ -14,6 +14,8 @@ interface Live {
   /** The route to which the frame belongs. */
   route: Route;
   isLost: boolean;
+  /** True if the tab was hidden since the last frame, which can then be hours old. */
+  wasHidden?: boolean;
 }
 
 export const live: Live = { route: {}, isLost: false };
@@ -57,6 +59,10 @@ export function watch(): void {
   if (live.session === undefined) return;
   stream?.close();
   clearTimeout(timer);
+  if (document.hidden) {
+    live.wasHidden = true;
+    changed();
+  }
   if (document.hidden || !live.session.mayRead) return;
   const route = currentRoute();
   const narrow = narrowScreen.matches ? "yes" : "";
@@ -66,11 +72,16 @@ export function watch(): void {
     if (route.view !== live.route.view) scrollTo(0, 0);
     live.frame = JSON.parse(data);
     live.route = route;
+    live.wasHidden = false;
     live.isLost = false;
-    after(silenceMsMax, lost);
+    expectFrame();
     changed();
   };
-  after(silenceMsMax, lost);
+  expectFrame();
+}
+
+function expectFrame(): void {
+  after((live.frame?.intervalMs ?? 0) + lateFrameMs, lost);
 }
 
 function lost(): void {

@@ -61,3 +61,19 @@ export function ago(atMs: number | undefined, nowMs: number): string {
 export function timeOfDay(atMs: number): string {
   return new Date(atMs).toLocaleTimeString();
 }
+
+export function dayAndTime(atMs: number): string {
+  return new Date(atMs).toLocaleString(undefined, {
+    month: "short",
+    day: "numeric",
+    hour: "numeric",
+    minute: "2-digit",
+  });
+}
+
+/** "a, b, c and 4 more". */
+export function some(names: readonly string[], total = names.length): string {
+  const first = names.slice(0, 3);
+  const more = total - first.length;
+  return first.join(", ") + (more > 0 ? ` and ${count(more)} more` : "");
+}

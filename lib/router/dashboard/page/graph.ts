@@ -9,6 +9,7 @@ import type {
 import { h, svg } from "./dom.ts";
 import { duration, lag, plural, rate, rough } from "./format.ts";
 import { hrefOf } from "./route.ts";
+import { severityTones } from "./widgets.ts";
 
 /** With an older record, a stage or a pipeline is shown as behind. */
 export const lateMs = 5_000;
@@ -139,11 +140,10 @@ function stageBox(
       : deadLetters > 0
       ? plural(deadLetters, "dead letter")
       : stage.conditionFailure && "A condition fails");
-  const tone = trouble
-    ? "bad"
-    : problem
-    ? "warn"
-    : stage.rate > 0 || isLimit
+  const isWorking = !problem && (stage.rate > 0 || isLimit);
+  const tone = stage.severity
+    ? severityTones[stage.severity]
+    : isWorking
     ? "good"
     : "calm";
   const behind = lag(stage.lags, rough);

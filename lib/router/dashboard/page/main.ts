@@ -1,9 +1,10 @@
 /** The page of the dashboard. After each change, it draws everything again from the latest frame. */
 import type { Frame } from "../types.ts";
+import { banner } from "./banner.ts";
 import { nodesView, servicesView, sourceView } from "./cluster.ts";
 import { connect, live, narrowScreen, watch } from "./connection.ts";
 import { type Child, h, render } from "./dom.ts";
-import { rough, timeOfDay } from "./format.ts";
+import { rough, some, timeOfDay } from "./format.ts";
 import { followLetters } from "./letter_listing.ts";
 import { lettersView } from "./letters.ts";
 import { loginButton, loginForm } from "./login.ts";
@@ -37,13 +38,20 @@ function draw(): void {
             "The connection to the router is lost. Trying again. ",
             frame && `The figures are from ${timeOfDay(frame.nowMs)}.`,
           ),
-        frame?.warnings.map((text) => notice("warn", text)),
       ),
       session && loginForm(session),
       frame &&
         h(
           isLost ? "div.stack.stale" : "div.stack",
           { key: frame.view.kind },
+          banner(frame),
+          frame.missing.total > 0 &&
+            notice(
+              "calm",
+              `The figures leave out ${
+                some(frame.missing.rows, frame.missing.total)
+              }.`,
+            ),
           viewOf(frame),
         ),
     ),
@@ -89,7 +97,7 @@ function header(): Element {
       {},
       isLost
         ? badge("bad", "offline")
-        : frame && badge("good", `live · router ${frame.nodeId}`),
+        : frame && badge("calm", `live · router ${frame.nodeId}`),
     ),
     h("button", { onclick: switchTheme }, "Theme"),
     session && loginButton(session),

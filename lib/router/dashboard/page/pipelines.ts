@@ -12,7 +12,6 @@ import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { ago, count, duration, lag, plural, rate, size } from "./format.ts";
 import { graph, isCause, lateMs } from "./graph.ts";
-import { headline } from "./headline.ts";
 import { passingRecords } from "./passing_records.ts";
 import { pauseButton, pauseWarnings } from "./pause.ts";
 import { fileAndHistory } from "./pipeline_file.ts";
@@ -27,6 +26,7 @@ import {
   link,
   notice,
   searchField,
+  severityTones,
   table,
 } from "./widgets.ts";
 
@@ -53,7 +53,7 @@ export function overview(
       searchField("find", "Find a pipeline"),
     ),
     pipelines.total > 0 &&
-    headline(graphs, pipelines.rows, trend.lags, trend.now),
+    backlog(trend.lags, trend.now),
     plots(trend, nowMs),
     pipelines.total === 0 &&
     empty(
@@ -68,8 +68,7 @@ export function overview(
         { key: each.id },
         h("div.bar", {}, h("h2", {}, pipelineLink(each)), summary(each)),
         graph(each),
-        gaps(each),
-        troubles(each),
+        bottlenecks(each),
       )
     ),
     rest.length > 0 && table(rest, [
@@ -92,14 +91,13 @@ export function pipelineView(view: PipelineView, nowMs: number): Child {
     heading(pipeline, summary(shown), pauseButton(shown)),
     pauseWarnings(shown),
     // The lag of a disabled pipeline is not measured.
-    shown.enabled && headline([shown], [shown], shown.lags, shown),
+    shown.enabled && backlog(shown.lags, shown),
     isPartial && tables,
     h(
       "section.card",
       {},
       graph(shown, selected?.id),
-      gaps(shown),
-      troubles(shown),
+      bottlenecks(shown),
     ),
     h(
       "div.bar",
@@ -201,16 +199,49 @@ function lettersLink(letters: number, pipeline: string, stage = ""): Child {
     : link({ view: "letters", pipeline, stage }, count(letters));
 }
 
-function stateOf(
-  { isTroubled, tablesLeftOut, enabled, rate, waiting, oldestMs }: PipelineRow,
+function stateOf(row: PipelineRow): Child {
+  const { severity, tablesLeftOut } = row;
+  const words = tablesLeftOut > 0
+    ? `${plural(tablesLeftOut, "table")} left out`
+    : severity === "critical"
+    ? "in trouble"
+    : "needs attention";
+  const activity = activityOf(row);
+  const tone = activity === "flowing" && !severity ? "good" : "calm";
+  return [
+    severity && [badge(severityTones[severity], words), " "],
+    activity && badge(tone, activity),
+  ];
+}
+
+/** A pipeline at rest is not idle if its records have failed, or if a silent router may have some. */
+function activityOf(row: PipelineRow): string {
+  if (!row.enabled) {
+    return row.waiting > 0
+      ? `paused with ${plural(row.waiting, "record")} in flight`
+      : "paused";
+  }
+  if (row.rate > 0) return row.oldestMs >= lateMs ? "behind" : "flowing";
+  if (row.waiting > 0 || row.oldestMs >= lateMs) return "waiting";
+  if (row.severity || row.deadLetters > 0) return "";
+  return live.frame?.missing.total ? "unknown" : "idle";
+}
+
+function backlog(
+  lags: readonly Amount[],
+  { waiting, oldestMs }: Figures,
 ): Child {
-  const trouble = isTroubled ? badge("bad", "in trouble") : tablesLeftOut > 0 &&
-    badge("bad", `${plural(tablesLeftOut, "table")} left out`);
-  if (!enabled) return [trouble, " ", badge("calm", "paused")];
-  if (trouble) return trouble;
-  if (oldestMs >= lateMs) return badge("warn", "behind");
-  if (rate > 0) return badge("good", "flowing");
-  return waiting > 0 ? badge("warn", "waiting") : badge("calm", "idle");
+  const behind = lag(lags);
+  const facts = [
+    behind && `Behind by ${behind} at the sources.`,
+    waiting > 0 && `${plural(waiting, "record")} in flight.`,
+    oldestMs > 0 && `The oldest record has waited ${duration(oldestMs)}.`,
+  ];
+  return h(
+    "p.dim.backlog",
+    {},
+    facts.filter(Boolean).join(" ") || "No record is known to wait.",
+  );
 }
 
 function summary(shown: PipelineGraph): Child {
@@ -234,22 +265,9 @@ function summary(shown: PipelineGraph): Child {
   ];
 }
 
-function gaps(shown: PipelineGraph): Child {
-  return shown.gaps.map(({ stage, summary }) =>
-    notice("bad", h("b", {}, `Stage ${stage} has missed data. `), summary)
-  );
-}
-
-function troubles({ stages }: PipelineGraph): Child {
-  return stages.map(({ id, troubles, limits, conditionFailure, lagError }) => [
-    troubles.map(({ reason, places }) =>
-      notice(
-        "bad",
-        h("b", {}, `Stage ${id} waits. `),
-        reason,
-        h("span.dim", {}, ` (${places.join(", ")})`),
-      )
-    ),
+/** Why the pipeline is no faster. Its problems are in the banner. */
+function bottlenecks({ stages }: PipelineGraph): Child {
+  return stages.map(({ id, troubles, limits }) => [
     limits.map(({ reason, places }) =>
       notice(
         "calm",
@@ -260,17 +278,9 @@ function troubles({ stages }: PipelineGraph): Child {
     ),
     troubles.length + limits.length === 0 && isCause(id, stages) &&
     notice(
-      "warn",
+      "calm",
       h("b", {}, `Records wait for stage ${id}. `),
       "It reports no failure, and is the last stage with a backlog.",
-    ),
-    lagError && troubles.length === 0 &&
-    notice("warn", h("b", {}, `The lag of ${id} is unknown. `), lagError),
-    conditionFailure &&
-    notice(
-      "warn",
-      h("b", {}, `A condition behind ${id} counts as false. `),
-      conditionFailure,
     ),
   ]);
 }

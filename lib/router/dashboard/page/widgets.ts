@@ -1,11 +1,16 @@
 /** Small parts that several views use. */
-import type { Rows } from "../types.ts";
+import type { Rows, Severity } from "../types.ts";
 import { watch } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { count } from "./format.ts";
 import { currentRoute, hrefOf, type Route } from "./route.ts";
 
 export type Tone = "good" | "warn" | "bad" | "calm";
+
+export const severityTones: Readonly<Record<Severity, Tone>> = {
+  critical: "bad",
+  warning: "warn",
+};
 
 export function link(route: Route, ...children: Child[]): Element {
   return h("a", { href: hrefOf(route) }, children);

@@ -6,6 +6,7 @@ import {
 } from "../../../../lib/router/dashboard/pipeline_views.ts";
 import { Query } from "../../../../lib/router/dashboard/query.ts";
 import { Survey } from "../../../../lib/router/dashboard/survey.ts";
+import { PipelineTraffic } from "../../../../lib/router/dashboard/traffic.ts";
 import { keepReport } from "../../../../lib/hosting/stages/copy_reports.ts";
 import { ReplicatedGaps } from "../../../../lib/hosting/stages/replicated_gaps.ts";
 import { codecOf } from "../../../../proto/codec.ts";
@@ -14,6 +15,7 @@ import { schema } from "../../../../proto/schema.ts";
 import { configCodec } from "../../../../proto/shared_codecs.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { planFrom, postgres } from "../../../fixtures/flow/plans.ts";
+import { problemReport } from "../../../fixtures/routers/problem_report.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 import { AdminClient } from "../../../../lib/apply/admin_client.ts";
 
@@ -115,5 +117,47 @@ Deno.test("the view of a renamed pipeline has the new ids", async () => {
     "p",
     "b",
     "b",
+  ]);
+});
+
+Deno.test("overview() puts critical pipelines first, then those with warnings, then used, idle and disabled ones", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1);
+  const { state } = replicated;
+  const ids = ["a-off", "b-idle", "c-used", "d-warning", "e-critical-off"];
+  for (const id of ids) {
+    const config = configCodec.encode(pipelineConfig({ id }));
+    await replicated.change("create", {
+      createPipeline: { pipelineId: id, config, enabled: !id.endsWith("off") },
+    }, new AbortController().signal);
+  }
+  const survey = new Survey({ state, clock: systemClock, places: () => [] });
+  for (const id of ["a-off", "c-used"]) {
+    survey.traffic.pipelines.set(id, new PipelineTraffic(false));
+  }
+  const { open } = problemReport({
+    open: [
+      { severity: "critical" },
+      { severity: "critical", pipelineId: "e-critical-off", stageId: "out" },
+      { severity: "warning", pipelineId: "e-critical-off", stageId: "in" },
+      { severity: "warning", pipelineId: "d-warning" },
+    ],
+  });
+  const { pipelines, graphs } = await overview(
+    state,
+    survey,
+    new Query(""),
+    open,
+  );
+  assertEquals(pipelines.rows.map(({ id }) => id), ids.toReversed());
+  assertEquals(graphs.map(({ severity }) => severity), [
+    "critical",
+    "warning",
+    undefined,
+    undefined,
+  ]);
+  assertEquals(graphs[0]!.stages.map(({ severity }) => severity), [
+    "warning",
+    "critical",
   ]);
 });

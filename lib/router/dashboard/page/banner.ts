@@ -1,0 +1,104 @@
+/** The banner shows the router's list of problems. It is green only if a current list is empty. */
+import type { Frame, ProblemRow, Rows } from "../types.ts";
+import { live, narrowScreen } from "./connection.ts";
+import { type Child, h } from "./dom.ts";
+import { count, dayAndTime, duration, plural, some } from "./format.ts";
+import { badge, leftOut, link, severityTones, type Tone } from "./widgets.ts";
+
+export function banner(frame: Frame): Element {
+  const { problems: { open, ended }, nowMs } = frame;
+  const [tone, title] = titleOf(frame);
+  const shown = unfoldedRows(frame);
+  const list = (rows: readonly ProblemRow[]) =>
+    rows.length > 0 && h("ol", {}, rows.map((row) => problem(row, nowMs)));
+  return h(
+    `section.card.banner.${tone}`,
+    { "aria-label": "Problems" },
+    h("div.bar", {}, h("h2", { role: "status" }, title), tally(open)),
+    list(open.rows.slice(0, shown)),
+    open.total > shown && h(
+      "details.more",
+      {},
+      h("summary", {}, plural(open.total - shown, "more problem")),
+      list(open.rows.slice(shown)),
+      leftOut(open),
+    ),
+    ended.total > 0 && h(
+      "details.ended",
+      {},
+      h("summary", {}, plural(ended.total, "ended problem")),
+      list(ended.rows),
+      leftOut(ended),
+    ),
+  );
+}
+
+function titleOf(
+  { problems: { open, isUndecided }, view }: Frame,
+): readonly [Tone, string] {
+  if (live.isLost || live.wasHidden) {
+    return ["calm", "The present problems are unknown"];
+  }
+  if (open.total > 0) {
+    const severity = open.rows[0]?.severity ?? "warning";
+    return [severityTones[severity], plural(open.total, "open problem")];
+  }
+  if (isUndecided) return ["calm", "Checking for problems"];
+  const scope = view.kind === "pipeline" ? " in this pipeline" : "";
+  return ["good", `No open problems${scope}`];
+}
+
+/** The banner must leave room for the page that the user has opened. */
+function unfoldedRows({ view: { kind } }: Frame): number {
+  if (kind !== "overview" && kind !== "pipeline") return 1;
+  return narrowScreen.matches ? 3 : 5;
+}
+
+function tally({ rows, total }: Rows<ProblemRow>): Child {
+  const { critical, warning } = Object.groupBy(rows, (row) => row.severity);
+  return critical && warning && h(
+    "span.dim",
+    {},
+    `${count(critical.length)} critical, `,
+    plural(total - critical.length, "warning"),
+  );
+}
+
+function problem(row: ProblemRow, nowMs: number): Element {
+  const { kind, severity, pipeline, stage, text, detail, advice, places } = row;
+  const isOpen = row.endedAtMs === undefined;
+  const view = kind.startsWith("dead_letters") ? "letters" : "pipeline";
+  const facts = [timeOf(row, nowMs), some(places)].filter(Boolean);
+  return h(
+    "li",
+    { "data-kind": kind },
+    badge(isOpen ? severityTones[severity] : "calm", severity),
+    h(
+      "p.what",
+      {},
+      pipeline &&
+        link({ view, pipeline, stage }, pipeline, stage && ` / ${stage}`),
+      " ",
+      text,
+    ),
+    h("small.dim", {}, facts.join(" · ")),
+    detail && h("p.detail", {}, detail),
+    isOpen && advice &&
+      h("p.dim", {}, h("b", {}, "Next step: "), withCommands(advice)),
+  );
+}
+
+function timeOf({ beganAtMs, endedAtMs }: ProblemRow, nowMs: number): string {
+  if (beganAtMs === undefined) return "";
+  // The clock of another router can be ahead.
+  const lasted = duration(Math.max(1_000, (endedAtMs ?? nowMs) - beganAtMs));
+  return endedAtMs === undefined
+    ? `for ${lasted}`
+    : `${dayAndTime(beganAtMs)}, for ${lasted}`;
+}
+
+/** One click selects a command. */
+function withCommands(advice: string): Child {
+  return advice.split(/"(conveyor [^"]+)"/)
+    .map((part, at) => at % 2 === 1 ? h("code", {}, part) : part);
+}
