@@ -17,6 +17,7 @@ import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
 import { cutoverMutants } from "./cutover.ts";
 import { mysqlCutoverMutants } from "./mysql_cutover.ts";
+import { problemMutants } from "./problems.ts";
 import { raftMutants } from "./raft.ts";
 import { rateMutants } from "./rates.ts";
 import { recordMutants } from "./records.ts";
@@ -42,6 +43,7 @@ export const mutants: readonly Mutant[] = [
   ...editMutants,
   ...leakMutants,
   ...alertMutants,
+  ...problemMutants,
   ...connectorMutants,
   ...mirrorMutants,
   ...counterMutants,

@@ -1,0 +1,218 @@
+/**
+ * Goal: each kind of problem reaches `status`, the banner, the log and the rules, and ends. Method: its cause is
+ * given to the finders of a router in virtual time. A kind without a cause here fails.
+ */
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { problemLines } from "../../../../lib/command/status/problems.ts";
+import {
+  type ProblemKind,
+  problemKinds,
+} from "../../../../lib/monitor/problems/kinds.ts";
+import { bannerOf } from "../../../../lib/router/dashboard/banner.ts";
+import {
+  batches,
+  retries,
+  straight,
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { edge } from "../../../fixtures/flow/pipelines.ts";
+import { ProblemWorld, source } from "../../../fixtures/flow/problem_world.ts";
+import { writesAll } from "../../../fixtures/flow/world_services.ts";
+import { orders } from "../../../fixtures/flow/world_source.ts";
+
+const minuteMs = 60_000;
+/** It stands for a secret or a part of a record in an error. */
+const secret = "hunter2";
+const refused = {
+  code: "UNAVAILABLE",
+  message: `Connection refused: ${secret}`,
+};
+const table = { name: "public.a", waitsFor: secret, isBlocked: true };
+const stages = [{ stageId: "archive", isLack: true, reason: secret }];
+const unfit = { nodeId: 1, exclusions: { pipelines: [{ ...source, stages }] } };
+
+/** Each call of the sink takes `afterMs`. */
+function slowSink(world: ProblemWorld, afterMs: number, batch: number): void {
+  world.flow.setPipeline(straight({ ...batches(batch), parallelism: 1 }));
+  world.serve("archive", (records) => ({ ...writesAll(records), afterMs }));
+}
+
+const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
+  no_leader: ({ is }) => {
+    is.lead = 0;
+    is.pulls.set("orders", refused);
+  },
+  other_history: ({ is }) => is.alert = "met router 2",
+  router_unreachable: ({ is }) => is.isPeerActive = false,
+  gap: (world) => {
+    world.storeGap("stop");
+    world.is.pulls.set("orders", refused);
+  },
+  dead_letters_full: (world) => {
+    world.lettersMax = 0;
+    world.flow.setPipeline(straight(retries(1, 1_000)));
+    world.serve("archive", (records) => ({
+      results: records.map(({ id }, at) => ({ recordId: id, success: at > 0 })),
+    }));
+    world.source().push(orders(1, 3));
+  },
+  stage_unplaced: ({ is }) => is.nodes = [unfit],
+  router_unfit: ({ is }) => is.nodes = [unfit, { nodeId: 2 }],
+  stage_waiting: (world) => {
+    world.serve(
+      "archive",
+      () => ({ error: Code.Unavailable, message: secret }),
+    );
+    world.source().push(orders(1, 3));
+    world.is.lag.ageMs = 3_600_000n;
+  },
+  stage_hanging: (world) => {
+    slowSink(world, 15 * minuteMs, 10);
+    world.source().push(orders(1, 1));
+  },
+  table_left_out: (world) => world.storeTables({ ...table, phase: "left out" }),
+  table_waiting: (world) => world.storeTables({ ...table, phase: "queued" }),
+  table_unfollowed: (world) => {
+    world.storeTables();
+    world.storeNote("unfollowed", '["public.a"]');
+  },
+  // The tests of the sources with a port cover its finder.
+  requests_refused: ({ is }) =>
+    is.finder = () => [{ kind: "requests_refused", text: "It refuses all" }],
+  source_failing: ({ is }) => {
+    is.pulls.set("orders", refused);
+    is.lag.error = secret;
+  },
+  no_news: ({ is }) =>
+    is.finder = () => {
+      throw new ConveyorError(Code.Internal, secret);
+    },
+  records_never_taken: ({ is, flow: { counters } }) =>
+    is.goesOn = () => counters.rejected = ++counters.neverTaken,
+  dead_letters_expiring: ({ is }) => {
+    is.counts = [{ ...source, count: 1 }];
+    is.expiry.expiring.set("orders", { firstMs: 1 });
+  },
+  dead_letters: ({ is }) => is.counts = [{ ...source, count: 200 }],
+  condition_failing: (world) => {
+    const edges = [
+      edge("orders", "archive", { expression: "record.payload.a > 1" }),
+    ];
+    world.flow.setPipeline(straight({}, { edges }));
+    world.time.after(5 * minuteMs, () => world.source().push(orders(1, 1)));
+  },
+  file_refused: ({ is }) => is.errors = secret,
+  stage_slow: (world) => {
+    slowSink(world, 20_000, 20);
+    const producer = world.source();
+    for (let at = 0; at < 6_000; at += 500) {
+      producer.push(orders(at + 1, at + 500));
+    }
+  },
+  records_old: (world) => {
+    slowSink(world, 20_000, 1);
+    world.source().push(orders(1, 50));
+  },
+  source_behind: ({ is }) => is.lag.ageMs = 3_600_000n,
+  lag_unknown: ({ is }) => is.lag.error = secret,
+  records_rejected: ({ is, flow }) =>
+    is.goesOn = () => flow.counters.rejected++,
+  certificate: ({ is, time }) =>
+    is.expiries = [{ use: "server", atMs: time.nowMs() + 86_400_000 }],
+  calls_without_role: ({ is }) => is.goesOn = () => is.callsWithoutRole++,
+  overloaded: ({ is }) => is.loopLagMs = 500,
+};
+
+const rules = Deno.readTextFileSync(
+  new URL("../../../../docs/deploy/alerts.yaml", import.meta.url),
+).split("- alert: ").slice(1);
+
+/** The rules whose first selector of problems takes this kind. A selector after `unless` only silences its rule. */
+function rulesFor(kind: string): string[] {
+  return rules.filter((rule) => {
+    const [, operator, pattern] =
+      /conveyor[:_]problem\{kind(=~?|!~)"([^"]+)"/.exec(
+        rule.split("unless")[0]!,
+      ) ?? [];
+    return pattern && pattern.split("|").includes(kind) !== (operator === "!~");
+  });
+}
+
+function kindsIn(problems: readonly { readonly kind?: unknown }[]): unknown[] {
+  return problems.map(({ kind }) => kind);
+}
+
+function assertShown(world: ProblemWorld, kinds: string[]): void {
+  const { report } = world, lines = problemLines(report);
+  const labels = world.list.metric().samples.map(({ labels }) => labels);
+  assertEquals(kindsIn(report.open), kinds);
+  assertEquals(lines.map((line) => /, (\w+), for /.exec(line)?.[1]), kinds);
+  assertEquals(kindsIn(bannerOf(report).open.rows), kinds);
+  assertEquals(kindsIn(labels).sort(), kinds.toSorted());
+  assert(!JSON.stringify(labels).includes(secret));
+}
+
+for (const kind of Object.keys(problemKinds) as ProblemKind[]) {
+  Deno.test(`the problem ${kind} is shown everywhere, and ends`, () => {
+    const world = new ProblemWorld();
+    const logged = () =>
+      world.lines.filter(({ fields }) => fields.kind === kind)
+        .map(({ level }) => level);
+    causes[kind](world);
+    world.time.pass(11 * minuteMs);
+    const others = kind === "dead_letters_expiring" ? ["dead_letters"] : [];
+    assertShown(world, [kind, ...others]);
+    assertEquals(logged(), kind === "gap" ? ["warn", "warn"] : ["warn"]);
+    assertEquals(rulesFor(kind).length, 1);
+
+    world.heal();
+    world.lettersMax = Infinity;
+    world.stop("archive");
+    world.serve("archive", writesAll);
+    world.time.pass(11 * minuteMs);
+    assertShown(world, []);
+    assertEquals(logged().at(-1), "info");
+    const { rows } = bannerOf(world.report).ended;
+    assert(kindsIn(rows).includes(kind));
+    assert(!JSON.stringify(rows).includes(secret));
+  });
+}
+
+Deno.test("the manual has each kind of problem with its severity", () => {
+  const page = Deno.readTextFileSync(
+    new URL("../../../../docs/reference/problems.md", import.meta.url),
+  ).replace(/ +/g, " ");
+  for (const [kind, { severity }] of Object.entries(problemKinds)) {
+    assertStringIncludes(page, `| \`${kind}\` | ${severity} |`);
+  }
+});
+
+Deno.test("an election, a restart, an update and an idle hour open no problem", () => {
+  const world = new ProblemWorld(), producer = world.source();
+  slowSink(world, 5_000, 10);
+  producer.push(orders(1, 3));
+  world.is.lead = 0;
+  world.flow.counters.rejected++;
+  world.time.pass(6_000);
+  world.heal();
+  world.is.isPeerActive = false;
+  world.time.pass(45_000);
+  world.heal();
+  world.flow.setPipeline(straight());
+  world.time.pass(60 * minuteMs);
+  producer.push(orders(4, 6));
+  world.time.pass(minuteMs);
+  assertEquals([world.lines, producer.acks.length], [[], 6]);
+});
+
+Deno.test("a gap that the source has passed hides no later failure", () => {
+  const world = new ProblemWorld();
+  world.storeGap("continue");
+  world.is.pulls.set("orders", refused);
+  world.time.pass(minuteMs);
+  assertShown(world, ["gap", "source_failing"]);
+  assertEquals(
+    world.report.open[1]!.text,
+    "The source fails (UNAVAILABLE, Connection refused)",
+  );
+});

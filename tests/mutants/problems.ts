@@ -1,0 +1,28 @@
+/** Bugs that hide a problem, or that store what an error quotes. */
+import type { Mutant } from "./mutant.ts";
+
+export const problemMutants: readonly Mutant[] = [{
+  name: "problems: the history stores the whole error",
+  job: "lib/router/problems/every_kind",
+  edits: [{
+    file: "lib/monitor/problems/safe_cause.ts",
+    from: "[code, ...found]",
+    to: "[code, message, ...found]",
+  }],
+}, {
+  name: "problems: a passed gap hides a failing source",
+  job: "lib/router/problems/every_kind",
+  edits: [{
+    file: "lib/monitor/problems/problem_list.ts",
+    from: "if (stopsNothing) continue;",
+    to: "",
+  }],
+}, {
+  name: "problems: a silent process counts as healthy",
+  job: "lib/command/status/problems",
+  edits: [{
+    file: "lib/router/problems/cluster_problems.ts",
+    from: "this.#unknown(silent, known)",
+    to: "this.#unknown([], known)",
+  }],
+}];
