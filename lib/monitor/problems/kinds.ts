@@ -41,7 +41,7 @@ const kinds = {
       "file_refused",
     ],
     advice:
-      "Start routers until a majority runs, and check that they reach each other on the port of --raft-addr",
+      'Start routers until a majority runs, and check that they reach each other on the port of --raft-addr. If their disks are lost, run "conveyor recover"',
   },
   other_history: {
     severity: "critical",
