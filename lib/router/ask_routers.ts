@@ -18,14 +18,15 @@ export interface RouterAnswer {
 
 export async function askRouters(
   place: RouterPlace,
-  { method, request, timeoutMs, dial }: SidecarQuestion,
+  { method, request, timeoutMs, dial, kept }: SidecarQuestion,
   signal: AbortSignal,
 ): Promise<readonly RouterAnswer[]> {
   const urls = otherRouters(place);
-  await using channels = new ChannelPool({
+  await using own = new ChannelPool({
     ...dial,
     connectTimeoutMs: timeoutMs,
   });
+  const channels = kept ?? own;
   const ask = async (
     url: string | undefined,
   ): Promise<RouterAnswer["answer"]> => {

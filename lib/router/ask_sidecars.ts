@@ -16,6 +16,8 @@ export interface SidecarQuestion {
   /** Timeout of each answer. */
   readonly timeoutMs: number;
   readonly dial: Dial;
+  /** The connections of a caller that asks often. Without them, each question dials anew. */
+  readonly kept?: Pick<ChannelPool, "call"> | undefined;
 }
 
 /** The answer of one sidecar: a serialized message, or the error. */
@@ -27,14 +29,15 @@ export interface SidecarAnswer {
 /** Asks all live sidecars, some at a time. The answers are in the order of `sidecars`. */
 export async function askSidecars(
   sidecars: readonly Readonly<Sidecar>[],
-  { method, request, timeoutMs, dial }: SidecarQuestion,
+  { method, request, timeoutMs, dial, kept }: SidecarQuestion,
 ): Promise<readonly SidecarAnswer[]> {
   const asked = sidecars.filter(({ expired }) => !expired);
   if (asked.length === 0) return [];
-  await using channels = new ChannelPool({
+  await using own = new ChannelPool({
     ...dial,
     connectTimeoutMs: timeoutMs,
   });
+  const channels = kept ?? own;
   const { signal } = new AbortController();
   const answers: SidecarAnswer[] = [];
   const left = asked.entries();

@@ -75,11 +75,7 @@ export class Dashboard {
     this.#own = parts.own;
     const survey = new Survey({ state, clock, places: () => places.refresh() });
     this.#survey = survey;
-    const everything = { includeEnded: true, pipelineId: "" };
-    const problems = new LatestProblems(
-      () => parts.own.problems(everything, this.#closing.signal),
-      clock,
-    );
+    const problems = new LatestProblems(() => places.problems(), clock);
     this.#logins = new Logins({ ...parts, clock });
     this.#streams = new LiveStreams((search) =>
       frameOf({ ...parts, survey, places, problems }, new Query(search))

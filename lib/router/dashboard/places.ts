@@ -144,6 +144,15 @@ export class Places {
     ];
   }
 
+  /** The open and ended problems of the cluster. */
+  problems(): ReturnType<OwnRouter["problems"]> {
+    const everything = { includeEnded: true, pipelineId: "" };
+    return this.#parts.own.problems(everything, this.#closing, {
+      call: async (url, ...rest) =>
+        await this.#channels.call(permitted(url), ...rest),
+    });
+  }
+
   /** A question for each router, and for each live sidecar that has the pipeline, by the name of the process. */
   stageErrors(
     request: StageErrorsRequest,

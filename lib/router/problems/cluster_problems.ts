@@ -14,7 +14,7 @@ import type { ProblemList } from "../../monitor/problems/problem_list.ts";
 import type { Dial } from "../../net/rpc/dial.ts";
 import { shownIds, storedIds } from "../../plan/shown_ids.ts";
 import { askRouters } from "../ask_routers.ts";
-import { askSidecars } from "../ask_sidecars.ts";
+import { askSidecars, type SidecarQuestion } from "../ask_sidecars.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
 import { activityTimeoutMs } from "../limits.ts";
 
@@ -36,6 +36,7 @@ export class ClusterProblems {
   readonly report = async (
     query: ProblemQuery,
     signal: AbortSignal,
+    kept?: SidecarQuestion["kept"],
   ): Promise<ProblemReport> => {
     const { state } = this.#node.replicated;
     const question = (pipelineId: string) => ({
@@ -45,6 +46,7 @@ export class ClusterProblems {
       }),
       timeoutMs: activityTimeoutMs,
       dial: this.#dial,
+      kept,
     });
     const stored = storedIds(state.pipelines, query.pipelineId);
     const [routers, sidecars] = await Promise.all([
