@@ -76,6 +76,10 @@ export class StatusProblems {
     }
   }
 
+  get open(): readonly ListedProblem[] {
+    return this.#report?.open ?? [];
+  }
+
   get lines(): string[] {
     return this.#report ? problemLines(this.#report) : [];
   }

@@ -25,6 +25,7 @@ import { lagText, oldestText } from "./lag_text.ts";
 import { limitLines } from "./limit_lines.ts";
 import { scheduleField, scheduleLines } from "./schedule_lines.ts";
 import { StatusProblems } from "./problems.ts";
+import { troubleText } from "./trouble_text.ts";
 
 const stageType = schema.lookupType("conveyor.router.StageStatus");
 const mirrorType = schema.lookupType("conveyor.router.MirrorStatus");
@@ -41,19 +42,6 @@ const columns: readonly Column[] = [
   ["WAITING", "records_buffered"],
   ["ERRORS", "errors"],
   ["LATENCY MS", latencyText],
-  [
-    "TROUBLE",
-    (form) =>
-      [
-        fieldAt(form, "trouble") ||
-        conditionTrouble(form) ||
-        lagTrouble(form) ||
-        (fieldAt(form, "enabled") ? "" : "the pipeline is disabled"),
-        fieldAt(form, "advice"),
-        endedText(form),
-        fieldAt(form, "gaps.summary"),
-      ].filter(Boolean).join("; "),
-  ],
 ];
 
 /**
@@ -70,27 +58,8 @@ function passedOn(form: Form): number {
   return Math.max(0, done! - filtered! - dead!);
 }
 
-/** A condition that fails blocks its records, and only this note shows why. */
-function conditionTrouble(form: Form): string {
-  const failures = fieldAt(form, "condition_failures");
-  const reason = fieldAt(form, "condition_failure");
-  return reason
-    ? `condition counted as false ${failures} times: ${reason}`
-    : "";
-}
-
 function latencyText(form: Form): string {
   return `${Math.round(Number(fieldAt(form, "avg_latency_ms")) * 100) / 100}`;
-}
-
-function endedText(form: Form): string {
-  const reason = fieldAt(form, "lag.ended");
-  return reason ? `the source has ended: ${reason}` : "";
-}
-
-function lagTrouble(form: Form): string {
-  const error = fieldAt(form, "lag.error");
-  return error ? `cannot measure the lag: ${error}` : "";
 }
 
 /** The columns of records that ended here. Each is shown only if it tells something. */
@@ -212,9 +181,9 @@ async function showStages(call: Call, problems: StatusProblems): Promise<void> {
         ...endedColumns(forms),
         columns[4]!,
         ...behindColumns.filter(([, text]) => forms.some(text)),
-        ...columns.slice(5, -1),
+        ...columns.slice(5),
         ...withRate ? [rateColumn] : [],
-        ...columns.slice(-1),
+        ["TROUBLE", (form) => troubleText(form, problems.open)],
       ], forms),
     below: [
       ...limitLines(forms, !isAlone),
