@@ -14,6 +14,10 @@ export const problemLookMs = 2_000;
 export const problemsListedMax = 500;
 /** Entries of one problem in the history. The shortest is removed. */
 export const problemRepeatsMax = 20;
+/** Different causes of one problem in the history. Later ones are left out. */
+export const problemCausesMax = 4;
+/** A problem that has come back must stay away this much longer than the last time to end. */
+export const relapseMarginMs = 8_000;
 /** A longer text of a problem is cut. */
 export const problemTextCharsMax = 1_000;
 /** A problem that is found again this soon after a stop keeps the time when it began. */

@@ -38,6 +38,7 @@ export class SourceRefusals implements RefusalPort {
       kind: "source_failing",
       text: "A sidecar refuses a source that it does not know",
       detail,
+      nextStep: "Add the source to the sidecar, or correct the producer's id",
       stopsNothing: true,
     }));
   }

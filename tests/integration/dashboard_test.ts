@@ -339,6 +339,7 @@ async function seesPauseInTrouble(
   admin: AdminClient,
 ): Promise<void> {
   await admin.disablePipeline("orders");
+  await shows(page, ".bar", /in trouble\s*paused/);
   await shows(page, ".bar", "paused with 40 records in flight");
   await shows(page, ".stage", /^billing.*no healthy instance/);
 }

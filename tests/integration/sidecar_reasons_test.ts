@@ -94,4 +94,18 @@ Deno.test("a sidecar reports why records wait or are refused, to the source and 
   await until(async () => await troubleOf("late", "numbers") === "");
   await early.close();
   await pushed;
+
+  const listed = async (part: "open" | "ended") => {
+    const query = { pipelineId: "line", includeEnded: true };
+    return (await admin.problems(query))[part]
+      .filter(({ stageId }) => stageId === "nowhere")
+      .map(({ kind, places, text }) => `${kind} on ${places}: ${text}`);
+  };
+  const problem = "stage_waiting on sidecar pod-1: The stage cannot work";
+  await until(async () => (await listed("open")).includes(problem));
+  await admin.updatePipeline("line", line("store"));
+  await until(async () => (await listed("open")).length === 0);
+  assertEquals(await listed("ended"), [
+    `${problem} (UNAVAILABLE, no pod has a working service "nowhere")`,
+  ]);
 });

@@ -5,9 +5,17 @@ export const problemMutants: readonly Mutant[] = [{
   name: "problems: the history stores the whole error",
   job: "lib/router/problems/every_kind",
   edits: [{
-    file: "lib/monitor/problems/safe_cause.ts",
+    file: "lib/monitor/problems/usual_causes.ts",
     from: "[code, ...found]",
     to: "[code, message, ...found]",
+  }],
+}, {
+  name: "problems: a cause that comes and goes hides its effect",
+  job: "lib/router/problems/every_kind",
+  edits: [{
+    file: "lib/monitor/problems/problem_list.ts",
+    from: "entry.opensMs += nowMs - this.#lookedMs",
+    to: "entry.opensMs = nowMs + opensAfterMs",
   }],
 }, {
   name: "problems: a passed gap hides a failing source",

@@ -18,6 +18,8 @@ export interface Finding extends Pick<Problem, "stage"> {
   readonly text: string;
   /** A message that may quote a record. It is shown and logged, but never stored. */
   readonly detail?: string | undefined;
+  /** What the history may keep of `detail`. */
+  readonly cause?: string | undefined;
   /** Replaces the advice of the kind. */
   readonly nextStep?: string | undefined;
   /** True if records still flow, so that the finding explains no other. */

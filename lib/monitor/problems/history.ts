@@ -67,6 +67,14 @@ export class ProblemHistory {
     return this.#ended.map(({ problem }) => problem);
   }
 
+  /** The time between the last end of this problem and its new start. Infinity if it has never ended. */
+  pauseMsBefore(problem: ListedProblem): number {
+    const key = keyOf(problem);
+    const last = this.#ended.findLast((each) => each.key === key);
+    if (last === undefined || last.wasOpen) return Infinity;
+    return Math.max(0, beginMsOf(problem) - endMsOf(last.problem));
+  }
+
   /** Returns when the problem began, which can be before a restart. */
   begin(problem: ListedProblem): number {
     this.#dueMs = -Infinity;

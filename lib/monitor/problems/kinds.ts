@@ -9,6 +9,8 @@ export interface KindRules {
   readonly opensAfterMs?: number;
   /** How long the finding must be gone to end the problem. @default 0 */
   readonly endsAfterMs?: number;
+  /** If the problem comes back this soon, a pause of that length does not end it again. @default 0 */
+  readonly relapsesWithinMs?: number;
   /** The kinds that are only its effects. They do not open in its pipeline. */
   readonly explains?: readonly string[];
   /** The next step. PIPELINE and STAGE stand for their ids. */
@@ -74,7 +76,8 @@ const kinds = {
     severity: "critical",
     opensAfterMs: secondLookMs,
     explains: [...backlog, "stage_hanging"],
-    advice: "Remove the cause. The stage then resumes by itself",
+    advice:
+      "Open the stage in the dashboard to see its errors and its record. Then repair its service or server, or apply a corrected pipeline",
   },
   stage_hanging: {
     severity: "critical",
@@ -97,10 +100,12 @@ const kinds = {
   source_failing: {
     severity: "warning",
     opensAfterMs: 3_500,
-    // An attempt can read for a moment before it fails again.
+    // An attempt can read for a while before it fails again.
     endsAfterMs: secondLookMs,
+    relapsesWithinMs: minuteMs,
     explains: ["source_behind", "lag_unknown"],
-    advice: "Remove the cause. The source then resumes by itself",
+    advice:
+      "Repair what the error names at the source, or apply a corrected pipeline",
   },
   no_news: {
     severity: "warning",
@@ -121,6 +126,11 @@ const kinds = {
     severity: "warning",
     opensAfterMs: 5_000,
     advice: "Give the router what it lacks",
+  },
+  records_dropped: {
+    severity: "warning",
+    advice:
+      'Repair its service or server. To keep such records, set "on_unavailable: dead_letter"',
   },
   records_never_taken: {
     severity: "warning",

@@ -11,7 +11,12 @@ import type { Clock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { type Log, log } from "../../base/log.ts";
 import { onBeat, type Scheduler } from "../../base/scheduler.ts";
-import { problemLookMs, undecidedMsMax } from "../limits.ts";
+import {
+  problemCausesMax,
+  problemLookMs,
+  relapseMarginMs,
+  undecidedMsMax,
+} from "../limits.ts";
 import type { Metric } from "../sample.ts";
 import { type Finder, type Finding, listed, type ShownIds } from "./finding.ts";
 import { ProblemHistory } from "./history.ts";
@@ -33,8 +38,11 @@ export interface ProblemListParts {
 
 interface Entry {
   finding: Finding;
+  /** The last error of an outage is seldom the one that began it. */
+  readonly causes: Set<string>;
   beganMs: number;
   isOpen: boolean;
+  endsAfterMs: number;
   /** These times are by the monotonic clock. */
   opensMs: number;
   /** Set while the finding is gone. */
@@ -48,6 +56,7 @@ export class ProblemList {
   readonly #log: Pick<Log, "info" | "warn">;
   readonly #finders: Finder[] = [];
   readonly #entries = new Map<string, Entry>();
+  #lookedMs = 0;
   /** Undefined once the list is closed. */
   #cancel: (() => void) | undefined;
 
@@ -58,6 +67,7 @@ export class ProblemList {
     this.#lookLater();
   }
 
+  /** If two finders report the same problem, the later one describes it. */
   add(...finders: Finder[]): void {
     this.#finders.push(...finders);
   }
@@ -99,14 +109,14 @@ export class ProblemList {
   close(): Promise<void> {
     this.#cancel?.();
     this.#cancel = undefined;
-    return this.#history.close(this.#open());
+    return this.#history.close(this.#openForHistory());
   }
 
   #lookLater(): void {
     this.#cancel = onBeat(this.#parts.scheduler).after(problemLookMs, () => {
       this.#lookLater();
       this.#look();
-      this.#history.keep(() => this.#open());
+      this.#history.keep(() => this.#openForHistory());
     });
   }
 
@@ -118,9 +128,8 @@ export class ProblemList {
     );
     for (const [key, entry] of this.#entries) {
       if (found.has(key)) continue;
-      const { endsAfterMs = 0 } = problemKinds[entry.finding.kind];
       entry.finding = { ...entry.finding, detail: "it seems to be over" };
-      entry.endsMs ??= nowMs + endsAfterMs;
+      entry.endsMs ??= nowMs + entry.endsAfterMs;
       if (nowMs < entry.endsMs) continue;
       this.#entries.delete(key);
       if (entry.isOpen) this.#end(entry);
@@ -129,22 +138,41 @@ export class ProblemList {
     for (const [key, finding] of found) {
       const entry = this.#entries.get(key) ?? this.#newEntry(finding, nowMs);
       if (!entry.isOpen && isEffect(finding)) {
-        this.#entries.delete(key);
+        this.#postpone(key, entry, nowMs);
         continue;
       }
-      entry.finding = finding;
-      entry.endsMs = undefined;
+      this.#update(entry, finding);
       this.#entries.set(key, entry);
       if (nowMs >= entry.opensMs) this.#keepOpen(entry, nowMs);
     }
+    this.#lookedMs = nowMs;
+  }
+
+  /** A long wait only pauses. If it began again, a cause that comes and goes would hide its effect for ever. */
+  #postpone(key: string, entry: Entry, nowMs: number): void {
+    const { opensAfterMs = 0 } = problemKinds[entry.finding.kind];
+    if (opensAfterMs > undecidedMsMax) entry.opensMs += nowMs - this.#lookedMs;
+    else this.#entries.delete(key);
+  }
+
+  /** A finding's own line can begin and end while its problem stays open. */
+  #update(entry: Entry, finding: Finding): void {
+    const { line, cause } = finding, before = entry.finding.line;
+    if (entry.isOpen && before && !line) this.#logEnd(entry);
+    if (line && !before) entry.loggedMs = -Infinity;
+    if (cause && entry.causes.size < problemCausesMax) entry.causes.add(cause);
+    entry.finding = finding;
+    entry.endsMs = undefined;
   }
 
   #newEntry(finding: Finding, nowMs: number): Entry {
-    const { opensAfterMs = 0 } = problemKinds[finding.kind];
+    const { opensAfterMs = 0, endsAfterMs = 0 } = problemKinds[finding.kind];
     return {
       finding,
+      causes: new Set(),
       beganMs: this.#parts.clock.nowMs(),
       isOpen: false,
+      endsAfterMs,
       opensMs: this.#parts.isBrief ? nowMs : nowMs + opensAfterMs,
       loggedMs: -Infinity,
     };
@@ -154,8 +182,7 @@ export class ProblemList {
     const { line } = entry.finding;
     if (nowMs - entry.loggedMs < (line?.againMs ?? Infinity)) return;
     const problem = this.#listed(entry);
-    if (!entry.isOpen) entry.beganMs = this.#history.begin(problem);
-    entry.isOpen = true;
+    if (!entry.isOpen) this.#begin(entry, problem);
     entry.loggedMs = nowMs;
     const { kind, severity, text, detail, advice } = problem;
     this.#log.warn(line?.message ?? "Problem opened", {
@@ -165,10 +192,24 @@ export class ProblemList {
     }, line?.problem);
   }
 
+  #begin(entry: Entry, problem: ListedProblem): void {
+    const { relapsesWithinMs = 0 } = problemKinds[entry.finding.kind];
+    const pauseMs = this.#history.pauseMsBefore(problem);
+    if (pauseMs < relapsesWithinMs) {
+      entry.endsAfterMs = pauseMs + relapseMarginMs;
+    }
+    entry.beganMs = this.#history.begin(problem);
+    entry.isOpen = true;
+  }
+
   #end(entry: Entry): void {
+    this.#history.end(this.#forHistory(entry));
+    this.#logEnd(entry);
+  }
+
+  #logEnd(entry: Entry): void {
     const problem = this.#listed(entry), { kind, subject } = problem;
     const { endMessage } = entry.finding.line ?? {};
-    this.#history.end(problem);
     this.#log.info(endMessage ?? "Problem ended", {
       ...idsIn(problem),
       ...subject && { subject },
@@ -179,6 +220,18 @@ export class ProblemList {
   #open(): ListedProblem[] {
     return this.#entries.values().filter(({ isOpen }) => isOpen)
       .map((entry) => this.#listed(entry)).toArray();
+  }
+
+  #openForHistory(): ListedProblem[] {
+    return this.#entries.values().filter(({ isOpen }) => isOpen)
+      .map((entry) => this.#forHistory(entry)).toArray();
+  }
+
+  #forHistory(entry: Entry): ListedProblem {
+    const problem = this.#listed(entry);
+    if (entry.causes.size === 0) return problem;
+    const causes = [...entry.causes].join("; then ");
+    return { ...problem, text: `${problem.text} (${causes})` };
   }
 
   #listed({ finding, beganMs }: Entry): ListedProblem {

@@ -7,7 +7,7 @@ import {
 } from "../../monitor/limits.ts";
 import type { Finder, Finding } from "../../monitor/problems/finding.ts";
 import { Growth } from "../../monitor/problems/growth.ts";
-import { safeCause } from "../../monitor/problems/safe_cause.ts";
+import { explained } from "../../monitor/problems/usual_causes.ts";
 import type { ProcessMetrics } from "../../monitor/process_metrics.ts";
 import type { Guard } from "../../net/access/guard.ts";
 import { expiresSoon } from "../../net/tls/expiry.ts";
@@ -40,8 +40,8 @@ function* failingSources({ flow, pulls }: ProcessParts): Iterable<Finding> {
         kind: "source_failing",
         pipeline: pipeline.id,
         stage: pipeline.stages[stage]!.id,
-        text: `The source fails (${safeCause(failure)})`,
-        detail: failure.message,
+        text: "The source cannot be read",
+        ...explained(failure),
       };
     }
   }

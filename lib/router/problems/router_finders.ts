@@ -155,15 +155,24 @@ function* lateSources({ lags, node }: RouterFinderParts): Iterable<Finding> {
         stage,
         text: `The source is over ${oldLagMs / 60_000} minutes behind`,
         detail: `${lag!.amount} ${lag!.unit} on router ${node.nodeId}`,
-        nextStep: isEnabled
-          ? undefined
-          : "Enable or delete the pipeline. Until then, its server keeps the data",
+        nextStep: stepToRead(isEnabled, lag!.ended),
       };
     } else if (isEnabled) {
       const text = "The lag of the source is unknown";
       yield { kind: "lag_unknown", pipeline, stage, text, detail: lag!.error };
     }
   }
+}
+
+/** Undefined if the source reads already. */
+function stepToRead(
+  isEnabled: boolean | undefined,
+  ended: string,
+): string | undefined {
+  if (!isEnabled) {
+    return "Enable or delete the pipeline. Until then, its server keeps the data";
+  }
+  return ended ? `Change the source, which has ended: ${ended}` : undefined;
 }
 
 function* storedLetters(

@@ -7,9 +7,13 @@ import {
   oldRecordMs,
   slowStageRecords,
 } from "../../monitor/limits.ts";
-import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+import type {
+  Finder,
+  Finding,
+  OwnLine,
+} from "../../monitor/problems/finding.ts";
 import { Growth } from "../../monitor/problems/growth.ts";
-import { safeCause } from "../../monitor/problems/safe_cause.ts";
+import { explained } from "../../monitor/problems/usual_causes.ts";
 import type { Failure } from "../../records/flow/failure.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
 import {
@@ -29,6 +33,7 @@ export function stageFinder(
   const attempts = new Growth(clock, idleFailureMs);
   const conditions = new Growth(clock, eventLastsMs);
   const letters = new Growth(clock, eventLastsMs);
+  const drops = new Growth(clock, eventLastsMs);
   // Only the next record can show that a service is back, and an idle night has none.
   const isTried = ({ buffered, counters }: StageRun): boolean =>
     buffered > 0 || attempts.isRecent(
@@ -39,12 +44,19 @@ export function stageFinder(
     for (const run of flow.usedRuns) {
       for (const stage of run.stages) {
         const { trouble, counters } = stage;
-        if (trouble && isTried(stage)) yield waiting(stage, trouble);
         if (conditions.isRecent(stage, stage.conditionFailures)) {
           yield failedCondition(stage);
         }
         if (letters.isRecent(counters, counters.deadLettered)) {
           yield* sentLetters(stage);
+        }
+        if (trouble === undefined) continue;
+        if (!stage.isGivenUp) {
+          if (isTried(stage)) yield waiting(stage, trouble);
+        } else if (stage.settings.onUnavailable === "dead_letter") {
+          if (isTried(stage)) yield makingLetters(stage, trouble);
+        } else if (drops.isRecent(counters, counters.dropped)) {
+          yield dropping(stage, trouble);
         }
       }
       if (run.branches > 0) yield* delays(run);
@@ -57,24 +69,45 @@ function idsOf({ run, settings }: StageRun) {
 }
 
 function waiting(stage: StageRun, trouble: Failure): Finding {
-  const ids = idsOf(stage), { buffered } = stage;
-  const isFull = trouble.problem?.kind === "dead_letters_full";
-  const lasts = trouble.code === "FAILED_PRECONDITION";
+  const stopsNothing = stage.buffered === 0;
+  const facts = { ...failureAt(stage, trouble), stopsNothing };
+  if (trouble.problem?.kind !== "dead_letters_full") {
+    return { ...facts, kind: "stage_waiting", text: "The stage cannot work" };
+  }
+  const text = "The stage has no room for more dead letters";
+  return { ...facts, kind: "dead_letters_full", text, nextStep: undefined };
+}
+
+/** The outage and its dead letters are one problem, which lasts until they are gone. */
+function makingLetters(stage: StageRun, trouble: Failure): Finding {
+  const facts = failureAt(stage, trouble);
+  const repair = facts.nextStep ?? "Repair its service or server";
   return {
-    ...ids,
-    kind: isFull ? "dead_letters_full" : "stage_waiting",
-    text: isFull
-      ? "The stage has no room for more dead letters"
-      : `The stage cannot work (${safeCause(trouble)})`,
-    detail: trouble.message,
-    stopsNothing: buffered === 0,
-    line: {
-      message: "Stage waiting",
-      endMessage: "Stage resumed",
-      fields: { ...ids, buffered, reason: textOf(trouble) },
-      problem: { stage: ids.stage, ...lasts && { kind: "needs_repair" } },
-    },
+    ...facts,
+    kind: "dead_letters",
+    text: "The stage cannot work, so its records become dead letters",
+    nextStep: `${repair}. Then replay the dead letters`,
   };
+}
+
+function dropping(stage: StageRun, trouble: Failure): Finding {
+  const text = "The stage cannot work, so it drops its records";
+  return { ...failureAt(stage, trouble), kind: "records_dropped", text };
+}
+
+function failureAt(
+  stage: StageRun,
+  trouble: Failure,
+): Omit<Finding, "kind" | "text"> {
+  const ids = idsOf(stage), { buffered } = stage;
+  const lasts = trouble.code === "FAILED_PRECONDITION";
+  const line: OwnLine = {
+    message: "Stage waiting",
+    endMessage: "Stage resumed",
+    fields: { ...ids, buffered, reason: textOf(trouble) },
+    problem: { stage: ids.stage, ...lasts && { kind: "needs_repair" } },
+  };
+  return { ...ids, ...explained(trouble), line };
 }
 
 function failedCondition(stage: StageRun): Finding {

@@ -31,8 +31,9 @@ export async function startProblems(
     }),
   });
   list.add(
-    ...processFinders({ ...parts, clock, guard }),
     ...routerFinders({ ...parts, files }),
+    // A stage knows more about its dead letters than their store.
+    ...processFinders({ ...parts, clock, guard }),
   );
   return list;
 }

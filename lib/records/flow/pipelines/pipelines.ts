@@ -62,11 +62,11 @@ export class Pipelines {
       .map(([id]) => id);
   }
 
-  /** The running version of each enabled pipeline that has had records. */
+  /** The running version of each pipeline that has had records. A disabled one runs until they are settled. */
   get usedRuns(): readonly PipelineRun[] {
     const used = [];
-    for (const { active, runs } of this.#versions.values()) {
-      if (active && runs[0]!.isUsed) used.push(runs[0]!);
+    for (const { runs } of this.#versions.values()) {
+      if (runs[0]?.isUsed) used.push(runs[0]);
     }
     return used;
   }

@@ -142,6 +142,12 @@ export class StageRun implements LaneStage, FlushedStage {
       this.flusher?.trouble;
   }
 
+  /** True if the stage continues without its service, and waits for nothing else. */
+  get isGivenUp(): boolean {
+    return this.#service?.isGivenUp === true && !this.deadLetters.trouble &&
+      !this.flusher?.trouble;
+  }
+
   /** What shows whether the stage limits its pipeline, and why. */
   get facts(): StageFacts {
     const { settings, counters } = this;

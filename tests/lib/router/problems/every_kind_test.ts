@@ -10,6 +10,8 @@ import {
   problemKinds,
 } from "../../../../lib/monitor/problems/kinds.ts";
 import { bannerOf } from "../../../../lib/router/dashboard/banner.ts";
+import { troubleText } from "../../../../lib/command/status/trouble_text.ts";
+import { UnavailablePolicy } from "../../../../proto/messages/router.ts";
 import {
   batches,
   retries,
@@ -87,6 +89,12 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
     is.finder = () => {
       throw new ConveyorError(Code.Internal, secret);
     },
+  records_dropped: (world) => {
+    world.flow.setPipeline(
+      straight({ onUnavailable: UnavailablePolicy.Drop, ...retries(3, 100) }),
+    );
+    world.time.after(5 * minuteMs, () => world.source().push(orders(1, 3)));
+  },
   records_never_taken: ({ is, flow: { counters } }) =>
     is.goesOn = () => counters.rejected = ++counters.neverTaken,
   dead_letters_expiring: ({ is }) => {
@@ -211,8 +219,102 @@ Deno.test("a gap that the source has passed hides no later failure", () => {
   world.is.pulls.set("orders", refused);
   world.time.pass(minuteMs);
   assertShown(world, ["gap", "source_failing"]);
-  assertEquals(
-    world.report.open[1]!.text,
-    "The source fails (UNAVAILABLE, Connection refused)",
-  );
+});
+
+Deno.test("each cause of an outage has its next step, and the history names them all", () => {
+  const world = new ProblemWorld();
+  for (
+    const [message, step] of [
+      [refused.message, "Start the server"],
+      [
+        `password authentication failed for "${secret}"`,
+        "Correct the password",
+      ],
+      ['relation "orders" does not exist', "Create what is missing"],
+      ["No space left on device", "Free some space"],
+      [secret, "Repair what the error names"],
+    ] as const
+  ) {
+    world.is.pulls.set("orders", { code: "UNKNOWN", message });
+    world.time.pass(minuteMs);
+    assertStringIncludes(world.report.open[0]!.advice, step);
+  }
+  world.heal();
+  world.time.pass(minuteMs);
+  assertEquals(world.report.ended[0]!.text.split("; then UNKNOWN, "), [
+    "The source cannot be read (UNKNOWN, Connection refused",
+    "authentication failed",
+    'relation "orders", does not exist',
+    "No space left)",
+  ]);
+});
+
+Deno.test("the stuck records of a paused pipeline are a problem until they arrive", () => {
+  const world = new ProblemWorld(), producer = world.source();
+  producer.push(orders(1, 3));
+  world.time.pass(100);
+  void world.flow.removePipeline("orders");
+  world.time.pass(20_000);
+  assertShown(world, ["stage_waiting"]);
+  assertStringIncludes(world.report.open[0]!.advice, "Start the service");
+  world.serve("archive", writesAll);
+  world.time.pass(minuteMs);
+  assertShown(world, []);
+  assertEquals(producer.acks.length, 3);
+});
+
+Deno.test("an outage and the dead letters that it makes are one problem", () => {
+  const world = new ProblemWorld(), producer = world.source();
+  const onUnavailable = UnavailablePolicy.DeadLetter;
+  world.flow.setPipeline(straight({ onUnavailable, ...retries(3, 100) }));
+  producer.push(orders(1, 3));
+  world.is.counts = [{ ...source, stageId: "archive", count: 3 }];
+  world.time.pass(20_000);
+  assertShown(world, ["dead_letters"]);
+  assertStringIncludes(world.report.open[0]!.detail, "no healthy instance");
+  world.serve("archive", writesAll);
+  producer.push(orders(4, 6));
+  world.time.pass(20_000);
+  assertShown(world, ["dead_letters"]);
+  world.heal();
+  assertEquals(kindsIn(world.report.ended), ["dead_letters"]);
+  assertEquals(world.lines.map(({ message }) => message), [
+    "Stage waiting",
+    "Stage resumed",
+    "Problem ended",
+  ]);
+});
+
+Deno.test("a failure that comes and goes does not hide that the source is behind", () => {
+  const world = new ProblemWorld();
+  world.is.lag.ageMs = 3_600_000n;
+  for (let round = 0; round < 10; round++) {
+    world.is.pulls.set("orders", refused);
+    world.time.pass(2_000);
+    world.is.pulls.clear();
+    world.time.pass(10_000);
+  }
+  assertShown(world, ["source_behind"]);
+});
+
+Deno.test("a run that always fails halfway stays one open problem, so that its alert can fire", () => {
+  const world = new ProblemWorld();
+  for (let round = 0; round < 10; round++) {
+    world.is.pulls.set("orders", refused);
+    world.time.pass(20_000);
+    world.is.pulls.clear();
+    world.time.pass(30_000);
+  }
+  assertShown(world, ["source_failing"]);
+  world.time.pass(15_000);
+  assertShown(world, []);
+  assertEquals(world.report.ended.length, 2);
+});
+
+Deno.test("the column TROUBLE is not empty for a stage that hangs", () => {
+  const world = new ProblemWorld();
+  causes.stage_hanging(world);
+  world.time.pass(2 * minuteMs);
+  const row = { pipeline_id: "orders", stage_id: "archive", enabled: true };
+  assertStringIncludes(troubleText(row, world.report.open), "stage_hanging");
 });
