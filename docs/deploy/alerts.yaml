@@ -7,7 +7,13 @@ groups:
     rules:
       # One series for each problem, however many routers and sidecars have it.
       - record: conveyor:problem
-        expr: max by (cluster, namespace, kind, severity, pipeline, stage) (conveyor_problem)
+        expr: max by (job, cluster, namespace, kind, severity, pipeline, stage) (conveyor_problem)
+      # The same for the problems of a cluster. If only one router has such a problem, its labels stay.
+      - record: conveyor:cluster_problem
+        expr: |-
+          conveyor_problem{kind=~"no_leader|other_history"}
+          and on (cluster, namespace, kind) count by (cluster, namespace, kind) (conveyor_problem) == 1
+          or on (cluster, namespace, kind) conveyor:problem{kind=~"no_leader|other_history"}
       - alert: ConveyorRouterDown
         expr: |-
           (up{job="conveyor"} == 0 or on (cluster, namespace) conveyor:problem{kind="router_unreachable"})
@@ -19,17 +25,18 @@ groups:
           summary: "{{ with $labels.instance }}Router {{ . }}{{ else }}A router{{ end }} does not answer."
           action: Find it with "conveyor nodes". Read its last log line, which says why it stopped, and do what it says; then start it again.
       - alert: ConveyorNoLeader
-        expr: conveyor:problem{kind="no_leader"}
+        expr: conveyor:cluster_problem{kind="no_leader"}
         for: 30s
         keep_firing_for: 1m
         annotations:
-          summary: A router knows no leader, so it takes no records.
+          summary: "{{ with $labels.instance }}Router {{ . }}{{ else }}More than one router{{ end }} knows no leader, and so takes no records."
           action: Start routers until a majority runs, and check that they reach each other on the port of --raft-addr. If the disks of a majority are lost, run "conveyor recover" on a router that still has its data.
       - alert: ConveyorOtherHistory
-        expr: conveyor:problem{kind="other_history"}
+        expr: conveyor:cluster_problem{kind="other_history"}
+        for: 30s
         keep_firing_for: 1m
         annotations:
-          summary: A router meets a router with another history, so two clusters may run the same pipelines.
+          summary: "{{ with $labels.instance }}Router {{ . }}{{ else }}More than one router{{ end }} meets a router with another history, so two clusters may run the same pipelines."
           action: Run "conveyor problems", and do what it says.
       - alert: ConveyorStageStuck
         expr: max without (kind) (conveyor:problem{kind=~"stage_waiting|stage_hanging|dead_letters_full"})
@@ -113,17 +120,17 @@ groups:
           summary: Dead letters of pipeline {{ $labels.pipeline }} will soon be deleted because of their age.
           action: Run "conveyor letters --pipeline {{ $labels.pipeline }}" to see when; replay or discard them before that.
       - alert: ConveyorRecordsRejected
-        expr: conveyor:problem{kind="records_rejected"}
+        expr: conveyor_problem{kind="records_rejected"}
         keep_firing_for: 1m
         annotations:
-          summary: A router has rejected records for 10 minutes.
+          summary: Router {{ $labels.instance }} has rejected records for 10 minutes.
           action: Read the reason in the log of the source; mostly no enabled pipeline takes its records.
       - alert: ConveyorRecordsNeverTaken
-        expr: conveyor:problem{kind="records_never_taken"}
+        expr: conveyor_problem{kind="records_never_taken"}
         keep_firing_for: 1m
         annotations:
-          summary: A source sends records that are malformed or too large. They are lost to the pipeline.
-          action: Run "conveyor problems" to see which router gets them. Find the source in its log, and correct what it sends.
+          summary: A source sends records to router {{ $labels.instance }} that are malformed or too large. They are lost to the pipeline.
+          action: Find the source in the log of the router, and correct what it sends.
       - alert: ConveyorConditionFails
         expr: conveyor:problem{kind="condition_failing"}
         keep_firing_for: 1m
@@ -137,17 +144,17 @@ groups:
           summary: Router {{ $labels.instance }} has more to do than it can.
           action: Send some of the sources to another router, or give this one a faster processor.
       - alert: ConveyorCallsWithoutRole
-        expr: conveyor:problem{kind="calls_without_role"}
+        expr: conveyor_problem{kind="calls_without_role"}
         keep_firing_for: 1m
         annotations:
-          summary: Clients have called a router without the role that they need for 10 minutes.
-          action: Run "conveyor problems" to see which router. Find the client in its log, and give it a token with that role.
+          summary: Clients have called router {{ $labels.instance }} without the role that they need for 10 minutes.
+          action: Find the client in the log of the router, and give it a token with that role.
       - alert: ConveyorCertificateExpires
-        expr: conveyor:problem{kind="certificate"}
+        expr: conveyor_problem{kind="certificate"}
         keep_firing_for: 1m
         annotations:
-          summary: A certificate expires within two weeks.
-          action: Run "conveyor problems" to see which. Replace its files. The router reads them without a restart.
+          summary: The {{ $labels.use }} certificate of {{ $labels.instance }} expires within two weeks.
+          action: Replace its files. The router reads them without a restart.
       # Every kind without a rule above, also those of later versions.
       - alert: ConveyorProblem
         expr: conveyor:problem{kind!~"router_unreachable|no_leader|other_history|stage_waiting|stage_hanging|dead_letters_full|stage_slow|source_behind|records_old|source_failing|gap|dead_letters|dead_letters_expiring|records_rejected|records_never_taken|condition_failing|overloaded|calls_without_role|certificate"}

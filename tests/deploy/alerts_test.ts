@@ -61,7 +61,7 @@ function latency(of: "pipeline" | "stage", slow: number): Series[] {
 
 /** A test for promtool. Each of `alerts` fires once with `labels`, and no other ever fires. */
 function raises(name: string, series: Series[], alerts: string[], labels = "") {
-  const by = labels ? "alertname, severity, pipeline, stage" : "alertname";
+  const by = `alertname, ${labels.replace(/="\w*"/g, "")}`;
   const firing = 'ALERTS{alertstate="firing"}';
   const begins = `(${firing} unless ${firing} offset 30s)`;
   return {
@@ -79,10 +79,27 @@ function raises(name: string, series: Series[], alerts: string[], labels = "") {
   };
 }
 
+/** The kinds that raise an alert for each process. */
+const ofOneProcess = [
+  "overloaded",
+  "certificate",
+  "calls_without_role",
+  "records_rejected",
+  "records_never_taken",
+];
+const ofOneRouter = [...ofOneProcess, "no_leader", "other_history"].map(
+  (kind) => {
+    const labels = 'instance="a",team="data"';
+    return raises(`${kind} names its router`, [problem(kind, labels)], [
+      alertOfKind[kind]!,
+    ], labels);
+  },
+);
+
 const kinds = { ...problemKinds, of_next_year: { severity: "warning" } };
 const ofKinds = Object.entries(kinds).map(([kind, { severity }]) => {
-  const labels = `${place},severity="${severity}"`;
-  const routers = kind === "overloaded" ? ["a"] : ["a", "b", "c"];
+  const labels = `${place},job="conveyor",severity="${severity}"`;
+  const routers = ofOneProcess.includes(kind) ? ["a"] : ["a", "b", "c"];
   const series = routers.map((it) =>
     problem(kind, `${labels},instance="${it}"`)
   );
@@ -103,6 +120,10 @@ const ofCauses = [
   raises("no majority", [down("a"), down("b"), problem("no_leader", "")], [
     "NoLeader",
   ]),
+  raises("routers that lose their leader one after the other", [
+    problem("no_leader", 'instance="a"'),
+    problem("no_leader", 'instance="b"', "_ 1x59"),
+  ], ["NoLeader"]),
   raises("troubles of two clusters", [
     down("a"),
     problem("no_leader", 'cluster="other"'),
@@ -139,7 +160,7 @@ testOrSkip(
         JSON.stringify({
           rule_files: [rulesFile],
           evaluation_interval: "30s",
-          tests: [...ofKinds, ...ofCauses],
+          tests: [...ofKinds, ...ofOneRouter, ...ofCauses],
         }),
       );
       await output("promtool", { args: ["test", "rules", file] });

@@ -92,8 +92,10 @@ export class ProblemList {
 
   metric(): Metric {
     const series = new Map(
-      this.#open().map(({ kind, severity, pipelineId, stageId }) => {
-        const labels = { kind, severity, pipeline: pipelineId, stage: stageId };
+      this.#open().map(({ kind, severity, pipelineId, stageId, subject }) => {
+        const ids = { pipeline: pipelineId, stage: stageId };
+        const use = kind === "certificate" && { use: subject };
+        const labels = { kind, severity, ...ids, ...use };
         return [JSON.stringify(labels), { labels, value: 1 }];
       }),
     );

@@ -139,7 +139,7 @@ const rules = Deno.readTextFileSync(
 function rulesFor(kind: string): string[] {
   return rules.filter((rule) => {
     const [, operator, pattern] =
-      /conveyor[:_]problem\{kind(=~?|!~)"([^"]+)"/.exec(
+      /conveyor[:_]\w*problem\{kind(=~?|!~)"([^"]+)"/.exec(
         rule.split("unless")[0]!,
       ) ?? [];
     return pattern && pattern.split("|").includes(kind) !== (operator === "!~");
