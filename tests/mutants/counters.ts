@@ -105,7 +105,7 @@ export const counterMutants: readonly Mutant[] = [{
   job: "lib/connector/schedule/run_timer",
   edits: [{
     file: "lib/connector/schedule/last_run.ts",
-    from: ">= frequentRunSaveMs",
+    from: ">= saveMs",
     to: ">= 0",
   }],
 }];

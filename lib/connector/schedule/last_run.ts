@@ -8,7 +8,7 @@
  *   cursor 8, run { Tuesday, cursor 9 }    after a crash it runs, because the cursors differ
  *   cursor 9, run { Tuesday, cursor 9 }    the source waits for Wednesday
  */
-import { frequentRunMs, frequentRunSaveMs } from "./limits.ts";
+import { frequentRunMs, frequentRunSaveMs, idleRunSaveMs } from "./limits.ts";
 import type { Schedule } from "./schedule.ts";
 
 /** In the memory of the stage: a `LastRun`, as JSON. Later versions must read this form. */
@@ -83,9 +83,11 @@ export function explainsLag(
 
 export function needsSave(last: LastRun, saved: LastRun | undefined): boolean {
   if (last === saved) return false;
+  const isIdle = last.cursor === saved?.cursor;
+  const saveMs = isIdle ? idleRunSaveMs : frequentRunSaveMs;
   return last.gapMs === undefined || saved?.gapMs === undefined ||
     last.schedule !== saved.schedule || last.trigger !== saved.trigger ||
-    Math.abs(last.startedMs - saved.startedMs) >= frequentRunSaveMs;
+    Math.abs(last.startedMs - saved.startedMs) >= saveMs;
 }
 
 /** The past times of a new pattern were not missed. A run that was due stays due. */

@@ -4,6 +4,8 @@
 export const frequentRunMs = 10_000;
 /** Time after which a frequent run is stored again. */
 export const frequentRunSaveMs = 60_000;
+/** The same if the cursor has not moved, so that idle sources cost the cluster almost nothing. */
+export const idleRunSaveMs = 900_000;
 /** Pause after the cluster could not store a run. The source goes on meanwhile. */
 export const runSaveRetryMs = 2_000;
 /** Longest pause of a waiting source. It then looks at the clock, which may have jumped. */

@@ -343,6 +343,7 @@ export class StagePlaces {
       if (placed?.isKnown === false) return [];
       const stages = [...placed?.stages.values() ?? []]
         .flatMap(({ exclusion }) => exclusion ?? []);
+      if (stages.length === 0 && !reported.has(pipelineId)) return [];
       const sourceIds = stages.length > 0 ? this.#sourceIdsOf(placed!) : [];
       const wanted = { pipelineId, stages, sourceIds };
       return textOf(wanted) === textOf(reported.get(pipelineId))

@@ -91,7 +91,8 @@ export class HostedSource implements LocalSource {
     while (!signal.aborted) {
       try {
         const call = { signal, timeoutMs: callTimeoutMs };
-        const found = await this.#connector.call("sharing", undefined, call);
+        const { sharing: found, skipped } = await this.#connector
+          .call("sourceState", undefined, call);
         if (found !== "local" && found > hostedPartitionsMax) {
           throw new ConveyorError(
             Code.FailedPrecondition,
@@ -101,7 +102,6 @@ export class HostedSource implements LocalSource {
         const isChanged = found !== this.partitions;
         this.partitions = found;
         if (isChanged) pullsChanged();
-        const skipped = await this.#connector.call("skipped", undefined, call);
         this.trouble = skipped
           ? new ConveyorError(Code.FailedPrecondition, skipped)
           : undefined;

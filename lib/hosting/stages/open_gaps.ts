@@ -26,7 +26,8 @@ export interface OpenGaps extends StageName {
 export function openGaps(state: GapState, pipelineId?: string): OpenGaps[] {
   const entries = state.checkpoints
     .under(pipelineId === undefined ? gapKeysPrefix : gapKeysOf(pipelineId))
-    .flatMap((checkpoint) => gapEntryIn(state, checkpoint) ?? []);
+    .flatMap((checkpoint) => gapEntryIn(state, checkpoint) ?? [])
+    .filter((entry) => "gaps" in entry || "accepted" in entry);
   const byStage = Map.groupBy(
     entries,
     ({ pipelineId, stageId }) => JSON.stringify([pipelineId, stageId]),

@@ -62,7 +62,7 @@ import type {
   MoveSetup,
   OfRead,
   RouterCalls,
-  Sharing,
+  SourceState,
   WriteAnswer,
   WriteRequest,
 } from "./worker_calls.ts";
@@ -334,8 +334,10 @@ export class DriverHost implements DriverCalls {
     return await calls.answer(batch, callOf(request, signal));
   }
 
-  async sharing(): Promise<Sharing> {
-    return await (await this.#opened() as SourceReads).sharing();
+  async sourceState(): Promise<SourceState> {
+    const reads = await this.#opened() as SourceReads;
+    const sharing = await reads.sharing(), text = reads.skipped();
+    return { sharing, skipped: text && this.#loaded.hide(text) };
   }
 
   async lag(
@@ -351,11 +353,6 @@ export class DriverHost implements DriverCalls {
 
   dismissSenders(): void {
     this.#reads?.dismissSenders();
-  }
-
-  skipped(): string | undefined {
-    const text = this.#reads?.skipped();
-    return text && this.#loaded.hide(text);
   }
 
   async read(request: OfRead<ReadRequest>, signal: AbortSignal): Promise<void> {

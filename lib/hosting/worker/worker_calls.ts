@@ -86,6 +86,13 @@ export interface DriverSetup extends StageName, DriverName {
 /** The number of partitions that routers share, or "local" for a source that runs on each. */
 export type Sharing = number | "local";
 
+/** The router asks each source for this every few seconds, so it takes only one call. */
+export interface SourceState {
+  readonly sharing: Sharing;
+  /** As in `Reader`. */
+  readonly skipped: string | undefined;
+}
+
 /** A value for one read of a partition. The router numbers the reads. */
 export type OfRead<T> = T & { readonly read: number };
 
@@ -183,8 +190,7 @@ export interface DriverCalls {
   swap(drafts: readonly Draft[]): Promise<boolean>;
   /** Resolves with a serialized BatchLookupResponse. */
   lookUp(request: WriteRequest, signal: AbortSignal): Promise<Uint8Array>;
-  skipped(): string | undefined;
-  sharing(): Promise<Sharing>;
+  sourceState(): Promise<SourceState>;
   dismissSenders(): void;
   lag(request: LagRequest, signal: AbortSignal): Promise<Lag | undefined>;
   /** Calls `admit` for each batch, until the source ends or `signal` aborts. */

@@ -165,6 +165,13 @@ Deno.test("RunTimer stores frequent runs once a minute", async () => {
   assertEquals([source.runs, source.saves], [131, 3]);
 });
 
+Deno.test("RunTimer rarely stores frequent runs that find nothing", async () => {
+  await using source = Object.assign(new Source(), { hasRecords: false });
+  await source.restart({ everyMs: 10_000 });
+  await source.time.advance(1_000_000);
+  assertEquals([source.runs, source.saves], [101, 2]);
+});
+
 Deno.test("RunTimer stores a run later if the cluster is away", async () => {
   await using source = Object.assign(new Source(), { canSave: false });
   await source.restart();
