@@ -42,6 +42,8 @@ export type RefusalReason = typeof refusalReasons[number];
 /** What a source has done with its requests since its last report. */
 export interface RequestReport {
   hasAccepted: boolean;
+  /** A digest of the name of the program that has sent the first accepted request. */
+  program?: string | undefined;
   readonly refused: { [reason in RefusalReason]?: number };
   /** Refused requests after the last accepted one, which a real sender may have made. */
   missed?: MissedRequests | undefined;
@@ -51,4 +53,6 @@ export interface MissedRequests {
   readonly reason: RefusalReason;
   /** How many of them looked like the requests of a sender that knows the source. */
   readonly familiar: number;
+  /** Set if a stranger could have guessed their form: as in `RequestReport`, for the last one. */
+  readonly program?: string | undefined;
 }

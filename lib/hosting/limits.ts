@@ -84,3 +84,7 @@ export const refusalsPauseMs = 60_000;
 /** Time after which refusals are forgotten, and after which the note about lasting ones is renewed. */
 export const refusalsKeptMs = 24 * 3_600_000;
 export const refusalsRenewMs = 3_600_000;
+/** Programs that a source remembers as its senders. With so many, any program can be a sender. */
+export const senderProgramsMax = 8;
+/** Age from which a pipeline counts as in use, because release 6 has not noted its accepted requests. */
+export const presumedInUseMs = 24 * 3_600_000;

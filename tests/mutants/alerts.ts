@@ -10,6 +10,14 @@ export const alertMutants: readonly Mutant[] = [{
     to: "lasts ||",
   }],
 }, {
+  name: "refused tokens of an unknown program open a problem",
+  job: "lib/hosting/stages/refusal_streak",
+  edits: [{
+    file: "lib/hosting/stages/refusal_streak.ts",
+    from: "!isNew(missed.program, note)",
+    to: "true",
+  }],
+}, {
   name: "refused requests just after an accepted one are forgotten",
   job: "lib/hosting/stages/refusal_streak",
   edits: [{

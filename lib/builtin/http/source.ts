@@ -66,7 +66,7 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
         signed?.id,
       );
       const records = typing ? await typing.typed(read, path) : read;
-      tally.accepted();
+      tally.accepted(headers);
       const count = records.length;
       return { count, settled: count > 0 ? deliver(records) : [] };
     } finally {
@@ -88,7 +88,8 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
         : Response.json({ accepted, error: reasons[0] }, { status: 422 });
     } catch (error) {
       if (error instanceof RefusedRequest) {
-        tally.refused(error.reason, senderTo(request, options, signatures));
+        const sender = senderTo(request, options, signatures);
+        tally.refused(error.reason, sender, request.headers);
       } else tally.refused("busy", "unknown");
       return refusalOf(error);
     } finally {

@@ -25,7 +25,7 @@ export function senderOf(
   const hasForm = token === undefined
     ? isSigned === undefined && !headers.has("origin")
     : given !== "";
-  return hasPath && hasForm ? "familiar" : "unknown";
+  return hasPath && hasForm ? "plausible" : "unknown";
 }
 
 /** The number of steps depends only on the length of `given`. */

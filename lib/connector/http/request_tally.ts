@@ -1,6 +1,7 @@
 /** Tells the router what a source does with its requests: the first at once, and then at most once a second. */
 import { systemScheduler, type Timers } from "../../base/scheduler.ts";
 import type { StageContext } from "../contract.ts";
+import { digest } from "../digest.ts";
 import type {
   MissedRequests,
   RefusalReason,
@@ -10,9 +11,10 @@ import { requestReportMs } from "./limits.ts";
 
 /**
  * Who may have made a refused request. A `familiar` sender knows the source, as it shows with the header of
- * the signature, say. An `unknown` one only posts something. A `stranger` does not even that.
+ * the signature, say. A `plausible` one posts in the right form, which anybody can guess.
+ * An `unknown` one only posts something. A `stranger` does not even that.
  */
-export type Sender = "familiar" | "unknown" | "stranger";
+export type Sender = "familiar" | "plausible" | "unknown" | "stranger";
 
 export class RequestTally {
   readonly #send: StageContext["reportRequests"];
@@ -31,19 +33,22 @@ export class RequestTally {
     this.#send?.(emptyReport());
   }
 
-  accepted(): void {
-    (this.#report ??= emptyReport()).hasAccepted = true;
+  accepted(headers?: Headers): void {
+    const report = this.#report ??= emptyReport();
+    report.hasAccepted = true;
+    report.program ??= programOf(headers);
     this.#missed = undefined;
     if (!this.#cancelPause) this.#flush();
   }
 
-  refused(reason: RefusalReason, sender: Sender): void {
+  refused(reason: RefusalReason, sender: Sender, headers?: Headers): void {
     const { refused } = this.#report ??= emptyReport();
     refused[reason] = (refused[reason] ?? 0) + 1;
     // A busy source waits for a stage or a leader, which is a problem of its own.
     if (reason !== "busy" && sender !== "stranger") {
-      this.#missed = sender === "familiar"
-        ? { reason, familiar: (this.#missed?.familiar ?? 0) + 1 }
+      const program = sender === "plausible" ? programOf(headers) : undefined;
+      this.#missed = sender !== "unknown"
+        ? { reason, program, familiar: (this.#missed?.familiar ?? 0) + 1 }
         : this.#missed ?? { reason, familiar: 0 };
     }
     if (!this.#cancelPause) this.#flush();
@@ -73,6 +78,13 @@ export class RequestTally {
       () => this.#flush(),
     );
   }
+}
+
+/** Only the first word of `User-Agent` counts, because versions change. */
+function programOf(headers: Headers | undefined): string | undefined {
+  if (headers === undefined) return undefined;
+  const [name = ""] = /[a-z]+/i.exec(headers.get("user-agent") ?? "") ?? [];
+  return digest([name]);
 }
 
 function emptyReport(): RequestReport {

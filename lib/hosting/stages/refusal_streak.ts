@@ -13,16 +13,20 @@ import type {
   RequestReport,
 } from "../../connector/listener_contract.ts";
 import {
+  presumedInUseMs,
   refusalsAtOnceMin,
   refusalsKeptMs,
   refusalsPauseMs,
   refusalsRenewMs,
   refusalsSpanMs,
   refusalsSpreadMin,
+  senderProgramsMax,
 } from "../limits.ts";
 
 /** A stored form. A source that has never accepted a request has no note. */
 export interface RequestNote {
+  /** The programs whose requests it has accepted, as in `RequestReport`. */
+  readonly programs?: readonly string[];
   readonly refuses?: { readonly reason: RefusalReason; readonly atMs: number };
 }
 
@@ -38,28 +42,43 @@ interface Run {
   readonly lastMs: number;
 }
 
+/** What stands in for a missing note. Only a sender that surely knows the source can then open a problem. */
+export function presumedNote(
+  { missed }: RequestReport,
+  pipelineAgeMs: number,
+): RequestNote | undefined {
+  const isSure = missed && missed.familiar > 0 && missed.program === undefined;
+  return isSure && pipelineAgeMs >= presumedInUseMs ? {} : undefined;
+}
+
 /** Returns the new streak, and the note if it changes. */
 export function afterReport(
   streak: Streak,
   note: RequestNote | undefined,
-  { hasAccepted, missed }: RequestReport,
+  { hasAccepted, program, missed }: RequestReport,
   nowMs: number,
 ): { readonly streak: Streak; readonly note?: RequestNote } {
   if (hasAccepted) {
-    return note && !note.refuses ? { streak: {} } : { streak: {}, note: {} };
+    const { refuses, ...kept } = note ?? {};
+    if (isNew(program, kept)) {
+      const programs = [...kept.programs ?? [], program];
+      return { streak: {}, note: { programs } };
+    }
+    return note && !refuses ? { streak: {} } : { streak: {}, note: kept };
   }
   if (!note || !missed) return { streak };
   if (note.refuses && nowMs - note.refuses.atMs < refusalsRenewMs) {
     return { streak: {} };
   }
-  const isFamiliar = missed.familiar > 0;
+  const isFamiliar = missed.familiar > 0 && !isNew(missed.program, note);
   const run = isFamiliar
     ? extended(streak.familiar, missed.familiar, refusalsKeptMs, nowMs)
     : extended(streak.unknown, 1, refusalsPauseMs, nowMs);
   const lasts = run.count >= refusalsSpreadMin &&
     nowMs - run.firstMs >= refusalsSpanMs;
+  const refuses = { reason: missed.reason, atMs: nowMs };
   return lasts || isFamiliar && run.count >= refusalsAtOnceMin
-    ? { streak: {}, note: { refuses: { reason: missed.reason, atMs: nowMs } } }
+    ? { streak: {}, note: { ...note, refuses } }
     : { streak: { ...streak, [isFamiliar ? "familiar" : "unknown"]: run } };
 }
 
@@ -70,6 +89,14 @@ export function refusalIn(
 ): RefusalReason | undefined {
   const isRecent = refuses && nowMs - refuses.atMs < refusalsKeptMs;
   return isRecent ? refuses.reason : undefined;
+}
+
+function isNew(
+  program: string | undefined,
+  { programs = [] }: RequestNote,
+): program is string {
+  return program !== undefined && programs.length < senderProgramsMax &&
+    !programs.includes(program);
 }
 
 /** A run begins again after a pause of `pauseMs`. */

@@ -14,6 +14,7 @@ import type { Metric } from "../../monitor/sample.ts";
 import { noteAt, noteKey } from "./gap_checkpoints.ts";
 import {
   afterReport,
+  presumedNote,
   refusalIn,
   type RequestNote,
   type Streak,
@@ -72,11 +73,13 @@ export class SourceRequests {
     for (const reason of refusalReasons) {
       refused[reason] = (refused[reason] ?? 0) + (report.refused[reason] ?? 0);
     }
+    const nowMs = systemClock.nowMs(), { pipelines } = this.#replicated.state;
+    const { createdAtMs = nowMs } = pipelines.get(stage.pipelineId) ?? {};
     const { streak, note } = afterReport(
       source.streak,
-      this.#noteOf(source),
+      this.#noteOf(source) ?? presumedNote(report, nowMs - createdAtMs),
       report,
-      systemClock.nowMs(),
+      nowMs,
     );
     source.streak = streak;
     if (note) void this.#save(source, note);
@@ -92,8 +95,7 @@ export class SourceRequests {
         kind: "requests_refused",
         pipeline: source.pipelineId,
         stage: source.stageId,
-        text:
-          `The source used to accept requests, and now refuses all: ${cause}`,
+        text: `The source refuses all requests: ${cause}`,
       };
     }
   }

@@ -7,6 +7,7 @@ import {
 import type { RefusalReason } from "../../../../lib/connector/listener_contract.ts";
 import {
   afterReport,
+  presumedNote,
   refusalIn,
   type RequestNote,
   type Streak,
@@ -92,17 +93,51 @@ Deno.test("refusals count only after the last accepted request, and for a day", 
   assertEquals(source.refusal, undefined);
 });
 
+Deno.test("a wrong token counts only from a program that the source has accepted", async () => {
+  const source = new Source();
+  const from = (agent: string) => new Headers({ "user-agent": agent });
+  const refusalAfter = async (agent: string) => {
+    const router = source.router();
+    for (let at = 0; at < 50; at++) {
+      router.refused("token", "plausible", from(agent));
+    }
+    await source.time.advance(2_000);
+    return source.refusal;
+  };
+  source.router().accepted(from("Shop/1.0"));
+  source.router().accepted(from("Till/1.0"));
+  assertEquals(await refusalAfter("curl/8.5"), undefined);
+  assertEquals(await refusalAfter("Shop/1.1"), "token");
+  for (const name of "abcdefghijkl") source.router().accepted(from(name));
+  assertEquals(source.notes.at(-1)!.programs!.length, 8);
+  assertEquals(await refusalAfter("l"), "token");
+});
+
+Deno.test("presumedNote() needs an old pipeline, and a sender that knows it", () => {
+  const noteAfter = (hours: number, familiar: number, program?: string) => {
+    const missed = { reason: "signature", familiar, program } as const;
+    return presumedNote(
+      { hasAccepted: false, refused: {}, missed },
+      hours * hourMs,
+    );
+  };
+  assertEquals(noteAfter(24, 1), {});
+  assertEquals(noteAfter(23, 1), undefined);
+  assertEquals(noteAfter(24, 0), undefined);
+  assertEquals(noteAfter(24, 1, "any"), undefined);
+});
+
 Deno.test("senderOf() calls a sender familiar only if it knows the source", () => {
   const url = "http://127.0.0.1/";
   const post = (authorization = "") =>
     new Request(url, { method: "POST", headers: { authorization } });
   assertEquals(senderOf(new Request(url), true, undefined), "stranger");
-  assertEquals(senderOf(post(), true, undefined), "familiar");
+  assertEquals(senderOf(post(), true, undefined), "plausible");
   assertEquals(senderOf(post(), false, undefined), "unknown");
   assertEquals(senderOf(post(), true, undefined, false), "unknown");
   assertEquals(senderOf(post(), false, undefined, true), "familiar");
   assertEquals(senderOf(post("Basic a"), true, "new"), "unknown");
-  assertEquals(senderOf(post("Bearer old"), true, "new"), "familiar");
+  assertEquals(senderOf(post("Bearer old"), true, "new"), "plausible");
   assertEquals(senderOf(post("Bearer old"), false, "new"), "unknown");
   assertEquals(senderOf(post("Bearer new"), false, "new"), "familiar");
 });
