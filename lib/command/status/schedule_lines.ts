@@ -32,7 +32,7 @@ function runsText(form: Form, nowMs: number): string {
   const [last, next] = ["schedule.last_run", "schedule.next_run"]
     .map((path) => `${fieldAt(form, path) ?? ""}`.replace(/\.\d+/, ""));
   const within = fieldAt(form, "schedule.next_within");
-  if (!last) return "no run has ended yet";
+  if (!last) return "no run is stored yet";
   if (within) return `last run ${last} or later, next run within ${within}`;
   if (!next) return `last run ${last}, no next run while disabled`;
   const due = Date.parse(next) <= nowMs ? "due since " : "";
