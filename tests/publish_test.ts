@@ -118,7 +118,7 @@ Deno.test("publish: the export of the router reaches no driver, and six packages
       "yaml",
     ],
   );
-  assertEquals(packagesIn(reachedFrom(["server.ts"], true)).length, 20);
+  assertEquals(packagesIn(reachedFrom(["server.ts"], true)).length, 21);
 });
 
 Deno.test("publish: every import is one that JSR and npm's tools read", () => {
@@ -190,6 +190,7 @@ Deno.test("publish: a Worker may read all of its modules with the permissions of
 Deno.test("publish: each connector has its drivers, and names the libraries that they import", () => {
   const shared = reachedFrom([
     ...exported,
+    "lib/connector/schedule/cron.ts",
     "lib/formats/zip/format.ts",
     "lib/formats/excel/workbook.ts",
     "lib/formats/protobuf/messages.ts",
