@@ -48,8 +48,10 @@ export class OmittedValues {
   #updates: PartialUpdates | undefined;
   /** The size of a row in the last answer. */
   readonly #rowBytes = new WeakMap<DescribedTable, number>();
-  /** The tables that have had a warning since their last answer. No change waits for them. */
-  readonly #warned = new WeakSet<DescribedTable>();
+  /** The tables that have had a lasting obstacle since their last answer. No change waits for them. */
+  readonly #blocked = new WeakSet<DescribedTable>();
+  /** The tables whose values were not read because of another sink. */
+  readonly #skipped = new WeakSet<DescribedTable>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -74,6 +76,7 @@ export class OmittedValues {
     // Another sink would keep a value of a later time in its history.
     if (!this.#sinks.areMirrors) {
       return this.#warn(
+        this.#skipped,
         table,
         "The source does not read the value, because one of its sinks is no mirror",
       );
@@ -115,7 +118,7 @@ export class OmittedValues {
 
   /** The tables of a batch share the memory of one chunk. The first query of a table measures one row. */
   #keyCount(table: DescribedTable, tables: number): number {
-    if (this.#warned.has(table)) return postgresOmittedKeysMax;
+    if (this.#blocked.has(table)) return postgresOmittedKeysMax;
     const rowBytes = this.#rowBytes.get(table) ?? chunkBytes;
     const count = Math.ceil(chunkBytes / tables / rowBytes);
     return Math.min(count, postgresOmittedKeysMax);
@@ -132,10 +135,11 @@ export class OmittedValues {
     for (let ms = 1;; ms = Math.min(2 * ms, postgresWriterPollMs)) {
       const found = await inTime(this.#query(updates, wanted));
       if (typeof found !== "string") return found;
-      if (this.#warned.has(table) || systemClock.monotonicMs() >= endMs) {
+      if (this.#blocked.has(table) || systemClock.monotonicMs() >= endMs) {
         const keys = wanted.map(({ key }) => key);
         copier.state = readAgain(copier.state, table.id, keys);
         this.#warn(
+          this.#blocked,
           table,
           `The source cannot read the value now (${found}), and copies the row later`,
         );
@@ -177,16 +181,21 @@ export class OmittedValues {
       return updates.payloadOf(update, { view, cells });
     });
     this.#rowBytes.set(table, answer.bytes / chunk.count);
-    this.#warned.delete(table);
+    this.#blocked.delete(table);
     answer.release();
     return payloads;
   }
 
-  #warn(table: DescribedTable, reason: string): void {
+  /** `told` has the tables that have had this warning. */
+  #warn(
+    told: WeakSet<DescribedTable>,
+    table: DescribedTable,
+    reason: string,
+  ): void {
     const { catalog, stage } = this.#parts;
     const known = catalog.tables.get(table.id);
-    if (!known || this.#warned.has(table)) return;
-    this.#warned.add(table);
+    if (!known || told.has(table)) return;
+    told.add(table);
     stage.log.warn(
       "An update omits an unchanged large value, so a column that a function computes from it can be wrong. " +
         `${reason}. To give functions whole rows, run ${
