@@ -75,9 +75,11 @@ export class PipelineRun implements PipelineScope {
     return this.#isOpen;
   }
 
-  /** True while records wait for a service or for the store of dead letters. */
+  /** True while records wait for a service or for the store of dead letters. An open relay is at work, whatever failed before. */
   get isWaiting(): boolean {
-    return this.stages.some(({ trouble, buffered }) => trouble && buffered > 0);
+    return this.stages.some(({ trouble, buffered, busy, settings }) =>
+      trouble && buffered > 0 && !(busy && settings.kind === "relay")
+    );
   }
 
   /** True if a stage has trouble, even without records. */

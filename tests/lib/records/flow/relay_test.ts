@@ -59,9 +59,9 @@ class Pods {
       id: "there",
       port: {
         sender: "here",
-        call: (request, { timeoutMs }) => {
+        call: (request, { timeoutMs, signal }) => {
           assertEquals(timeoutMs, undefined, "it may take its time");
-          return this.#handOver(request);
+          return this.#handOver(request, signal);
         },
       },
     });
@@ -84,8 +84,10 @@ class Pods {
     this.there.flow.close();
   }
 
-  #handOver(request: Uint8Array): PromiseLike<Uint8Array> {
+  #handOver(request: Uint8Array, signal: AbortSignal): PromiseLike<Uint8Array> {
     const later = new Later<Uint8Array>();
+    const cancel = () => later.reject(new ConveyorError(Code.Canceled, "cut"));
+    signal.addEventListener("abort", () => this.here.time.after(0, cancel));
     this.handovers++;
     this.here.time.after(1, () => {
       try {
@@ -323,4 +325,23 @@ Deno.test("Flow.receive() refuses malformed records, and all records while it dr
   void flow.drain();
   assertEquals(refusal({}), "Unavailable");
   flow.close();
+});
+
+Deno.test("Flow lets a relay finish at an update, although an earlier attempt was refused", () => {
+  const pods = new Pods("split");
+  const { here, there } = pods;
+  const source = here.source();
+  source.push(orders(1, 20));
+  assert(pods.run(() => pods.handovers > 1));
+  there.flow.setPipeline(pipeline);
+  there.serve("split", passesOn);
+  assert(pods.run(() => there.callsOf("split").length > 0));
+  here.serve("split", passesOn);
+  here.serve("archive", writesAll);
+  here.flow.setPipeline(pipeline);
+  there.serve("archive", writesAll);
+  assert(pods.run(() => source.acks.length === 20));
+  assertEquals(here.sequencesOf("archive"), []);
+  assertEquals(there.sequencesOf("archive").flat().length, 20);
+  pods.close();
 });
