@@ -104,7 +104,6 @@ function* heldTables(state: State): Iterable<Finding> {
           ...ids,
           kind,
           text: `The mirror ${verb} ${listed(held.map(({ name }) => name))}`,
-          detail: `${held[0]!.name} waits for ${held[0]!.waitsFor}`,
         };
       }
     }
