@@ -224,6 +224,7 @@ export type {
   ServiceSelector,
   ServiceTls,
   SourceLag,
+  SourceSchedule,
   Stage,
   StageGaps,
   StageLimit,
