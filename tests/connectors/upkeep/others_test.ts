@@ -186,10 +186,13 @@ testOrSkip(
     );
     const reader = connect({ url: to.url, tls: undefined });
     await reader.unsafe("begin; select from t");
-    const onWarning = () => void disconnect(reader);
-    const { warnings } = await copy(from.url, to.url, { ...update, onWarning })
-      .finally(() => disconnect(reader));
-    assertMatch(`${warnings}`, /End the transactions that use the table/);
+    await assertRejects(
+      () => copy(from.url, to.url, update).finally(() => disconnect(reader)),
+      Error,
+      "End the transactions that use the table, and run again",
+    );
+    assertEquals(await to.query("select code::text from t"), [{ code: "7" }]);
+    await copy(from.url, to.url, update);
     assertEquals(await to.query("select code::text from t"), [{ code: "8.5" }]);
   },
 );
