@@ -333,7 +333,7 @@ export class AdminClient extends Client {
 
   /**
    * Starts a run of the sources with `every` or `cron`, or of one. Resolves with their stage ids when the
-   * cluster has stored the request. A run that is under way ends first.
+   * cluster has stored the request. The source finishes its current run first.
    */
   async trigger(
     pipelineId: string,

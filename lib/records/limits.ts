@@ -178,7 +178,7 @@ export const tailRecordBytesMax = 64 * 1024;
 /** Time between two messages of a tail, and between two attempts to reach another router. */
 export const tailSendMs = 100;
 export const tailRetryMs = 2_000;
-/** Different errors that a stage remembers. The one that has not occurred for longest is forgotten. */
+/** Different errors that a stage remembers. The stage forgets the least recent error first. */
 export const recentErrorsMax = 10;
 /** Characters of such an error. The rest is cut. */
 export const recentErrorCharsMax = 2_000;

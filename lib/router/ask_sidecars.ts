@@ -16,7 +16,7 @@ export interface SidecarQuestion {
   /** Timeout of each answer. */
   readonly timeoutMs: number;
   readonly dial: Dial;
-  /** The connections of a caller that asks often. Without them, each question dials anew. */
+  /** A caller that asks often passes its open connections. Otherwise each call opens new connections. */
   readonly kept?: Pick<ChannelPool, "call"> | undefined;
 }
 

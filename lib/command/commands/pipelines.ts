@@ -98,7 +98,7 @@ export const pipelineCommands: readonly Command[] = [
   {
     name: "problems",
     words: ["[ID]"],
-    help: "list the open problems, and those that have ended",
+    help: "list open and ended problems",
     run: late("./status/problems", "problems"),
   },
 ];

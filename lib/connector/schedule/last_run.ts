@@ -21,7 +21,7 @@ export interface LastRun {
   readonly nextMs: number;
   /** The id of the schedule that gave `nextMs`. */
   readonly schedule: string;
-  /** Set for frequent runs, of which later ones may not be stored: the time between two. */
+  /** The time between two runs. It is set if runs are so frequent that the source does not store each. */
   readonly gapMs?: number | undefined;
   /** A digest of the cursor at the end of the run. */
   readonly cursor: string;

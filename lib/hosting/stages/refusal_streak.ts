@@ -42,7 +42,7 @@ interface Run {
   readonly lastMs: number;
 }
 
-/** What stands in for a missing note. Only a sender that surely knows the source can then open a problem. */
+/** This value replaces a missing note. Only a sender that surely knows the source can then open a problem. */
 export function presumedNote(
   { missed }: RequestReport,
   pipelineAgeMs: number,

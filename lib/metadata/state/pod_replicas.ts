@@ -1,4 +1,4 @@
-/** Reads the services of pods from the state, and finds those that have also registered by themselves. */
+/** Reads the services of pods from the state, and finds the services that have also registered by themselves. */
 import type { PodReplica } from "../../../proto/messages/sidecar.ts";
 import { bareHost } from "../../base/address_forms.ts";
 import type { State } from "./state.ts";
@@ -37,7 +37,7 @@ export function unregisteredReplicas(state: PodState, name = ""): PodReplica[] {
   return statedReplicas(state, name).filter((each) => !registrationOf(each));
 }
 
-/** The group that a service has registered with, and those that it has joined. */
+/** The group that a service has registered with, and the groups that it has joined. */
 export function groupIdsOf(
   { groups }: Pick<State, "groups">,
   { identity: { serviceId, groupId } }: RegisteredService,

@@ -39,7 +39,7 @@ import type {
 export interface SidecarsView {
   readonly size: number;
   get(sidecarId: string): Readonly<Sidecar> | undefined;
-  /** All sidecars, or those that have a service of this name, in order of their id. */
+  /** All sidecars, or the sidecars with a service of this name, in order of their id. */
   list(serviceName?: string): Readonly<Sidecar>[];
 }
 

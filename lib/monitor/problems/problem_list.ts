@@ -38,7 +38,7 @@ export interface ProblemListParts {
 
 interface Entry {
   finding: Finding;
-  /** The last error of an outage is seldom the one that began it. */
+  /** The last error of an outage is seldom its cause. */
   readonly causes: Set<string>;
   beganMs: number;
   isOpen: boolean;

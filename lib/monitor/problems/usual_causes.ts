@@ -12,7 +12,7 @@ interface UsualCause {
 const status = "(?:HTTP|status|answered|answered with)";
 const name = '"[\\w.-]{1,64}"';
 
-/** The first one that matches gives the next step. */
+/** The first matching cause gives the next step. */
 const usualCauses: readonly UsualCause[] = [
   usual(
     'Start the service, and check that "conveyor services" lists it as healthy',
