@@ -20,7 +20,7 @@ export function writeJsonString(
   out.byte(quote);
   let copied = start;
   for (let at = start; at < end;) {
-    while (at + 4 <= end && isPlain(view.getInt32(at, true))) at += 4;
+    while (at + 4 <= end && isPlainWord(view.getInt32(at, true))) at += 4;
     for (const last = Math.min(at + 4, end); at < last; at++) {
       const escape = escapes[view.getUint8(at)];
       if (escape === undefined) continue;
@@ -45,7 +45,7 @@ function writePlain(
   // The last word overlaps the word before it.
   for (let at = start | 0;; at = Math.min(at + 4 | 0, last)) {
     const word = view.getInt32(at, true);
-    if (!isPlain(word)) return false;
+    if (!isPlainWord(word)) return false;
     target.setInt32(at + shift, word, true);
     if (at === last) break;
   }
@@ -56,7 +56,7 @@ function writePlain(
 }
 
 /** True if none of four bytes is a quote, a control character or a backslash. */
-function isPlain(word: number): boolean {
+export function isPlainWord(word: number): boolean {
   const borrows = (word ^ 0x02020202) - 0x21212121 |
     (word ^ 0x5c5c5c5c) - 0x01010101;
   return (borrows & ~word & 0x80808080) === 0;

@@ -86,7 +86,7 @@ export const sqliteSource: Spec<SourceOptions> = {
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: (options) => ({
     ...fileFacts(options),
-    ...queryFacts(options),
+    ...queryFacts(options, true),
     input: queryInput(options, [resolve(options.path)]),
   }),
   words: queryWords,

@@ -5,6 +5,8 @@ export const sqliteLockWaitMs = 2_000;
 export const sqliteLockPollMs = 5;
 /** Values of one INSERT into SQLite. More go into the next statement, as a larger one is slower. */
 export const sqliteStatementValues = 120;
+/** Arguments of an SQL function. More go into nested calls. */
+export const sqliteArgumentsMax = 100;
 /** Prepared statements of a SQLite connection. With more, all are prepared again. */
 export const sqliteStatementsMax = 200;
 /** The page of a new SQLite file. Larger pages need fewer system calls, but a small commit writes more. */

@@ -47,7 +47,10 @@ export interface QuerySession {
   startTables?(mayBeLines: readonly boolean[]): Promise<void>;
   /** Starts the rows of the next of them, which has the index `n`. */
   selectTable(n: number): Promise<unknown>;
-  /** Is asked before each `fetch` of a table. With a result, the rest of the table comes from that. */
+  /**
+   * Is asked before each `fetch` of a table. With a result, the rest of the table comes from that. If a session lacks
+   * this method, `RecordLines` makes blocks of its records.
+   */
   lines?(): TableLines | undefined;
   /** The first call of any other session. It reads no row. */
   describe(): Promise<Described>;

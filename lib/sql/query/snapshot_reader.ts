@@ -30,6 +30,7 @@ import type {
 } from "./dialect.ts";
 import { queryBlockBytes, queryEventBytes, queryEventRows } from "./limits.ts";
 import type { SnapshotOptions } from "./options.ts";
+import { RecordLines } from "./record_lines.ts";
 import { chosenTables, missedTables } from "./table_choice.ts";
 import { checkNamedColumns, TypedResult } from "./typed_result.ts";
 
@@ -40,6 +41,7 @@ export class SnapshotReader implements Reader {
   /** Set if a read has ended after the sinks got its tables. */
   #broken: Error | undefined;
   #results: readonly TypedResult[] = [];
+  #wantsBlocks = false;
   #mayBeLines: readonly boolean[] = [];
 
   constructor(dialect: Dialect, options: SnapshotOptions, stage: StageContext) {
@@ -93,7 +95,7 @@ export class SnapshotReader implements Reader {
     checkNamedColumns(results, this.#options, this.#stage);
     this.#results = results
       .map((each) => new TypedResult(each, this.#options, this.#stage));
-    const isWanted = await wanted;
+    const isWanted = this.#wantsBlocks = await wanted;
     this.#mayBeLines = this.#results.map((it) => isWanted && !it.readsRows);
     await session.startTables?.(this.#mayBeLines);
     const tables = chosen.map(({ schema, name, key, kind }, n) => (
@@ -183,10 +185,14 @@ export class SnapshotReader implements Reader {
       const cursorAfter = (i: number) => `snapshot:${run}:${first + i}`;
       return { kind: "records", batch, cursorAfter };
     };
-    const take = (result?: TypedResult): SourceEvent => {
+    const take = (result?: TypedResult, maker?: RecordLines): SourceEvent => {
       const batch = result?.typed(out.batch) ?? out.batch;
       out.batch = new BatchBuilder();
-      return eventOf(batch);
+      // An unreadable record has further fields.
+      const isReadable = batch.fields.length === batch.count * fields.length;
+      const block = isReadable ? maker?.blockOf(batch, sent) : undefined;
+      if (block) batch.release();
+      return eventOf(block ?? batch);
     };
     const builder = new BlockBuilder(), keyStart = decoder.decode(head);
     for (const [n, { schema, name: table }] of tables.entries()) {
@@ -195,12 +201,16 @@ export class SnapshotReader implements Reader {
       const result = this.#results[n]!, { readsRows } = result;
       if (readsRows && out.batch.count > 0) yield take();
       await session.selectTable(n);
+      const firstRow = sent + out.batch.count;
+      const maker = this.#wantsBlocks && !session.lines
+        ? new RecordLines(result.certainFields, { keyStart, metadata }, builder)
+        : undefined;
       const offer = () => this.#mayBeLines[n] ? session.lines?.() : undefined;
       let lines: TableLines | undefined;
       while (!(lines = offer()) && await session.fetch(out)) {
         const { count, payload: { length } } = out.batch;
         if (count >= queryEventRows || length >= queryEventBytes) {
-          yield take(result);
+          yield take(result, sent >= firstRow ? maker : undefined);
         }
       }
       if ((readsRows || lines) && out.batch.count > 0) yield take(result);

@@ -18,7 +18,12 @@ import {
 } from "../../formats/cells/given_types.ts";
 import { nothingEarlier } from "../../formats/cells/readings.ts";
 import { isAuto, RowTyping } from "../../formats/cells/row_typing.ts";
-import { type DataType, typeAt, unknownType } from "../../table/data_type.ts";
+import {
+  type DataType,
+  type ObjectType,
+  typeAt,
+  unknownType,
+} from "../../table/data_type.ts";
 import type { LooseType } from "./dialect.ts";
 import type { TypesOptions } from "./options.ts";
 
@@ -36,6 +41,8 @@ export class TypedResult {
   /** The type of the rows that `typed` returns. */
   readonly type: DataType;
   readonly ownType: DataType;
+  /** The columns of those rows. A column with a rule has no type here, because its values can have any. */
+  readonly certainFields: ObjectType["fields"];
   readonly #typing: RowTyping | undefined;
   readonly #log: ReadingLog;
   readonly #stage: StageContext;
@@ -70,6 +77,9 @@ export class TypedResult {
     });
     this.type = type.kind === "object" ? { ...type, fields } : type;
     this.ownType = type;
+    this.certainFields = fields.map((
+      [name, own],
+    ) => [name, rules.has(name) ? unknownType : own]);
     this.#stage = stage;
     this.#isUnasked = !types;
     if (rules.size === 0) return;

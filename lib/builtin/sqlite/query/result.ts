@@ -8,29 +8,23 @@ import type { DataType } from "../../../table/data_type.ts";
 import type { StageContext } from "../../../connector/contract.ts";
 import type { TableDefinition } from "../../../connector/table_definition.ts";
 import type { ListedTable } from "../../../sql/query/dialect.ts";
-import { queryEventBytes, queryEventRows } from "../../../sql/query/limits.ts";
-import type { QueryOptions } from "../../../sql/query/options.ts";
-import { markedBlobStart } from "../blob_mark.ts";
 import { Database, resultColumns } from "../database.ts";
 import { exactNumber } from "../numbers.ts";
 import { definitionOf } from "./definitions.ts";
+import { type PageOptions, Pages } from "./pages.ts";
 import {
-  cellOf,
-  chain,
+  type CopiedColumn,
   jsonOf,
   numberFunction,
-  objectOf,
   realFunction,
   realJson,
   typeOf,
 } from "./value_sql.ts";
 
-interface Setup
-  extends Pick<QueryOptions, "key" | "cursor">, Pick<StageContext, "dirs"> {
+interface Setup extends PageOptions, Pick<StageContext, "dirs"> {
   readonly path: string;
   /** The FROM clause with the user's query. */
   readonly from: string;
-  readonly mark_blobs: boolean | undefined;
 }
 
 export interface ThreadData {
@@ -63,10 +57,8 @@ export class Result {
   #setup!: Setup;
   #database!: Database;
   #columns: Columns = [];
-  #copied: readonly Columns[] = [];
-  /** The statements that measure and read the copied rows after one row id, up to another. */
-  #page = { size: "", lines: "" };
-  #fetched = 0;
+  #copied: readonly (readonly CopiedColumn[])[] = [];
+  #pages: Pages | undefined;
 
   /** Returns the names of the columns. */
   open(setup: Setup): Promise<readonly string[]> {
@@ -84,6 +76,7 @@ export class Result {
   }
 
   close(): void {
+    this.#pages = undefined;
     this.#database?.close();
   }
 
@@ -120,8 +113,12 @@ export class Result {
 
   /** Chooses the copy that `fetch` reads. */
   start(n: number): void {
-    this.#page = this.#pageStatements(n);
-    this.#fetched = 0;
+    this.#pages = new Pages(
+      this.#database,
+      copyName(n),
+      this.#copied[n]!,
+      this.#setup,
+    );
   }
 
   async #copy(
@@ -130,7 +127,7 @@ export class Result {
   ): Promise<readonly DataType[]> {
     const database = this.#database;
     const copiesOf = (columns: Columns) => columns.map((_, n) => `c${n}`);
-    this.#copied = await this.#read(() => {
+    const results = await this.#read(() => {
       const copied = froms.map((from, n) => {
         const columns = columnsOf(from), table = copyName(n);
         // Columns without a type keep each value as it is.
@@ -143,7 +140,7 @@ export class Result {
       database.exec("commit");
       return copied;
     });
-    return this.#copied.map((columns, n) => {
+    this.#copied = results.map((columns, n) => {
       const [found] = database.all<Record<string, string | null>>(
         `select ${
           copiesOf(columns).map((name) =>
@@ -151,25 +148,25 @@ export class Result {
           )
         } from ${copyName(n)}`,
       );
-      const fields = columns.map(({ name, declared }, n) =>
-        [name, typeOf(declared, found![`c${n}`]?.split(",") ?? [])] as const
+      return copiesOf(columns).map((copy, k) => (
+        { ...columns[k]!, copy, classes: found![copy]?.split(",") ?? [] }
+      ));
+    });
+    return this.#copied.map((columns) => {
+      const fields = columns.map(({ name, declared, classes }) =>
+        [name, typeOf(declared, classes)] as const
       );
       return { kind: "object", name: "query", fields };
     });
   }
 
-  /** Three lines for each of the next rows: payload, key and cursor value. Empty at the end. */
-  fetch(): Uint8Array {
-    const { size, lines } = this.#page, from = this.#fetched;
-    const resultOf = <T>(statement: string, count: number): T =>
-      this.#database.all<{ v: T }>(statement, from, from + count)[0]!.v;
-    let count = queryEventRows;
-    while (count > 1 && resultOf<number>(size, count) > queryEventBytes) {
-      count >>= 1;
-    }
-    this.#fetched += count;
-    const text = resultOf<Uint8Array | string | null>(lines, count) ?? "";
-    return typeof text === "string" ? new TextEncoder().encode(text) : text;
+  /** The next page. It is no Uint8Array, because the runtime visits each item of one before it calls a listener of `on`. */
+  fetch(): ArrayBuffer {
+    return this.#pages!.next();
+  }
+
+  readAhead(): void {
+    this.#pages?.readAhead();
   }
 
   /** Runs a statement with one column `v`. */
@@ -189,37 +186,6 @@ export class Result {
         { detail },
       ) => detail)
     );
-  }
-
-  /** As a blob, a text that is not UTF-8 keeps its bytes. */
-  #pageStatements(n: number): { size: string; lines: string } {
-    const database = this.#database, { key, cursor } = this.#setup;
-    const columns = this.#copied[n]!, names = columns.map(({ name }) => name);
-    const copyOf = (name: string) => `c${names.indexOf(name)}`;
-    const blobStart = this.#setup.mark_blobs ? markedBlobStart : undefined;
-    const cells = new Map(
-      columns.map((
-        { name, declared },
-      ) => [name, cellOf(copyOf(name), declared, blobStart)]),
-    );
-    const object = (names: readonly string[]) =>
-      objectOf(names.map((name) => [name, cells.get(name)!]));
-    const line = [
-      object(names),
-      key ? object(key) : "''",
-      cursor ? jsonOf(copyOf(cursor)) : "''",
-    ].map((part) => `${part} || char(10)`).join(" || ");
-    const [{ encoding } = {}] = database.all<{ encoding?: string }>(
-      "pragma encoding",
-    );
-    const sizes = names.map((name) => `total(octet_length(${copyOf(name)}))`);
-    const rows = `from ${copyName(n)} where rowid > ? and rowid <= ?`;
-    return {
-      size: `select ${chain(sizes, "+")} as v ${rows}`,
-      lines: `select cast(group_concat(${line}, '') as ${
-        encoding === "UTF-8" ? "blob" : "text"
-      }) as v ${rows}`,
-    };
   }
 
   #read<T>(work: (database: Database) => T): Promise<T> {
@@ -252,10 +218,9 @@ port.on("message", async (call: Call | null) => {
   }
   try {
     const value = await Reflect.apply(result[call.name], result, call.values);
-    const moved = value instanceof Uint8Array
-      ? [value.buffer as ArrayBuffer]
-      : [];
-    port.postMessage({ value } satisfies Answer, moved);
+    const isPage = value instanceof ArrayBuffer;
+    port.postMessage({ value } satisfies Answer, isPage ? [value] : []);
+    if (isPage) result.readAhead();
   } catch (error) {
     const { code, message } = result.fault(error);
     port.postMessage({ code, message } satisfies Answer);

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import type { DataType } from "../../../table/data_type.ts";
+import { bufferOf } from "../../../connector/connection/node_buffer.ts";
 import type { StageContext } from "../../../connector/contract.ts";
 import type { TableDefinition } from "../../../connector/table_definition.ts";
 import { identifier } from "../../../sql/clauses.ts";
@@ -120,19 +121,20 @@ class Session implements QuerySession {
   }
 
   async fetch(out: RowWriter): Promise<boolean> {
-    const bytes = await this.#own.call("fetch");
+    const bytes = new Uint8Array(await this.#own.call("fetch"));
     const { batch, cursors } = out, view = viewOf(bytes);
+    const buffer = bufferOf(bytes);
     const parts = [batch.payload, batch.key, cursors];
     for (let at = 0; at < bytes.length; out.end()) {
       for (const part of parts) {
-        const end = bytes.indexOf(10, at);
+        const end = bytes[at] === 10 ? at : buffer.indexOf(10, at);
         part.range(view, at, end);
         at = end + 1;
       }
     }
     const hasRows = bytes.length > 0;
     // A collection would come only after many pages.
-    (bytes.buffer as ArrayBuffer).transfer(0);
+    bytes.buffer.transfer(0);
     return hasRows;
   }
 

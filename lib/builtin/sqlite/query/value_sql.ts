@@ -4,6 +4,7 @@ import { joined } from "../../../table/widening.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { LooseType } from "../../../sql/query/dialect.ts";
 import { plainBlobStart } from "../blob_mark.ts";
+import { sqliteArgumentsMax } from "../limits.ts";
 
 /** The name of `realJson` in SQL. SQLite's own text of a real has too few digits, or too many. */
 export const realFunction = "conveyor_real";
@@ -41,37 +42,66 @@ function hasBooleans(declared: string): boolean {
   return /^bool/i.test(declared);
 }
 
-/** Like `jsonOf`, for a column with this declared type. */
-export function cellOf(
-  value: string,
-  declared: string,
-  blobStart?: string,
-): string {
-  return hasBooleans(declared)
-    ? `case ${value} when 1 then 'true' when 0 then 'false' else ${
-      jsonOf(value, blobStart)
-    } end`
-    : jsonOf(value, blobStart);
+/** A column of a result that is copied into a temporary table. */
+export interface CopiedColumn {
+  readonly name: string;
+  readonly declared: string;
+  /** Its name in that table. */
+  readonly copy: string;
+  /** The storage classes of its values. */
+  readonly classes: readonly string[];
 }
 
-/** The text of a JSON object with these names and values. */
+function hasOnly(
+  { classes }: CopiedColumn,
+  ...some: readonly string[]
+): boolean {
+  return classes.every((it) => it === "null" || some.includes(it));
+}
+
+/** Like `jsonOf`, as a part for `concatOf`. */
+export function cellOf(column: CopiedColumn, blobStart?: string): string {
+  const { copy, declared } = column, json = jsonOf(copy, blobStart);
+  if (hasBooleans(declared)) {
+    return `case ${copy} when 1 then 'true' when 0 then 'false' else ${json} end`;
+  }
+  if (hasOnly(column, "integer")) return `ifnull(${copy}, 'null')`;
+  return hasOnly(column, "integer", "text") ? `json_quote(${copy})` : json;
+}
+
+/** The parts of the text of a JSON object with these names and values. */
 export function objectOf(
   members: readonly (readonly [name: string, json: string])[],
-): string {
-  const parts = members.map(([name, json], n) =>
-    `${quoted(`${n ? "," : "{"}${JSON.stringify(name)}:`)} || ${json}`
-  );
-  return chain([...parts, "'}'"], "||");
+): readonly string[] {
+  const parts = members.flatMap((
+    [name, json],
+    n,
+  ) => [quoted(`${n ? "," : "{"}${JSON.stringify(name)}:`), json]);
+  return [...parts, "'}'"];
 }
 
-/** Joins expressions by an operator. SQLite limits the depth of an expression, so the tree is balanced. */
-export function chain(parts: readonly string[], operator: string): string {
-  if (parts.length === 1) return parts[0]!;
-  const half = parts.length >> 1;
-  const sides = [parts.slice(0, half), parts.slice(half)];
-  return `(${
-    sides.map((side) => chain(side, operator)).join(` ${operator} `)
+/** Joins texts. The operator `||` would copy each of them many times. */
+export function concatOf(parts: readonly string[]): string {
+  return `concat(${
+    parts.length > sqliteArgumentsMax ? halvesOf(parts).map(concatOf) : parts
   })`;
+}
+
+/** About the bytes of a row. SQLite limits the depth of an expression, so the sum is a balanced tree. */
+export function sizeOf(columns: readonly CopiedColumn[]): string {
+  if (columns.length > 1) {
+    return `(${halvesOf(columns).map(sizeOf).join(" + ")})`;
+  }
+  const column = columns[0]!;
+  // To measure a number, SQLite would make its text.
+  return hasOnly(column, "integer", "real")
+    ? "4"
+    : `ifnull(octet_length(${column.copy}), 0)`;
+}
+
+function halvesOf<T>(all: readonly T[]): readonly (readonly T[])[] {
+  const half = all.length >> 1;
+  return [all.slice(0, half), all.slice(half)];
 }
 
 function quoted(text: string): string {
