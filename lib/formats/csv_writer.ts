@@ -49,6 +49,8 @@ const nullStart = 0x6e;
 
 export class CsvWriter {
   readonly delimiter: string;
+  /** 0 if the delimiter has several bytes. */
+  readonly #delimiterByte: number;
   readonly #options: WriteOptions;
   readonly #special: RegExp;
   /** True if an empty text is `""`, and so differs from NULL. Released pipelines have `columns`, and write both alike. */
@@ -89,6 +91,7 @@ export class CsvWriter {
     this.#columns = options.columns!.map((name) => this.#byName.get(name)!);
     const needs = this.#needs;
     const delimiter = new TextEncoder().encode(this.delimiter);
+    this.#delimiterByte = delimiter.length === 1 ? delimiter[0]! : 0;
     needs[delimiter[0]!] = delimiter.length > 1 ? needsParsing : needsQuotes;
     if (format === "csv") needs[0x2c] = needs[0x3b] = needsQuotes;
     // The cell of a block has these without an escape.
@@ -114,7 +117,7 @@ export class CsvWriter {
     let hasValue = this.#findMembers(batch, flags, members);
     for (let at = 0; at < this.#columns.length; at++) {
       const { name, member, path } = this.#columns[at]!;
-      if (at > 0) out.text(this.delimiter);
+      if (at > 0) this.#delimit(out);
       if (member >= 0) {
         const start = members.valueStarts[member]!;
         const end = members.valueEnds[member]!;
@@ -157,11 +160,16 @@ export class CsvWriter {
       const rowStart = out.length;
       cells.moveTo(row);
       for (let k = 0; k < columns.length; k++) {
-        if (k > 0) out.text(this.delimiter);
+        if (k > 0) this.#delimit(out);
         if (cells.next()) this.#writeCell(cells, columns[k]!, out);
       }
       out.text(out.length === rowStart ? '""\n' : "\n");
     };
+  }
+
+  #delimit(out: ByteWriter): void {
+    if (this.#delimiterByte) out.byte(this.#delimiterByte);
+    else out.text(this.delimiter);
   }
 
   #writeCell(
@@ -284,11 +292,9 @@ export class CsvWriter {
       const first = trimmedStart(view, start, end);
       if (first < end && startsFormula(view.getUint8(first))) return false;
     }
-    const table = this.#needs;
-    let needs = 0;
-    for (let at = start; at < end; at++) needs |= table[view.getUint8(at)]!;
+    const needs = copyAhead(out, view, start, end, this.#needs);
     if (needs & needsParsing) return false;
-    if (needs === 0) out.range(view, start, end);
+    if (needs === 0) out.length += end - start;
     else out.byte(0x22).range(view, start, end).byte(0x22);
     return true;
   }
@@ -304,6 +310,31 @@ export class CsvWriter {
       ? `"${text.replaceAll('"', '""')}"`
       : text;
   }
+}
+
+/** Copies bytes behind the end of `out`, whose length stays. Returns all that they ask for in `table`. */
+function copyAhead(
+  out: ByteWriter,
+  view: DataView,
+  start: number,
+  end: number,
+  table: Uint8Array,
+): number {
+  out.reserve(end - start);
+  const target = out.view;
+  let needs = 0, at = start, to = out.length;
+  for (; at + 4 <= end; at += 4, to += 4) {
+    const word = view.getInt32(at, true);
+    target.setInt32(to, word, true);
+    needs |= table[word & 255]! | table[word >> 8 & 255]! |
+      table[word >> 16 & 255]! | table[word >>> 24]!;
+  }
+  for (; at < end; at++, to++) {
+    const byte = view.getUint8(at);
+    target.setUint8(to, byte);
+    needs |= table[byte]!;
+  }
+  return needs;
 }
 
 /** True for `=`, `+`, `-` and `@`. */

@@ -526,6 +526,22 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "or true",
   }],
 }, {
+  name: "a text among the numbers of SQLite becomes a number in a block",
+  job: "lib/sql/query/record_lines",
+  edits: [{
+    file: "lib/sql/query/record_lines.ts",
+    from: "form !== (forms[n] ??= form)",
+    to: "!(forms[n] ??= form)",
+  }],
+}, {
+  name: "a block of SQLite lacks the rows from a doubtful one on",
+  job: "lib/sql/query/record_lines",
+  edits: [{
+    file: "lib/sql/query/record_lines.ts",
+    from: "block.count === count",
+    to: "block.count > 0",
+  }],
+}, {
   name: "two tables of a snapshot share a target",
   job: "lib/sql/table_driver",
   edits: [{

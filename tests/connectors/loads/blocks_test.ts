@@ -17,6 +17,7 @@ import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { peersMissing, python } from "../servers/parquet_peers.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { creationOf, drawLargeTable, spoiled } from "./drawn_table.ts";
+import { drawSqliteFile } from "./sqlite_tables.ts";
 
 const isSmall = Deno.args[0] === "small";
 const tables = isSmall ? 1 : Number(Deno.args[0] ?? 1);
@@ -171,6 +172,28 @@ async function compareWays(
   await compare("t", 'conveyor copy "$FROM" "$TO" --table t');
   await compare("t.db", 'conveyor copy "$FROM" t.db --table t');
   if (!mysql) return;
+
+  const sqlite = `${sides[0].folder.path}/source.db`;
+  drawSqliteFile(seededRandom(seed), sqlite, rows);
+  for (const file of ["s.csv", "s.parquet", "s.db"]) {
+    await compare(
+      file,
+      `conveyor copy ${sqlite} ${into(file)} --table t --append`,
+    );
+  }
+  await compare("b", `conveyor copy ${sqlite} "$TO" --tables a,b`);
+  const fromSqlite =
+    `conveyor copy ${sqlite} "$TO" --table t --into s --append`;
+  await compare("s", fromSqlite);
+  await both(({ sql }) =>
+    sql`truncate s; alter table s add check (id <> 7000)`.simple()
+  );
+  await isRefused("s", fromSqlite);
+  await isRefused(
+    "u.csv",
+    `conveyor copy ${sqlite} u.csv --table b --append --read 'types: { id: "decimal(4,0)" }'`,
+  );
+
   for (const file of ["t.csv", "t.parquet"]) {
     await compare(file, `conveyor copy "$FROM" ${into(file)} --table t`);
   }

@@ -3,7 +3,6 @@ import { resolve } from "node:path";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import type { DataType } from "../../../table/data_type.ts";
-import { bufferOf } from "../../../connector/connection/node_buffer.ts";
 import type { StageContext } from "../../../connector/contract.ts";
 import type { TableDefinition } from "../../../connector/table_definition.ts";
 import { identifier } from "../../../sql/clauses.ts";
@@ -123,11 +122,10 @@ class Session implements QuerySession {
   async fetch(out: RowWriter): Promise<boolean> {
     const bytes = new Uint8Array(await this.#own.call("fetch"));
     const { batch, cursors } = out, view = viewOf(bytes);
-    const buffer = bufferOf(bytes);
     const parts = [batch.payload, batch.key, cursors];
     for (let at = 0; at < bytes.length; out.end()) {
       for (const part of parts) {
-        const end = bytes[at] === 10 ? at : buffer.indexOf(10, at);
+        const end = lineEnd(view, at);
         part.range(view, at, end);
         at = end + 1;
       }
@@ -216,4 +214,15 @@ class Session implements QuerySession {
     if (!this.#closed) return this.#thread;
     throw new ConveyorError(Code.Unavailable, "The read has ended");
   }
+}
+
+/** Looks at four bytes at a time, which `indexOf` does not. */
+function lineEnd(view: DataView, start: number): number {
+  let at = start;
+  for (const last = view.byteLength - 4; at <= last; at += 4) {
+    const word = view.getInt32(at, true) ^ 0x0a0a0a0a;
+    if ((word - 0x01010101 & ~word & 0x80808080) !== 0) break;
+  }
+  while (view.getUint8(at) !== 10) at++;
+  return at;
 }
