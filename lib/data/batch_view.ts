@@ -80,7 +80,7 @@ export class BatchView {
     return this.#payloads;
   }
 
-  /** Defined if the whole batch is rows of blocks. Their shapes can differ. */
+  /** Defined if the whole batch is rows of blocks with columns. Their shapes can differ. */
   get blocks(): readonly Block[] | undefined {
     return undefined;
   }
@@ -91,6 +91,16 @@ export class BatchView {
    */
   get runs(): readonly BatchView[] | undefined {
     return undefined;
+  }
+
+  /** Defined if the whole batch is one block of payloads. */
+  get payloadBlock(): Block | undefined {
+    return undefined;
+  }
+
+  /** The same batch for code that needs neither `records` nor `eachEntry`. It reads blocks of payloads in place. */
+  get inPlace(): BatchView {
+    return this;
   }
 
   /** The batch in a serialized WriteBatchRequest or ProcessBatchRequest of this router. */

@@ -8,6 +8,9 @@
  *
  * The lines are UTF-8 without a zero byte. `\N` is NULL. A backslash, a tab, a line feed and a carriage return always
  * have an escape, and `\b`, `\f` and `\v` may occur. There is no other escape.
+ *
+ * Rows that are JSON already stay JSON, because cells would lose their spelling and their missing fields. Such a
+ * block of payloads has no columns. Each of its lines is valid JSON, without escapes of COPY and without a line feed.
  */
 import { ByteWriter, viewOf } from "./byte_writer.ts";
 import type { CellForm } from "./cell_json.ts";
@@ -20,7 +23,7 @@ export interface BlockColumn {
 
 /** What the records of a block have in common. It travels as JSON. */
 export interface BlockShape {
-  /** At least one. */
+  /** Empty in a block of payloads. */
   readonly columns: readonly BlockColumn[];
   /** An idempotency key is this text, and then the first `keyNumbers` numbers of its row with ":" between them. */
   readonly keyStart: string;
@@ -35,6 +38,10 @@ export interface BlockShape {
   readonly key?: readonly number[];
   /** The texts before and after the row in a payload. */
   readonly around?: readonly [before: string, after: string];
+}
+
+export function hasPayloads({ columns }: BlockShape): boolean {
+  return columns.length === 0;
 }
 
 /** The number of numbers that each row has. */

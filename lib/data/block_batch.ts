@@ -7,13 +7,14 @@ import type { Record, RecordId } from "../../proto/messages/common.ts";
 import type { Timestamp } from "../../proto/messages/google.ts";
 import { RecordJoin } from "../../proto/record_join.ts";
 import { BatchView, type Column, type EntryVisitor } from "./batch_view.ts";
-import { type Block, widthOf } from "./block.ts";
+import { type Block, hasPayloads, widthOf } from "./block.ts";
 import {
   type NumberedBlock,
   readParts,
   serializedRecords,
   sliceOf,
 } from "./block_wire.ts";
+import { viewOf } from "./byte_writer.ts";
 
 type Part = NumberedBlock | BatchView;
 
@@ -26,13 +27,13 @@ export class BlockBatch extends BatchView {
   /** The part that was found last. */
   #at = 0;
   #made: BatchView | undefined;
+  #inPlace: BatchView | undefined;
 
   constructor(parts: readonly Part[]) {
     super(none);
     this.#parts = parts;
     for (const part of parts) {
-      const { count } = isBlock(part) ? part.block : part;
-      this.#starts.push(this.#starts.at(-1)! + count);
+      this.#starts.push(this.#starts.at(-1)! + rowsOf(part).count);
     }
   }
 
@@ -62,9 +63,24 @@ export class BlockBatch extends BatchView {
 
   override get blocks(): readonly Block[] | undefined {
     const parts = this.#parts;
-    return parts.length > 0 && parts.every(isBlock)
+    return parts.length > 0 && parts.every(isBlock) && parts.every(hasColumns)
       ? parts.map(({ block }) => block)
       : undefined;
+  }
+
+  override get payloadBlock(): Block | undefined {
+    const [part, next] = this.#parts;
+    return part && !next && isBlock(part) && !hasColumns(part)
+      ? part.block
+      : undefined;
+  }
+
+  override get inPlace(): BatchView {
+    if (this.#inPlace) return this.#inPlace;
+    const parts = this.#parts;
+    const buffers = new Set(parts.map((it) => rowsOf(it).bytes.buffer));
+    const isPossible = buffers.size === 1 && !parts.some(hasColumns);
+    return this.#inPlace = isPossible ? new PayloadBatch(parts) : this;
   }
 
   override get runs(): readonly BatchView[] {
@@ -175,6 +191,91 @@ export class BlockBatch extends BatchView {
   #inPart(i: number): number {
     return i - this.#starts[this.#at]!;
   }
+}
+
+/** Its positions refer to the one buffer that has all its parts. */
+class PayloadBatch extends BlockBatch {
+  readonly #bytes: Uint8Array;
+  readonly #view: DataView;
+  readonly #keys = emptyColumn(this.count);
+  readonly #payloads = emptyColumn(this.count);
+
+  constructor(parts: readonly Part[]) {
+    super(parts);
+    this.#bytes = new Uint8Array(rowsOf(parts[0]!).bytes.buffer);
+    this.#view = viewOf(this.#bytes);
+    let first = 0;
+    for (const part of parts) {
+      const { bytes: { byteOffset }, count } = rowsOf(part);
+      const place = (
+        to: Column,
+        starts: ArrayLike<number>,
+        ends: ArrayLike<number>,
+      ): void => {
+        for (let i = 0; i < count; i++) {
+          if (ends[i] === 0) continue;
+          to.starts[first + i] = byteOffset + starts[i]!;
+          to.ends[first + i] = byteOffset + ends[i]!;
+        }
+      };
+      if (isBlock(part)) {
+        const { borders } = part.block;
+        place(this.#payloads, borders, borders.subarray(1));
+      } else {
+        place(this.#keys, part.keys.starts, part.keys.ends);
+        place(this.#payloads, part.payloads.starts, part.payloads.ends);
+      }
+      first += count;
+    }
+  }
+
+  override get inPlace(): BatchView {
+    return this;
+  }
+
+  override slice(from: number, to: number): BatchView {
+    return super.slice(from, to).inPlace;
+  }
+
+  override get bytes(): Uint8Array {
+    return this.#bytes;
+  }
+
+  override get view(): DataView {
+    return this.#view;
+  }
+
+  override get keys(): Column {
+    return this.#keys;
+  }
+
+  override get payloads(): Column {
+    return this.#payloads;
+  }
+
+  override get records(): Column {
+    throw new TypeError(
+      "A batch that is read in place has no serialized records",
+    );
+  }
+
+  override eachEntry(): void {
+    throw new TypeError(
+      "A batch that is read in place has no serialized metadata",
+    );
+  }
+}
+
+function emptyColumn(count: number): Column {
+  return { starts: new Int32Array(count), ends: new Int32Array(count) };
+}
+
+function rowsOf(part: Part): Block | BatchView {
+  return isBlock(part) ? part.block : part;
+}
+
+function hasColumns(part: Part): boolean {
+  return isBlock(part) && !hasPayloads(part.block.shape);
 }
 
 function isBlock(part: Part): part is NumberedBlock {

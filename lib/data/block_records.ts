@@ -1,6 +1,12 @@
 /** Makes the records that a block stands for. They are those that its source would have made of the same rows. */
 import { BatchBuilder, NumberedFields, sharedFields } from "./batch_builder.ts";
-import { type Block, BlockCells, type BlockShape, widthOf } from "./block.ts";
+import {
+  type Block,
+  BlockCells,
+  type BlockShape,
+  hasPayloads,
+  widthOf,
+} from "./block.ts";
 import { append, type ByteWriter, constant, viewOf } from "./byte_writer.ts";
 import { writeCellJson } from "./cell_json.ts";
 
@@ -14,7 +20,7 @@ export function recordsOf(
   tail?: Uint8Array,
   batch: BatchBuilder = new BatchBuilder(),
 ): BatchBuilder {
-  const { shape, numbers, count } = block;
+  const { shape, borders, numbers, count } = block;
   const { columns, key, keyNumbers = 1, numbered } = shape;
   const { recordType = "", metadata = {} } = shape;
   const { labels, keyStart, before, after, fields } = textsOf(shape);
@@ -27,6 +33,9 @@ export function recordsOf(
   const places = new Int32Array(2 * columns.length);
   for (let i = 0; i < count; i++) {
     append(payload, before);
+    if (hasPayloads(shape)) {
+      payload.range(cells.view, borders[i]!, borders[i + 1]!);
+    }
     for (let n = 0; n < columns.length; n++) {
       places[2 * n] = writeLabel(payload, labels[n]!, n).length;
       if (!cells.next()) append(payload, nullValue);
@@ -100,7 +109,7 @@ function textsOf(shape: BlockShape): Texts {
   const parts = {
     keyStart: constant(shape.keyStart),
     before: constant(around[0]),
-    after: constant(`}${around[1]}`),
+    after: constant(hasPayloads(shape) ? "" : `}${around[1]}`),
   };
   const extraBytes = [
     ...labels,

@@ -3,7 +3,8 @@
  * again, which has the byte order mark and the header.
  */
 import { syntaxFault } from "../data/json_reader.ts";
-import { scanJson } from "../data/json_scan.ts";
+import { JsonFlag, JsonParts, scanJson } from "../data/json_scan.ts";
+import { layoutDocumentBytesMax } from "../data/limits.ts";
 import { CsvParser } from "./csv_parser.ts";
 import type { Format, ReadOptions } from "./format.ts";
 import { withQuotedNonFinite } from "./json_non_finite.ts";
@@ -130,7 +131,10 @@ const parsers: Record<
 > = {
   csv: (...given) => new CsvParser("csv", ...given),
   tsv: (...given) => new CsvParser("tsv", ...given),
-  jsonl: (out, refuse) => ({ add: (line) => addJson(line, out, refuse) }),
+  jsonl: (out, refuse) => {
+    const parts = new JsonParts();
+    return { add: (line) => addJson(line, out, refuse, parts) };
+  },
   text: (out, refuse) => ({ add: (line) => addText(line, out, refuse) }),
 };
 
@@ -141,21 +145,36 @@ function addText(line: Line, out: RowOutput, refuse: Refuse): void {
   out.endRow(line);
 }
 
-function addJson(line: Line, out: RowOutput, refuse: Refuse): void {
+function addJson(
+  line: Line,
+  out: RowOutput,
+  refuse: Refuse,
+  parts: JsonParts,
+): void {
   const { text, fault } = line;
   if (fault !== undefined) return refuse(line, fault);
   const start = trimmedStart(text.view, text.start, text.end);
   const end = trimmedEnd(text.view, start, text.end);
   if (start === end) return;
-  if (scanJson(text.view, start, end) === 0) {
+  const { payload } = out, rowStart = payload.length;
+  const { view, length } = payload.range(text.view, start, end);
+  // The positions of a huge row would stay in memory.
+  const members = end - start <= layoutDocumentBytesMax ? parts : undefined;
+  const flags = scanJson(view, rowStart, length, members);
+  if (flags === 0) {
+    payload.length = rowStart;
     const mended = withQuotedNonFinite(line.toString().trim());
     if (mended) {
-      out.payload.raw(mended.written);
+      payload.raw(mended.written);
       return out.endRow(line);
     }
     const reason = syntaxFault(line.toString().trim());
     return refuse(line, `is not JSON: ${reason}`.toWellFormed());
   }
-  out.payload.range(text.view, start, end);
-  out.endRow(line);
+  out.endRow(
+    line,
+    undefined,
+    undefined,
+    flags & JsonFlag.Object ? members : undefined,
+  );
 }

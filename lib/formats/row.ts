@@ -4,6 +4,7 @@
  */
 import type { BlockBuilder } from "../data/block.ts";
 import { type ByteWriter, viewOf } from "../data/byte_writer.ts";
+import type { JsonParts } from "../data/json_scan.ts";
 import type { TypedColumn } from "../table/block_types.ts";
 import type { DataType } from "../table/data_type.ts";
 import type { Log } from "../base/log.ts";
@@ -51,8 +52,13 @@ export interface RowOutput {
   readonly payload: ByteWriter;
   /** If true, the reader returns at the next line end. */
   readonly isFull: boolean;
-  /** A row of CSV or TSV has `cells`, a mark of `cell_marks.ts`. */
-  endRow(end: RowEnd, fault?: string, cells?: string): void;
+  /** A row of CSV or TSV has `cells`, a mark of `cell_marks.ts`. A reader that has scanned an object in `payload` gives its `members`. */
+  endRow(
+    end: RowEnd,
+    fault?: string,
+    cells?: string,
+    members?: JsonParts,
+  ): void;
   /** Says before the sample and the first row that the input is JSON. Returns true if it wants a sample of that. */
   json?(): boolean;
   /** If set, it gets the payloads of the first rows of CSV, TSV or JSON before `endRow` does. */

@@ -80,7 +80,12 @@ function csvRows(csv: CsvWriter): RowWriter["row"] {
       const run = (batch.runs ?? [batch]).find(({ count }) =>
         i < (to += count)
       )!;
-      present = { batch, from: to - run.count, to, write: writerOf(run) };
+      present = {
+        batch,
+        from: to - run.count,
+        to,
+        write: writerOf(run.inPlace),
+      };
     }
     const { from, write } = present, isLast = i === batch.count - 1;
     if (isLast) present = undefined;

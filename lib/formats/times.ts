@@ -125,8 +125,12 @@ export function dayOf(
   month: number,
   day: number,
 ): number | undefined {
-  const firstOf = (month: number): number =>
-    firstOfMarch(month < 3 ? year - 1 : year) + daysBefore((month + 9) % 12);
-  const found = firstOf(month) + day - 1;
-  return day > 0 && found < firstOf(month + 1) ? found : undefined;
+  const found = firstOf(year, month) + day - 1;
+  const isInMonth = day <= 28 || found < firstOf(year, month + 1);
+  return day > 0 && isInMonth ? found : undefined;
+}
+
+function firstOf(year: number, month: number): number {
+  return firstOfMarch(month < 3 ? year - 1 : year) +
+    daysBefore((month + 9) % 12);
 }

@@ -68,7 +68,9 @@ export class BlockWrites<C extends StoredColumn> {
     call: SessionCall,
     endMs = systemClock.monotonicMs() + call.timeoutMs / 2,
   ): Promise<void> {
-    if (!batch.blocks?.length) return await this.writeRecords(batch, call);
+    if (!batch.blocks?.length) {
+      return await this.writeRecords(batch.inPlace, call);
+    }
     let at = 0;
     const done = (rows: number): void => {
       const from = at;

@@ -52,6 +52,8 @@ const toParquet = (from: string): string =>
   duck(
     `duckdb.sql('copy (from read_csv(\\'${from}\\')) to \\'out.parquet\\'')`,
   );
+const converted = (from: string, to: string): string =>
+  duck(`duckdb.sql('copy (from \\'${from}\\') to \\'${to}\\'')`);
 const native = ({ from, to }: Ends): string => dumpOf(from, to);
 const copy = {
   conveyor: ({ from, to }: Ends) => `copy ${from} ${to} --table big`,
@@ -77,6 +79,12 @@ const jobs: Readonly<Record<string, Job>> = {
     writesFile: true,
     conveyor: () => "copy big.csv out.parquet",
     native: () => toParquet("big.csv"),
+  },
+  json: {
+    bar: 3.5,
+    writesFile: true,
+    conveyor: () => "copy big.jsonl out.parquet",
+    native: () => converted("big.jsonl", "out.parquet"),
   },
   export: {
     bar: 1.2,
@@ -142,6 +150,9 @@ async function filled(count: number): Promise<Run & AsyncDisposable> {
     folder,
     `psql -X ${source.directUrl} -c '\\copy big to big.csv csv header'`,
   );
+  if (growing || names.includes("json")) {
+    await shell(folder, converted("big.csv", "big.jsonl"));
+  }
   return run;
 }
 

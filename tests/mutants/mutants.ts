@@ -10,6 +10,7 @@ import { editMutants } from "./edits.ts";
 import { resumeMutants } from "./resumes.ts";
 import { counterMutants } from "./counters.ts";
 import { handoverMutants } from "./handover.ts";
+import { jsonBlockMutants } from "./json_blocks.ts";
 import { keptMutants } from "./kept.ts";
 import { leakMutants } from "./leaks.ts";
 import { memberMutants } from "./members.ts";
@@ -38,6 +39,7 @@ export const mutants: readonly Mutant[] = [
   ...replicaMutants,
   ...rateMutants,
   ...handoverMutants,
+  ...jsonBlockMutants,
   ...keptMutants,
   ...earlierTargetMutants,
   ...editMutants,

@@ -82,13 +82,16 @@ export class Inserts {
     from: number,
   ): void {
     const cells = this.#cells;
-    const { ranges, flags, batch: { bytes, records } } = cells;
-    const last = run[from + values.length / given.length - 1]!;
-    const shift = this.#charsStart = records.starts[run[from]!]!;
+    const { ranges, flags, batch: { bytes, payloads } } = cells;
+    let first = from, last = from + values.length / given.length - 1;
+    // A missing payload has no place.
+    while (first < last && payloads.ends[run[first]!] === 0) first++;
+    while (first < last && payloads.ends[run[last]!] === 0) last--;
+    const shift = this.#charsStart = payloads.starts[run[first]!]!;
     const chars = this.#chars = this.#buffer.toString(
       "latin1",
       shift,
-      records.ends[last],
+      payloads.ends[run[last]!],
     );
     for (let n = 0; n < given.length; n++) {
       const column = given[n]!, firstCell = cells.cell(column, 0);

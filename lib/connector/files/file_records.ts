@@ -10,6 +10,7 @@ import {
 } from "../../data/batch_builder.ts";
 import type { BlockShape } from "../../data/block.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
+import type { JsonParts } from "../../data/json_scan.ts";
 import { flatRow } from "../../formats/cells/flat_row.ts";
 import type { GivenTypes } from "../../formats/cells/given_types.ts";
 import { RowTyping } from "../../formats/cells/row_typing.ts";
@@ -38,7 +39,12 @@ import {
   type Pairs,
   pairsOf,
 } from "./folder_columns.ts";
-import { PendingRows, type RowMark, type Run } from "./pending_rows.ts";
+import {
+  PayloadLines,
+  PendingRows,
+  type RowMark,
+  type Run,
+} from "./pending_rows.ts";
 import { ReadingLog } from "./reading_log.ts";
 import { warnOfMissingColumns } from "./types_option.ts";
 import { compareTable, type InputTable } from "./unlike_tables.ts";
@@ -85,6 +91,7 @@ export class FileRecords implements PartOutput {
   readonly #readings: ReadingLog;
   #watch: CellWatch | undefined;
   readonly #options: RecordOptions;
+  #isJson = false;
   /** True if the file or its part is JSON, and its objects become columns. */
   #flattens = false;
   /** True if the file or its part is JSON, and its values are judged. */
@@ -169,11 +176,17 @@ export class FileRecords implements PartOutput {
     this.#rows.mark(end, this.#offset, checksum ?? 0);
   }
 
-  endRow(end: RowEnd, fault?: string, cells?: string): void {
-    const batch = this.#rows.beginRecord();
-    const { line } = end, start = end.start + this.#offset;
-    const { idempotencyKey: key, fields } = batch;
-    const rowStart = batch.borders[4 * batch.count + 2]!;
+  endRow(
+    end: RowEnd,
+    fault?: string,
+    cells?: string,
+    members?: JsonParts,
+  ): void {
+    const rows = this.#rows;
+    // The lines of cells have the types from before this row.
+    const mayBeLine = rows.lines instanceof PayloadLines;
+    const batch = mayBeLine ? rows.batch : rows.beginRecord();
+    const { rowStart } = rows, { fields } = batch;
     if (fault === undefined) {
       if (this.#table) this.#compare(this.#table);
       if (this.#flattens) {
@@ -195,10 +208,32 @@ export class FileRecords implements PartOutput {
       this.#folders?.addTo(batch.payload, rowStart, fields);
     }
     if (this.#typing && fault === undefined) {
-      fault = this.#typing.apply(batch.payload, rowStart, cells);
-      if (fault !== undefined) fault = `line ${line} ${fault}`;
+      if (this.#flattens || this.#folders || this.#memberFolders) {
+        members = undefined;
+      }
+      fault = this.#typing.apply(batch.payload, rowStart, cells, members);
+      if (fault !== undefined) fault = `line ${end.line} ${fault}`;
       else if (!this.#typing.leavesCells) cells = undefined;
     }
+    if (mayBeLine && fault === undefined) {
+      rows.moveToLines();
+      this.endLine(end);
+    } else {this.#endRecord(
+        mayBeLine ? rows.beginRecord() : batch,
+        end,
+        fault,
+        cells,
+      );}
+  }
+
+  #endRecord(
+    batch: BatchBuilder,
+    end: RowEnd,
+    fault?: string,
+    cells?: string,
+  ): void {
+    const { line } = end, start = end.start + this.#offset;
+    const { idempotencyKey: key, fields } = batch;
     const checksum = this.#checksumOf?.(end) ?? 0;
     key.range(this.#keyStart.view, 0, this.#keyStart.length).decimal(start);
     if (this.#checksumOf) key.byte(0x3a).decimal(checksum);
@@ -243,7 +278,7 @@ export class FileRecords implements PartOutput {
     this.#noteTypes();
     this.#part = part;
     this.#watch = undefined;
-    this.#hasValues = this.#flattens = false;
+    this.#isJson = this.#hasValues = this.#flattens = false;
     this.#header = undefined;
     this.#table = { names: [] };
     this.#typing = this.#typing?.forNextInput(part);
@@ -269,7 +304,9 @@ export class FileRecords implements PartOutput {
   /** Undefined unless the rows need nothing but the rules of their columns. */
   #newRun(): Run | undefined {
     if (this.#table || this.#folders || this.#memberFolders) return undefined;
-    const rows = this.#readings.unaskedBytes > 0
+    const rows = this.#isJson
+      ? this.#options.wantsBlocks && new PayloadLines()
+      : this.#readings.unaskedBytes > 0
       ? this.#offered
       : this.#offered ??
         csvBlockOf(this.#names, (name) => this.#typing?.settled(name));
@@ -294,6 +331,7 @@ export class FileRecords implements PartOutput {
 
   json(): boolean {
     const { keep_values, flatten } = this.#options;
+    this.#isJson = true;
     this.#flattens = !!flatten;
     if (!keep_values) this.#typing?.judgeValues();
     return this.#hasValues = !keep_values;

@@ -160,7 +160,7 @@ export function setFacts({ tables }: { readonly tables: unknown }): Facts {
   return tables ? { describes: "tables" } : {};
 }
 
-/** A row of CSV can be in a block if each of its columns has a rule in `types`. Parquet needs no rule. */
+/** A row of CSV can be in a block if each of its columns has a rule in `types`. Parquet and JSON need no rule. */
 export function blockFacts(
   { format = "auto", path = "", types }: {
     readonly format: string | undefined;
@@ -171,10 +171,10 @@ export function blockFacts(
   const mayBeCsv = format === "auto"
     ? !/\.((nd)?jsonl?|xlsx|avro)(\.\w+)?$/i.test(path)
     : /^[ct]sv$/.test(format);
-  const isParquet = format === "auto"
-    ? /\.parquet$/i.test(path)
-    : format === "parquet";
-  return isParquet || mayBeCsv && types?.has(otherColumns)
+  const needsNoRule = format === "auto"
+    ? /\.(parquet|(nd)?jsonl?(\.\w+)?)$/i.test(path)
+    : /^(parquet|jsonl?)$/.test(format);
+  return needsNoRule || mayBeCsv && types?.has(otherColumns)
     ? { sendsBlocks: true }
     : {};
 }

@@ -1,5 +1,5 @@
 /**
- * The rows of one input that the source has not sent yet, in their order. Plain rows of CSV and Parquet are
+ * The rows of one input that the source has not sent yet, in their order. Plain rows of CSV, JSON and Parquet are
  * collected as the lines of a block. Such a run ends at the next record, and becomes records itself if it is short.
  *
  *   rows read                                     events
@@ -8,7 +8,7 @@
  *   99 lines, a record, 99 lines, a record, …     one batch
  */
 import { BatchBuilder } from "../../data/batch_builder.ts";
-import type { Block, BlockShape } from "../../data/block.ts";
+import { type Block, BlockBuilder, type BlockShape } from "../../data/block.ts";
 import { recordsOf } from "../../data/block_records.ts";
 import { outputBytes, outputRows } from "../../formats/limits.ts";
 import type { LineMaker, Position, RowEnd } from "../../formats/row.ts";
@@ -31,6 +31,16 @@ export interface RowMark extends Position {
 export interface Run {
   readonly rows: LineMaker;
   shape: BlockShape;
+}
+
+/** The lines of a block of payloads. */
+export class PayloadLines implements LineMaker {
+  readonly builder: BlockBuilder = new BlockBuilder();
+  readonly nameBytes = 0;
+
+  takeColumns(): [] {
+    return [];
+  }
 }
 
 const markNumbers = 5;
@@ -96,15 +106,29 @@ export class PendingRows {
     return count ? markAt(this.#marks, count - 1) : this.#lastTaken;
   }
 
+  /** The start of the unfinished row in the payloads of `batch`. */
+  get rowStart(): number {
+    const { borders, count } = this.batch;
+    // With `| 0`, V8 keeps the length of each ByteWriter a small integer.
+    return borders[4 * count + 2]! | 0;
+  }
+
+  /** Moves the unfinished row to a run of `PayloadLines`. The row must be valid JSON. */
+  moveToLines(): void {
+    const { lines, rowStart, batch: { payload } } = this;
+    lines!.builder.lines.range(payload.view, rowStart, payload.length);
+    payload.length = rowStart;
+  }
+
   /** Ends the run before a record whose payload is written already. Returns the batch that has this payload. */
   beginRecord(): BatchBuilder {
     const lines = this.lines;
     if (this.#pause > 0) this.#pause--;
     if (!lines) return this.batch;
     if (lines.builder.count < runRowsMin) this.#pause = runPauseRows;
-    const { payload, borders, count } = this.batch;
-    const start = borders[4 * count + 2]!, row = payload.written.slice(start);
-    payload.length = start;
+    const { rowStart, batch: { payload } } = this;
+    const row = payload.written.slice(rowStart);
+    payload.length = rowStart;
     this.#endRun(false);
     this.batch.payload.raw(row);
     return this.batch;

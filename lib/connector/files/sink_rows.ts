@@ -105,7 +105,7 @@ function withFieldsOf(
   const names = new Set(known);
   for (const run of batch.runs ?? [batch]) {
     // All rows of a block have the same fields.
-    addFields(run.blocks ? run.slice(0, 1) : run, names);
+    addFields(run.blocks ? run.slice(0, 1) : run.inPlace, names);
   }
   return [...names];
 }

@@ -64,7 +64,8 @@ export class RowTyping {
   readonly #members = new Map<string, Member>();
   /** For the fields beyond `typedColumnsMax`. */
   readonly #further: TypedColumn | undefined;
-  readonly #parts = new JsonParts();
+  /** The positions in the row that was scanned last. */
+  #parts = new JsonParts();
   readonly #typed = new ByteWriter();
   /** The members of the row that was scanned last. Most rows have its layout. */
   readonly #row: Member[] = [];
@@ -188,12 +189,18 @@ export class RowTyping {
 
   /**
    * Replaces the row from `start` to the end of `rows`. `cells` is its mark, if it has one. If a value
-   * does not fit, the row stays, and the result is the fault as it follows "line 7".
+   * does not fit, the row stays, and the result is the fault as it follows "line 7". The `members` of the row spare a scan.
    */
-  apply(rows: ByteWriter, start: number, cells?: string): string | undefined {
+  apply(
+    rows: ByteWriter,
+    start: number,
+    cells?: string,
+    members?: JsonParts,
+  ): string | undefined {
     const isJudged = cells || this.#isSheet || this.#hasValues;
     if (!isJudged && this.isAllAuto) return undefined;
-    if (!this.#scan(rows.bytes, rows.view, start, rows.length)) {
+    if (members) this.#name(rows.bytes, this.#parts = members);
+    else if (!this.#scan(rows.bytes, rows.view, start, rows.length)) {
       return undefined;
     }
     this.settle();
@@ -252,7 +259,12 @@ export class RowTyping {
   ): boolean {
     const parts = this.#parts;
     if (!(scanJson(view, start, end, parts) & JsonFlag.Object)) return false;
-    if (parts.layout && parts.layout === this.#layout) return true;
+    this.#name(bytes, parts);
+    return true;
+  }
+
+  #name(bytes: Uint8Array, parts: JsonParts): void {
+    if (parts.layout && parts.layout === this.#layout) return;
     this.#layout = parts.layout;
     for (let k = 0; k < parts.count; k++) {
       const from = parts.nameStarts[k]! - 1, to = parts.nameEnds[k]! + 1;
@@ -261,7 +273,6 @@ export class RowTyping {
         name.includes("\\") ? stringIn(bytes, from, to) : name,
       );
     }
-    return true;
   }
 
   #named(name: string): Member {

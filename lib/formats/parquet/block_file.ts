@@ -18,6 +18,7 @@ import { Misfit } from "../misfit.ts";
 import type { ColumnWriter } from "./column_writer.ts";
 import { FileBuilder, type FileStyle, type Slot } from "./file_builder.ts";
 import type { LeafType } from "./leaf_types.ts";
+import { PayloadColumns } from "./payload_columns.ts";
 import {
   writeHex,
   writeShortNumber,
@@ -54,6 +55,7 @@ export class BlockFile {
   readonly #file: FileBuilder;
   readonly #json = new ByteWriter();
   readonly #tagged = new ByteWriter();
+  #payloads: PayloadColumns | undefined;
 
   constructor(encoder: RowEncoder, style: FileStyle) {
     this.#encoder = encoder;
@@ -64,16 +66,24 @@ export class BlockFile {
   async of(runs: readonly BatchView[]): Promise<Uint8Array> {
     const file = this.#file;
     for (const run of runs) {
-      const block = run.blocks?.[0];
+      const block = run.blocks?.[0], { payloadBlock } = run;
       const isPlain = block && hasPlainRows(block.shape);
       for (let row = 0; row < run.count;) {
-        row = isPlain ? this.#addLines(block, row) : this.#addRecord(run, row);
+        if (payloadBlock) row = this.#addPayloads(payloadBlock, row);
+        else if (isPlain) row = this.#addLines(block, row);
+        else row = this.#addRecord(run, row);
         if (!file.isPageFull) continue;
         file.endPage();
         await nextTurn();
       }
     }
     return file.end();
+  }
+
+  #addPayloads(block: Block, row: number): number {
+    this.hasCells = false;
+    this.#payloads ??= new PayloadColumns(this.#encoder, this.#file);
+    return this.#payloads.add(block, row);
   }
 
   #addRecord(run: BatchView, row: number): number {

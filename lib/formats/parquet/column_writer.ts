@@ -42,10 +42,10 @@ class Levels {
   #level = 0;
   #count = 0;
 
-  add(level: number): void {
+  add(level: number, count: number): void {
     if (level !== this.#level) this.#endRun();
     this.#level = level;
-    this.#count++;
+    this.#count += count;
   }
 
   moveTo(out: ByteWriter): void {
@@ -92,10 +92,18 @@ export class ColumnWriter {
   }
 
   addLevels(definition: number, repetition: number): void {
-    this.#definitions.add(definition);
-    this.#repetitions?.add(repetition);
+    this.#definitions.add(definition, 1);
+    this.#repetitions?.add(repetition, 1);
     if (definition < this.#plan.defined) this.#nulls++;
     this.#inPage++;
+  }
+
+  /** For rows whose outermost field is null. */
+  addNulls(rows: number): void {
+    this.#definitions.add(0, rows);
+    this.#repetitions?.add(0, rows);
+    this.#nulls += rows;
+    this.#inPage += rows;
   }
 
   endPage(): void {

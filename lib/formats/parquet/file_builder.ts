@@ -74,12 +74,12 @@ const keyType = Object.assign(new ValueType(), { leaf: stringType });
 
 /** Splits rows into columns, as Dremel does it. */
 export class FileBuilder {
+  readonly root: Slot;
   /** One for each field of a row. */
   readonly fields: readonly Slot[];
   readonly #columns: ColumnWriter[] = [];
   readonly #elements: Fields[];
   readonly #style: FileStyle;
-  readonly #root: Slot;
   #view: DataView = new DataView(new ArrayBuffer(0));
   #objects = 0;
   #rows = 0;
@@ -98,7 +98,7 @@ export class FileBuilder {
       if (omitted.includes(name)) [columns.length, elements.length] = before;
       return slot;
     });
-    this.#root = {
+    this.root = {
       kind: "object",
       defined: 0,
       repeated: 0,
@@ -117,14 +117,14 @@ export class FileBuilder {
   /** Adds a row of a RowEncoder. */
   addRow(view: DataView, at: number, size: number): void {
     this.#view = view;
-    this.#add(this.#root, at, 0);
+    this.#add(this.root, at, 0);
     this.countRow(size);
   }
 
   /** Adds a value of a RowEncoder to a field. When each field has got one, `countRow` must follow. */
-  addValue(field: Slot, view: DataView): void {
+  addValue(field: Slot, view: DataView, repetition = 0): void {
     this.#view = view;
-    this.#add(field, 0, 0);
+    this.#add(field, 0, repetition);
   }
 
   addNull(field: Slot): void {
@@ -272,7 +272,7 @@ export class FileBuilder {
   }
 }
 
-function addAbsent(
+export function addAbsent(
   { columns }: Slot,
   definition: number,
   repetition: number,

@@ -80,7 +80,7 @@ export class GrowingEncoder implements FileEncoder {
 
   row(batch: BatchView, i: number, out: ByteWriter): void {
     try {
-      this.#encoder.encode(batch, i, out);
+      this.#encoder.encode(batch.inPlace, i, out);
     } catch (error) {
       if (!(error instanceof Misfit)) throw error;
       if (

@@ -56,6 +56,19 @@ export class RowEncoder {
     this.#value(type, array, start, end, 0, out);
   }
 
+  /** Writes valid JSON that is `depth` levels below a field. Throws a Misfit. */
+  encodeValue(
+    type: ValueType,
+    json: JsonSource,
+    start: number,
+    end: number,
+    depth: number,
+    out: ByteWriter,
+  ): void {
+    this.#hasEscapes = true;
+    this.#value(type, json, start, end, depth, out);
+  }
+
   #value(
     type: ValueType,
     json: JsonSource,

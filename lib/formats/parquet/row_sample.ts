@@ -77,7 +77,7 @@ export function shownColumns(
   for (const run of batch.runs ?? [batch]) {
     const block = run.blocks?.[0];
     if (block && hasPlainRows(block.shape)) sample.addBlock(block);
-    else for (let i = 0; i < run.count; i++) sample.add(run, i);
+    else for (let i = 0; i < run.count; i++) sample.add(run.inPlace, i);
   }
   return sample.type;
 }

@@ -6,6 +6,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals } from "@std/assert";
 import type postgres from "postgres";
+import { drawnJsonLines } from "../../fixtures/formats/drawn_json.ts";
 import { runServer } from "../../fixtures/process/server_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -13,6 +14,7 @@ import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { testSeed } from "../../fixtures/test_seed.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { Chance } from "../../simulation/chance.ts";
 import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { peersMissing, python } from "../servers/parquet_peers.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
@@ -172,6 +174,29 @@ async function compareWays(
   await compare("t", 'conveyor copy "$FROM" "$TO" --table t');
   await compare("t.db", 'conveyor copy "$FROM" t.db --table t');
   if (!mysql) return;
+
+  const [json, oddJson] = [0, 0.001].map((odds, n) => {
+    const path = `${sides[0].folder.path}/${n}.jsonl`;
+    Deno.writeFileSync(
+      path,
+      drawnJsonLines(new Chance(seed, "json"), rows, odds),
+    );
+    return path;
+  });
+  await compare(
+    "j.parquet",
+    `gzip < ${json} | conveyor copy - j.parquet --format jsonl`,
+  );
+  await compare("j.csv", `conveyor copy ${json} ${into("j.csv")}`);
+  await compare("j.db", `conveyor copy ${json} j.db --table t`);
+  // A missing key gets the default, or keeps the stored value. A null does neither.
+  await both(({ sql }) =>
+    sql.unsafe(
+      `create table j (id int primary key, n bigint default 7, note text default 'none', "user" json);
+      insert into j select n, 8, 'old' from generate_series(0, ${rows}, 2) n`,
+    )
+  );
+  await isRefused("j", `conveyor copy ${oddJson} "$TO" --table j --key id`);
 
   const sqlite = `${sides[0].folder.path}/source.db`;
   drawSqliteFile(seededRandom(seed), sqlite, rows);

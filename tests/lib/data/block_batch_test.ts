@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { BatchView } from "../../../lib/data/batch_view.ts";
+import { BlockBuilder } from "../../../lib/data/block.ts";
 import { BlockBatch } from "../../../lib/data/block_batch.ts";
 import { serializedRecords, writeParts } from "../../../lib/data/block_wire.ts";
 import { blockOf, orderRows, orderShape } from "../../fixtures/data/blocks.ts";
@@ -40,4 +41,28 @@ Deno.test("a BlockBatch knows the metadata of a row, and whether two rows share 
     [batch.hasSameEnd(0, 1), batch.hasSameEnd(1, 2), batch.hasSameEnd(2, 3)],
     [true, false, false],
   );
+});
+
+Deno.test("a batch that is read in place has the same records, and no lines of COPY", () => {
+  const rows = new BlockBuilder(), texts = ['{"a": "\\n"}', "7", "{}"];
+  for (const [n, text] of texts.entries()) {
+    rows.lines.text(text);
+    rows.end(n);
+  }
+  const part = {
+    ...orderRows(0, 3),
+    block: rows.take({ columns: [], keyStart: "k" }),
+  };
+  const message = writeParts([part, serializedRecords(orderRows(3, 5)), part]);
+  const batch = BlockBatch.ofMessage(message),
+    plain = new BatchView(batch.bytes);
+  assertEquals(new TextDecoder().decode(plain.payload(0)), texts[0]);
+  for (let from = 0; from < 8; from++) {
+    const slice = batch.inPlace.slice(from, from + 3);
+    assertEquals(all(slice), all(plain.slice(from, from + 3)));
+    assertEquals([slice.blocks, slice.bytes.buffer === message.buffer], [
+      undefined,
+      true,
+    ]);
+  }
 });

@@ -19,6 +19,7 @@ import {
 } from "../../../../lib/table/data_type.ts";
 import { optionsOf, stageOf } from "../../../fixtures/drivers/direct_stage.ts";
 import { binaryRowsOf } from "../../../fixtures/formats/binary_rows.ts";
+import { drawnRow } from "../../../fixtures/formats/drawn_json.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 import { Chance } from "../../../simulation/chance.ts";
 
@@ -167,6 +168,61 @@ Deno.test("blocks give the same Parquet files, warnings and dead letters as thei
       WatchedBatch.made.clear();
       const found = await outcome("blocks", batches);
       assert(odds > 0 || WatchedBatch.made.size === 0, `SEED ${seed}`);
+      const records = batches.map(({ bytes }) => new BatchView(bytes));
+      assertEquals(found, await outcome("records", records), `SEED ${seed}`);
+    }
+  }));
+
+/** Counts the batches that took the way of records. */
+class WatchedPayloads extends BlockBatch {
+  override get inPlace(): BatchView {
+    WatchedBatch.made.add(this);
+    return super.inPlace;
+  }
+}
+
+function drawnPayloads(
+  chance: Chance,
+  odds: number,
+  last: string[] = [],
+): BatchView {
+  const first = { sourceId: "", partition: 0, sequenceNumber: 0n };
+  return new WatchedPayloads([0, 1, 2].map((part) => {
+    const rows = new BlockBuilder();
+    for (let row = chance.below(12); row >= 0; row--) {
+      rows.lines.text(drawnRow(chance, odds, ...part === 2 ? last : []));
+      rows.end(row);
+    }
+    const block = rows.take({ columns: [], keyStart: "" });
+    return part === 1
+      ? new BatchView(BlockBatch.of(block).bytes)
+      : { block, first };
+  }));
+}
+
+Deno.test("blocks of JSON give the same Parquet files, warnings and dead letters as their records", () =>
+  inFolder(async (folder) => {
+    const seeds = Number(Deno.env.get("SEEDS") ?? 18);
+    for (let seed = 1; seed <= seeds; seed++) {
+      const chance = new Chance(seed, "payloads"), odds = seed % 3 * 0.01;
+      const late = seed % 6 === 1 ? ['"late":1', '"late":2'] : ['"late":1'];
+      const batches = [
+        drawnPayloads(chance, odds),
+        drawnPayloads(chance, odds, late),
+      ];
+      const options = {
+        format: "parquet",
+        rewrite: chance.happens(0.5),
+        infer_types: chance.happens(0.8),
+      };
+      const outcome = (way: string, batches: readonly BatchView[]) =>
+        outcomeOf(batches, unknownType, {
+          ...options,
+          folder: `${folder}/${seed}${way}`,
+        });
+      WatchedBatch.made.clear();
+      const found = await outcome("blocks", batches);
+      assert(odds > 0 || !WatchedBatch.made.has(batches[0]!), `SEED ${seed}`);
       const records = batches.map(({ bytes }) => new BatchView(bytes));
       assertEquals(found, await outcome("records", records), `SEED ${seed}`);
     }

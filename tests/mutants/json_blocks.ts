@@ -1,0 +1,45 @@
+/** Bugs in the way of JSON through blocks of payloads. */
+import type { Mutant } from "./mutant.ts";
+
+const records = "lib/connector/files/file_records.ts";
+const columns = "lib/formats/parquet/payload_columns.ts";
+const source = { job: "lib/formats/json_blocks" };
+const parquet = { job: "lib/formats/parquet/block_file", filter: "of JSON" };
+
+export const jsonBlockMutants: readonly Mutant[] = [{
+  name: "JSON blocks: an unreadable line joins a block",
+  edits: [{
+    file: records,
+    from: "mayBeLine && fault === undefined",
+    to: "mayBeLine",
+  }],
+  ...source,
+}, {
+  name: "JSON blocks: types use the positions from before flatten",
+  edits: [{ file: records, from: "members = undefined;", to: "" }],
+  ...source,
+}, {
+  name: "JSON blocks: a sink gets payloads as the lines of COPY",
+  edits: [{
+    file: "lib/data/block_batch.ts",
+    from: "parts.every(hasColumns)",
+    to: "true",
+  }],
+  job: "lib/data/block_batch",
+}, {
+  name: "JSON blocks: a repeated key shifts a column of Parquet",
+  edits: [{ file: columns, from: "field.filled > before", to: "false" }],
+  ...parquet,
+}, {
+  name: "JSON blocks: a value moves up into a row that lacks its key",
+  edits: [{ file: columns, from: "field.filled < before", to: "false" }],
+  ...parquet,
+}, {
+  name: "JSON blocks: two low surrogates count as a pair",
+  edits: [{
+    file: "lib/data/valid_json.ts",
+    from: "unit >= 0xdc00 || ",
+    to: "",
+  }],
+  job: "lib/data/valid_json",
+}];
