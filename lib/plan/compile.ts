@@ -23,7 +23,7 @@ import { assumedKey, guessedKey } from "../records/pipeline/assumed_key.ts";
 import type { CompiledStage, StageRoutes } from "../records/pipeline/types.ts";
 import { connectorBatch } from "./batch_checks.ts";
 import { blockBatch } from "./block_paths.ts";
-import { commitStages, mirrorStages } from "./mirror_paths.ts";
+import { commitStages, mirrorStages, needsWholeRows } from "./mirror_paths.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
@@ -107,7 +107,13 @@ export function runnable({ running }: Plan): PipelineResult {
       const routes = committing.has(stage.id)
         ? withCommitsFor(getsCommits, stage.routes)
         : stage.routes;
-      return { ...stage, routes, stopsAtFailure: true, targetKey: undefined };
+      return {
+        ...stage,
+        ...needsWholeRows(running, stage.id) && { sendsWholeRows: true },
+        routes,
+        stopsAtFailure: true,
+        targetKey: undefined,
+      };
     }
     // A buffer passes a late write on if it has forgotten the first copy.
     const passesOn = hasWriter && stage.id.endsWith(writerSuffix);

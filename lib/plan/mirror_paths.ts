@@ -65,6 +65,20 @@ export function sinksBehind(plan: Plan, sourceId: string): SinksBehind {
   };
 }
 
+/** True if no stage on the way can change the rows. */
+export function isDirect(path: MirrorPath["path"]): boolean {
+  return path.filter(({ id }) =>
+    !id.endsWith(writerSuffix) && !id.endsWith(readerSuffix)
+  ).length <= 2;
+}
+
+/** True if a stage between this source and a mirror can change the rows. */
+export function needsWholeRows(plan: Plan, sourceId: string): boolean {
+  return pathsOf(plan).some(({ path }) =>
+    path.at(-1)!.id === sourceId && !isDirect(path)
+  );
+}
+
 export function mirrorFaults(plan: Plan): readonly FieldViolation[] {
   const { config, stages, reading } = plan, faults = new Faults();
   for (const { mirror, path } of pathsOf(plan)) {

@@ -29,6 +29,7 @@ export function pipelinesPort(
 ): PipelinesPort {
   return {
     setPipeline: (pipeline) => {
+      for (const id of hosted.outdatedBy(pipeline)) pulls.restart(id);
       outlets.set(pipeline);
       places?.set(pipeline);
       hosted.set(pipeline);

@@ -10,6 +10,22 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "an added function gets updates of the old read",
+  job: "connectors/mirror/omitted_values",
+  edits: [{
+    file: "lib/router/pipelines_port.ts",
+    from: "pulls.restart(id)",
+    to: "void id",
+  }],
+}, {
+  name: "an added function gets updates that have waited",
+  job: "connectors/mirror/omitted_values",
+  edits: [{
+    file: "lib/records/flow/pipelines/pipeline_versions.ts",
+    from: "return getsWholeRows(next)",
+    to: "return false && getsWholeRows(next)",
+  }],
+}, {
   name:
     "mirror in kafka loses a computed field if an update omits a long value",
   job: "connectors/mirror/kafka_mirror",

@@ -35,6 +35,7 @@ export class HostedSource implements LocalSource {
   partitions: LocalSource["partitions"] = 0;
   usefulBytes: number = Infinity;
   usefulRecords = 0;
+  sendsWholeRows = false;
   trouble: ConveyorError | undefined;
   readonly #connector: HostedConnector;
   readonly #closing = new AbortController();

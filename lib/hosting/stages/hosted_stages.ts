@@ -73,6 +73,13 @@ export class HostedStages {
     return this.#sources.values();
   }
 
+  /** The ids of the sources whose present reads can omit values that this next version needs. */
+  outdatedBy({ sources }: CompiledPipeline): readonly string[] {
+    return sources.filter(({ selector, sendsWholeRows }) =>
+      sendsWholeRows && !this.#sources.get(keyOf(selector))?.sendsWholeRows
+    ).map(({ selector }) => selector.serviceName);
+  }
+
   set(pipeline: CompiledPipeline): void {
     const { id: pipelineId } = pipeline;
     const isHere = ({ id }: { readonly id: string }): boolean =>
@@ -86,11 +93,12 @@ export class HostedStages {
     const { local, requests } = this.#host;
     requests?.keepOnly(pipelineId, sources.map(({ id }) => id));
     if (local && local.reads !== pipelineId) return;
-    for (const { id: stageId, selector } of sources) {
+    for (const { id: stageId, selector, sendsWholeRows = false } of sources) {
       const { hosted } = selector;
       if (hosted?.kind !== "connector") continue;
       const source = this.#sources.get(keyOf(selector)) ??
         new HostedSource({ ...hosted, pipelineId, stageId }, this.#host);
+      source.sendsWholeRows = sendsWholeRows;
       source.usefulBytes = usefulBytes(pipeline);
       source.usefulRecords = usefulRecords(pipeline);
       this.#sources.set(keyOf(selector), source);

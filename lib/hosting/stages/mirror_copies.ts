@@ -11,18 +11,15 @@ import { saveFloor } from "../../mirror/backfill/floor.ts";
 import { mirrorFeeds } from "../../plan/hosted_stages.ts";
 import { sendsBlocks } from "../../plan/block_paths.ts";
 import {
-  type MirrorPath,
+  isDirect,
   mirrorSource,
   mirrorStages,
+  needsWholeRows,
   pathsOf,
   sinksBehind,
 } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import {
-  readerSuffix,
-  writerSuffix,
-} from "../../records/pipeline/buffer_stages.ts";
 import { placedStep } from "../placement/placed_step.ts";
 import { typeRules } from "./type_rules.ts";
 import type { GapState } from "./gap_checkpoints.ts";
@@ -74,12 +71,6 @@ export function feedOf(
   };
 }
 
-function isDirect(path: MirrorPath["path"]): boolean {
-  return path.filter(({ id }) =>
-    !id.endsWith(writerSuffix) && !id.endsWith(readerSuffix)
-  ).length <= 2;
-}
-
 /** In the present version of the source's pipeline. A test can switch blocks off, to compare both ways. */
 export function storedSinksBehind(
   { pipelines }: GapState,
@@ -91,14 +82,11 @@ export function storedSinksBehind(
   const replaceRows = plan.stages.some(({ facts: { table } }) =>
     table?.isReplaced && !table.isNew
   );
-  const needWholeRows = pathsOf(plan).some(({ path }) =>
-    path.at(-1)!.id === stageId && !isDirect(path)
-  );
   return {
     ...sinksBehind(plan, stageId),
     takeBlocks,
     replaceRows,
-    needWholeRows,
+    needWholeRows: needsWholeRows(plan, stageId),
   };
 }
 

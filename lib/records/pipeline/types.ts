@@ -79,6 +79,8 @@ export interface SourceStage extends StageSettings {
   readonly unreadableTo?: readonly number[];
   /** True for a connector that gives equal content equal idempotency keys. */
   readonly keysByContent?: boolean;
+  /** True if a later stage needs the values that an update can omit. What was read for a version without this is read again. */
+  readonly sendsWholeRows?: boolean;
 }
 
 /** A stage that changes, splits or filters records. */

@@ -153,7 +153,7 @@ export class PullSupervisor {
     }
   }
 
-  /** An operator has reset the source, so it is pulled from its new position. */
+  /** Takes no further record of the present pulls, and pulls the source from its stored position. */
   restart(sourceId: string): void {
     for (const [key, pull] of this.#pulls) {
       if (pull.target.sourceId === sourceId) this.#end(key, pull);

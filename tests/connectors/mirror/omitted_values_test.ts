@@ -1,5 +1,6 @@
 /** A function on the way to a mirror computes columns from a large value, which PostgreSQL omits from updates. */
 import { assertEquals } from "@std/assert";
+import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -11,6 +12,7 @@ const compute = `export default (record) => {
   if (after) after.size = (after.body ?? "").length + after.views;
   return record;
 }`;
+const computing = "read -> compute -> copy";
 const table =
   `create table posts (id int primary key, views int, body text, initial text, tags jsonb, size int,
   check (initial = left(body, 1)))`;
@@ -25,25 +27,30 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
     insert into posts select n, 0, repeat('a', 9000 + 100 * n), 'a', 'null' from generate_series(1, 400) n`,
   );
   await target.unsafe(table);
+  const proxied = new URL(moving.targetUrl);
+  await using proxy = new TcpProxy(Number(proxied.port));
+  proxied.port = `${proxy.port}`;
   const read = {
     url: moving.sourceUrl,
     tables: ["posts"],
     existing_rows: true,
   };
-  const apply = (stages: object[] = [], edges: string[] = []) =>
+  const apply = (stages: object[] = [], edges = [computing], enabled = true) =>
     router.apply(JSON.stringify({
       id: "omitted",
-      enabled: true,
+      enabled,
       stages: [
         { id: "read", connector: { postgres: read } },
-        { id: "compute", function: compute },
+        ...edges.includes(computing)
+          ? [{ id: "compute", function: compute }]
+          : [],
         {
           id: "copy",
-          connector: { postgres: { url: moving.targetUrl, mirror: true } },
+          connector: { postgres: { url: proxied.href, mirror: true } },
         },
         ...stages,
       ],
-      edges: ["read -> compute -> copy", ...edges],
+      edges,
     }));
   const rowsOf = async (sql: typeof source, size: string) =>
     JSON.stringify(
@@ -83,6 +90,32 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
     assertEquals(warnings(), []);
   });
 
+  /** The source of a disabled pipeline forgets that it has had a function. */
+  const startWithoutFunction = async () => {
+    await apply([], ["read -> copy"], false);
+    await apply([], ["read -> copy"]);
+    await source`update posts set views = views + 1, size = length(body) + views + 1 where id = 1`;
+    await arrival();
+  };
+
+  await t.step("right after an edit has added it", async () => {
+    await startWithoutFunction();
+    await apply();
+    await source`update posts set views = 10 where id < 9`;
+    await arrival();
+  });
+
+  await t.step("of updates that were read before that edit", async () => {
+    await startWithoutFunction();
+    proxy.kill();
+    const { accepted } = proxy;
+    await source`update posts set views = 20, size = length(body) + 20 where id = 1`;
+    await until(() => proxy.accepted > accepted + 2);
+    await apply();
+    proxy.restart();
+    await arrival();
+  });
+
   await t.step("after a long lock", async () => {
     await source.unsafe("begin; update posts set views = 4 where id < 9");
     // The commit grants the waiting lock, before the source can read.
@@ -99,7 +132,10 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
 
   await t.step("beside another sink, after the advised statement", async () => {
     const log = { url: moving.targetUrl, table: "log", create: true };
-    await apply([{ id: "log", connector: { postgres: log } }], ["read -> log"]);
+    await apply([{ id: "log", connector: { postgres: log } }], [
+      computing,
+      "read -> log",
+    ]);
     const warning = () => warnings().find((it) => it.includes("is no mirror"));
     await until(async () => {
       await source`update posts set views = views + 1 where id = 1`;

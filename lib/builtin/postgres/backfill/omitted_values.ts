@@ -57,7 +57,7 @@ export class OmittedValues {
     this.#parts = parts;
   }
 
-  /** Follows the edits of the pipeline. */
+  /** Follows the edits of the pipeline. If an edit makes it need whole rows, the router begins a new read. */
   async check(): Promise<void> {
     const nowMs = systemClock.monotonicMs();
     if (nowMs < this.#sinksDueMs) return;

@@ -108,8 +108,8 @@ interface Branch {
 
 /**
  * Moves all records of `runs` to the start of `next`, in their original order. The runs must have no call in flight.
- * The sources still wait for the same acks. Records that did not come from a source, or that `next` does not accept,
- * are rejected.
+ * The sources still wait for the same acks. Records that did not come from a source, that `next` does not accept, or
+ * that may lack values which it needs, are rejected.
  */
 function restartRecords(
   context: FlowContext,
@@ -120,7 +120,11 @@ function restartRecords(
   for (const run of runs) {
     run.takeUnfinished((slot) => branches.push({ run, slot }));
   }
-  const slots = new Set(branches.map(({ slot }) => slot));
+  const slots = new Set(
+    branches.filter((it) => !mayLackValues(context, it, next)).map(({ slot }) =>
+      slot
+    ),
+  );
   const taken = new Set<number>();
   for (const [batch, slotsOf] of byBatch(context, slots)) {
     for (const slot of enter(context, batch, slotsOf, next)) taken.add(slot);
@@ -129,6 +133,19 @@ function restartRecords(
     if (taken.has(slot)) run.settle(Uint32Array.of(slot));
     else run.abandon(slot);
   }
+}
+
+function mayLackValues(
+  { tracker }: FlowContext,
+  { run, slot }: Branch,
+  next: PipelineRun,
+): boolean {
+  const { batch, place } = tracker.originOf(slot);
+  const getsWholeRows = ({ pipeline }: PipelineRun) =>
+    pipeline.sources.some(({ selector, sendsWholeRows }) =>
+      sendsWholeRows && selector.serviceName === batch.ids.sourceIds[place]
+    );
+  return getsWholeRows(next) && !getsWholeRows(run);
 }
 
 /**
