@@ -115,7 +115,7 @@ export function tableOf<C extends StoredColumn>(
 ): Table<C> {
   const writable = catalog.columns.map(({ name }) => name);
   const written = [...options.columns?.keys() ?? writable];
-  const { key: wanted, version } = options;
+  const { key: wanted = options.copied?.skippingKey, version } = options;
   for (const name of namedColumns(options)) {
     if (writable.includes(name)) continue;
     throw tableMisfit(

@@ -13,6 +13,24 @@ export const earlierTargetMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "a copied unique index skips a new row",
+  job: "connectors/upkeep/runs",
+  filter: "sqlite",
+  edits: [{
+    file: "lib/sql/table.ts",
+    from: " = options.copied?.skippingKey",
+    to: "",
+  }],
+}, {
+  name: "the user's unique index no longer skips a row",
+  job: "connectors/upkeep/runs",
+  filter: "sqlite",
+  edits: [{
+    file: "lib/sql/upkeep/upkeep.ts",
+    from: ".skippingKey = undefined",
+    to: ".skippingKey",
+  }],
+}, {
   name: "copy alters a table that values have typed",
   job: "connectors/upkeep/others",
   filter: "values have typed",

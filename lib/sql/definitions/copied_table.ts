@@ -17,6 +17,8 @@ export interface CopiedTable extends TableName {
   isFollowed?: boolean;
   /** The columns of that table which the source has dropped since. */
   lostColumns?: readonly string[];
+  /** While it is set, `on_conflict: nothing` skips rows only by this key, and other unique indexes refuse them. */
+  skippingKey?: readonly string[] | undefined;
   /** Set once the sink creates the table. */
   created?: {
     /** The columns that get another type than at the source, in words. */

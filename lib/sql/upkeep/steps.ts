@@ -101,6 +101,21 @@ export function stepsBefore(
   ];
 }
 
+/**
+ * `on_conflict: nothing` without `key` skips a row for any unique index. But a copied index must refuse a new row, so
+ * that it is lifted. Until then, only the primary key of the source skips rows.
+ */
+export function skippingKeyOf(
+  wanted: WantedTable,
+  found: FoundTable,
+): readonly string[] | undefined {
+  if (wanted.mode !== "append" || wanted.usedKey?.length !== 0) return;
+  const copied = pairingOf(wanted, found).parts
+    .filter((it) => it.isOwn && it.wanted).map((it) => it.found);
+  if (!copied.some(({ kind }) => kind === "unique index")) return;
+  return copied.find(({ kind }) => kind === "primary key")?.columns;
+}
+
 export function stepsAfter(
   wanted: WantedTable,
   found: FoundTable,

@@ -26,6 +26,7 @@ import {
 } from "./pairing.ts";
 import {
   type LiftStep,
+  skippingKeyOf,
   stepsAfter,
   stepsBefore,
   type UpkeepStep,
@@ -82,6 +83,9 @@ export class Upkeep {
     const tasks = tables.flatMap(({ target, wanted, found }) =>
       stepsBefore(wanted, found, editor).map((step) => ({ ...step, target }))
     );
+    for (const { target, wanted, found } of tables) {
+      target.source.skippingKey = skippingKeyOf(wanted, found);
+    }
     tasks.push(...await this.#inboundLifts(editor, tables, tasks));
     for (const task of tasks.sort((a, b) => rankOf(a) - rankOf(b))) {
       if (task.kind === "lift" && task.waits) this.#waiting.push(task);
@@ -100,6 +104,9 @@ export class Upkeep {
     const lift = async () => {
       await using builder = await this.#open();
       for (const task of tasks) await this.#perform(builder.editor, task);
+      if (tasks.every((it) => this.#lifted.has(it))) {
+        this.#targets[n]!.source.skippingKey = undefined;
+      }
       isLifted = true;
     };
     return async (batch, call) => {

@@ -97,6 +97,25 @@ async function laterRuns(
       assertEquals(await rowsOf(to), `1,7,01 ${await rowsOf(from)}`);
     },
   );
+
+  for (const hasOwnIndex of [false, true]) {
+    const beside = hasOwnIndex ? ", but the user's index does" : "";
+    await t.step(`a copied unique index skips no row${beside}`, async () => {
+      const skip = { ...append, write: { on_conflict: "nothing" } };
+      await to.query("drop table t");
+      await migrate("code int, zip int", "(1, 7, 1), (2, 8, 2)");
+      await run(skip);
+      if (hasOwnIndex) await to.query("create unique index zips on t (zip)");
+      const shape = await to.shape("t");
+      assertEquals(await run(skip), []);
+      assertEquals(await to.shape("t"), shape);
+      await migrate("code int, zip int", "(2, 8, 0), (3, 7, 3), (4, 9, 1)");
+      const warnings = await run(skip);
+      const last = hasOwnIndex ? "" : " 4,9,1";
+      assertEquals(await rowsOf(to), `1,7,1 2,8,2 3,7,3${last}`);
+      assertMatch(`${warnings}`, /no longer allow.*unique index of t/);
+    });
+  }
 }
 
 Deno.test("later runs in sqlite", (t) =>
