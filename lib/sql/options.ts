@@ -42,7 +42,8 @@ export interface TableOptions extends RowOptions {
   readonly remove_zero_bytes?: boolean | undefined;
   /** Only SQLite has this option. */
   readonly mixed_columns?: boolean | undefined;
-  /** These two are set for a draft. */
+  /** These three are set for a draft. */
+  readonly lateKey?: LateKey | undefined;
   readonly formerTypes?: FormerTypes;
   readonly showsOrder?: boolean | undefined;
   /** No option: the primary key at the source, which can be empty. A new table gets it unless `key` is set. */
@@ -51,6 +52,11 @@ export interface TableOptions extends RowOptions {
   readonly isOfView?: boolean | undefined;
   /** No option: set if the source has sent the definition of the table. */
   readonly copied?: CopiedTable | undefined;
+}
+
+/** Lets the writer create a draft without its primary key. It then notes the columns of that key here. */
+export interface LateKey {
+  columns?: readonly string[] | undefined;
 }
 
 /** The options for one of the tables of a sink. Throws FailedPrecondition if a `key` for all would merge its rows. */

@@ -11,6 +11,38 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "folder ? steps : []",
   }],
 }, {
+  name: "a late key is never added",
+  job: "connectors/upkeep/late_key",
+  edits: [{
+    file: "lib/sql/replace/draft_writer.ts",
+    from: "await open.addKeys?.();",
+    to: "",
+  }],
+}, {
+  name: "a late key hides the rows that a function merges",
+  job: "connectors/upkeep/late_key",
+  edits: [{
+    file: "lib/builtin/postgres/replace/draft_tables.ts",
+    from: "isDirect ? {} : undefined",
+    to: "{}",
+  }],
+}, {
+  name: "a late key hides the rows that a type merges",
+  job: "connectors/upkeep/late_key",
+  edits: [{
+    file: "lib/builtin/postgres/replace/late_key.ts",
+    from: '?.declared ?? ""',
+    to: '?.declared ?? "text"',
+  }],
+}, {
+  name: "a late key needs a sort that the server limits",
+  job: "connectors/upkeep/late_key",
+  edits: [{
+    file: "lib/builtin/postgres/sink/created_table.ts",
+    from: "maySort && ",
+    to: "",
+  }],
+}, {
   name: "an address that matches no object counts as empty",
   job: "connectors/loads/copy",
   filter: "asks a bucket",

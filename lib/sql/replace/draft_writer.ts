@@ -19,6 +19,7 @@ import {
   type TargetSetup,
 } from "../../connector/names/target_set.ts";
 import { hasPlaceholder } from "../../connector/names/template.ts";
+import type { LateKey } from "../options.ts";
 import type { FormerTypes } from "./former_types.ts";
 import { draftOption, type ReplaceOptions } from "./options.ts";
 import { notEmpty } from "./swap_steps.ts";
@@ -51,6 +52,8 @@ export interface OpenDrafts {
   requireHeld(): void;
   /** Counts the rows of each draft, and then asks if the run still has its right. */
   count(): Promise<readonly number[]>;
+  /** Gives each draft its `lateKey`, or throws. */
+  addKeys?(): Promise<void>;
   readonly swap: NonNullable<Writer["swap"]>;
   /** Drops the drafts that are still there. */
   close(): Promise<void>;
@@ -64,6 +67,7 @@ export interface OpenDraft {
   readonly formerTypes: FormerTypes;
   /** True if the table's triggers or counters show the order of the draft's rows. */
   readonly showsOrder?: boolean;
+  readonly lateKey?: LateKey | undefined;
   readonly madeFrom?: Draft["madeFrom"];
   readonly wasMissing?: Draft["wasMissing"];
 }
@@ -166,9 +170,9 @@ export async function openDrafts<Options extends ReplaceOptions>(
     new TableWords(name, tables[n]!.table)
   );
   const set = await openSet(setups.map(({ options, stage }, n) => {
-    const { name: table, formerTypes, showsOrder } = open.drafts[n]!;
+    const { name: table, formerTypes, showsOrder, lateKey } = open.drafts[n]!;
     return {
-      options: { ...options, table, formerTypes, showsOrder },
+      options: { ...options, table, formerTypes, showsOrder, lateKey },
       stage: { ...stage, log: words[n]!.log(stage.log) },
     };
   })).catch((error) => {
@@ -189,6 +193,7 @@ export async function openDrafts<Options extends ReplaceOptions>(
     async draft(written) {
       await set.finish?.(0);
       const draft = await finished(open, tables, written);
+      await open.addKeys?.();
       open.drafts.forEach(({ formerTypes }, n) =>
         formerTypes.report(tables[n]!.table, stage.log)
       );

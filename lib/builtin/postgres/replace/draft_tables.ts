@@ -82,15 +82,18 @@ export async function checkTables(
   }
 }
 
+/** `isDirect` is false if a stage can change the rows, and so their keys. */
 export async function planDrafts(
   sql: Sql,
   tables: readonly SinkOptions[],
+  isDirect: boolean,
 ): Promise<readonly PlannedDraft[]> {
   return (await placesOf(sql, tables)).map(({ schema, name, found }, n) => {
     const bareName = newDraftName(name);
     return {
       name: `${identifier(schema!)}.${bareName}`,
       wasMissing: !found,
+      lateKey: isDirect ? {} : undefined,
       keepsEachRow: true,
       formerTypes: new FormerTypes(),
       options: tables[n]!,

@@ -50,6 +50,7 @@ import {
   type PlannedDraft,
   renameForMissing,
 } from "./draft_tables.ts";
+import { addLateKeys } from "./late_key.ts";
 import { draftedTable } from "./statements.ts";
 
 export const drafts: Drafts<SinkOptions> = {
@@ -57,11 +58,12 @@ export const drafts: Drafts<SinkOptions> = {
     withDatabase(tables[0]!, (sql) => firstWithRows(sql, tables)),
   check: (tables) =>
     withDatabase(tables[0]!, (sql) => checkTables(sql, tables)),
-  async open(tables, { log }, prepare) {
+  async open(tables, { log, feed }, prepare) {
+    const isDirect = await feed?.isDirect() ?? false;
     const options = tables[0]!;
     const planned = await withDatabase(
       options,
-      (sql) => planDrafts(sql, tables),
+      (sql) => planDrafts(sql, tables, isDirect),
     );
     const drafts = new PostgresDrafts(options, planned, log);
     await drafts.open(prepare).catch(async (error) => {
@@ -153,6 +155,10 @@ class PostgresDrafts implements OpenDrafts {
     } catch (error) {
       throw this.#fault(error);
     }
+  }
+
+  addKeys(): Promise<void> {
+    return addLateKeys(this.drafts);
   }
 
   readonly swap = async (all: readonly Draft[]): Promise<boolean> => {

@@ -28,6 +28,7 @@ import type { SinkOptions } from "../definition.ts";
 import { postgresLockTimeoutMs, postgresSetupTimeoutMs } from "../limits.ts";
 import { postgresNames } from "../mirror/sql_names.ts";
 import { locate, type Location } from "../replace/catalog.ts";
+import { canKeyWait } from "../replace/late_key.ts";
 import { declaredTypes } from "./declared_types.ts";
 import { type PostgresColumn, readCatalog } from "./table.ts";
 
@@ -84,10 +85,11 @@ async function makeChange(
       ...lockSql.map((text) => sql.unsafe(text, [], { simple: false })),
       sql`select to_json(parts) as parts, (
           select part from unnest(parts[cardinality(parts) - 1:cardinality(parts) - 1]) as part
-          where to_regnamespace(quote_ident(part)) is null) as "newSchema"
+          where to_regnamespace(quote_ident(part)) is null) as "newSchema",
+          current_setting('temp_file_limit', true) = '-1' as "maySort"
         from parse_ident(${textParameter(sql, options.table)}) as parts`,
     ]);
-    const { parts, newSchema } = answers.at(-1)![0]!;
+    const { parts, newSchema, maySort } = answers.at(-1)![0]!;
     const table = parts.map(identifier).join(".");
     const catalog = await readCatalog(sql, options);
     if (!isStillDue(wanted, catalog, postgresNames)) {
@@ -108,10 +110,15 @@ async function makeChange(
       stored,
       options.formerTypes,
     );
+    const { lateKey } = options;
+    if (lateKey && change.key) {
+      const waits = maySort && canKeyWait(options, change);
+      lateKey.columns = waits ? change.key : undefined;
+    }
     // The server ends a long rewrite even if the sink no longer waits.
     await sql.unsafe([
       ...newSchema ? [`create schema ${identifier(newSchema)}`] : [],
-      ...statementsOf(table, change),
+      ...statementsOf(table, change, lateKey?.columns),
       "commit",
     ].join(";"))
       .simple();
@@ -141,11 +148,15 @@ async function forStoredValues(
 function statementsOf(
   table: string,
   { key, addedKey, isTyped, added, widened }: TableChange,
+  lateKey: readonly string[] | undefined,
 ): readonly string[] {
   const columns = added.map(({ name, type, declared }) =>
-    `${identifier(name)} ${declared ?? nameOfType(type)}`
+    `${identifier(name)} ${declared ?? nameOfType(type)}` +
+    (lateKey?.includes(name) ? " not null" : "")
   );
-  const primary = key?.length ? [`primary key (${key.map(identifier)})`] : [];
+  const primary = key?.length && !lateKey
+    ? [`primary key (${key.map(identifier)})`]
+    : [];
   const changes = [
     ...addedKey ? [`add primary key (${addedKey.map(identifier)})`] : [],
     ...columns.map((column) => `add column ${column}`),

@@ -1,0 +1,70 @@
+/**
+ * Gives the draft of a missing table its primary key after its rows. One sort costs the server less than a search
+ * for each row. The key then refuses no row, so only a key that the source guarantees can wait. A repeated batch
+ * shows in the count of the draft, and a draft without its key is never swapped in.
+ */
+import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { identifier } from "../../../sql/clauses.ts";
+import type { TableOptions } from "../../../sql/options.ts";
+import type { TableChange } from "../../../sql/table_change.ts";
+import {
+  connect,
+  disconnect,
+  isRefusal,
+  postgresFamily,
+  serverFault,
+  wordsOf,
+} from "../database.ts";
+import { draftLockIdleMs } from "../limits.ts";
+import type { PlannedDraft } from "./draft_tables.ts";
+
+/** Different values of these types arrive as different values. A new column has no collation that folds texts. */
+const exactTypes =
+  /^(smallint|integer|bigint|numeric|uuid|date|timestamp|text|character varying|bytea)($|[ (][^[]*$)/;
+
+/** The transaction of a lost connection keeps its lock on the draft until the server ends it. */
+const settingsSql = `set local lock_timeout = ${draftLockIdleMs};
+  select set_config(name, '0', true) from pg_settings where name in ('statement_timeout', 'transaction_timeout')`;
+
+/** True if no write needs the key of this new table, and if the rows of the source cannot break it. */
+export function canKeyWait(
+  { key: named, on_conflict, copied }: TableOptions,
+  { key = [], added }: TableChange,
+): boolean {
+  if (named || on_conflict !== "error" || key.length === 0) return false;
+  if (copied?.definition.family !== postgresFamily) return false;
+  return key.every((name) =>
+    exactTypes.test(added.find((it) => it.name === name)?.declared ?? "")
+  );
+}
+
+/** The number of round trips does not depend on the number of tables. */
+export async function addLateKeys(
+  drafts: readonly PlannedDraft[],
+): Promise<void> {
+  const due = drafts.filter(({ lateKey }) => lateKey?.columns);
+  if (due.length === 0) return;
+  const statements = due.map(({ name, lateKey }) =>
+    `alter table ${name} add primary key (${lateKey!.columns!.map(identifier)})`
+  );
+  const { options } = due[0]!;
+  const sql = connect(options);
+  try {
+    await sql.unsafe([settingsSql, ...statements].join(";")).simple();
+  } catch (error) {
+    const reason = wordsOf(error);
+    const draft = due.find(({ bareName }) => reason.includes(bareName));
+    if (!draft || !isRefusal(error)) throw serverFault(options, error);
+    const { table } = draft.options;
+    throw new ConveyorError(
+      Code.Aborted,
+      `The new rows of ${
+        quote(table)
+      } do not allow the primary key of their source: ${
+        reason.replaceAll(draft.bareName, () => table)
+      }`,
+    );
+  } finally {
+    await disconnect(sql);
+  }
+}
