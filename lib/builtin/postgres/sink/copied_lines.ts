@@ -97,12 +97,17 @@ export class LineCopy implements LineWriter<PostgresColumn> {
   ): Promise<Failed | undefined> {
     const lockMs = parts.length > 1 ? postgresPartLockTimeoutMs : undefined;
     const { timeoutMs } = call, left = [...parts];
+    const isDraft = this.options.formerTypes !== undefined;
     const ending = new AbortController();
     let last: Promise<Failed | undefined> = Promise.resolve(undefined);
     const work = async (client: Sql): Promise<void> => {
       while (left.length > 0) {
         using sql = await client.reserve();
-        await sql.batch(openingOf(sql, call, lockMs));
+        await sql.batch([
+          ...openingOf(sql, call, lockMs),
+          // A crash of the server fails the run of a draft, and the commit of its swap waits for the disk.
+          ...isDraft ? [sql`set local synchronous_commit = off`] : [],
+        ]);
         const part = left.shift();
         if (!part) return void await sql`rollback`;
         if (await (last = commit(sql, lines, part, last, call))) {
