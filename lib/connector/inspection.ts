@@ -31,7 +31,8 @@ export interface Backlog {
   readonly needsAcks?: true;
 }
 
-export interface SourceInspector extends BacklogInspector {
+export interface SourceInspector
+  extends BacklogInspector, Partial<DigestInspector> {
   tables(): Promise<readonly InspectedTable[]>;
   /** Why matching tables are not mirrored, by their names. */
   leftOut(): Promise<Readonly<Record<string, string>>>;
@@ -45,7 +46,7 @@ export interface SourceInspector extends BacklogInspector {
   lacks(wanted: TableKeys): Promise<LackedKeys>;
 }
 
-export interface MirrorInspector {
+export interface MirrorInspector extends Partial<DigestInspector> {
   /** Compares the target with the result of these inserts and deletes, which have one table. */
   compare(batch: BatchView): Promise<readonly Difference[]>;
   /** The next keys of a table, in any order. A missing table has none. */
@@ -53,6 +54,29 @@ export interface MirrorInspector {
   /** For each table its first keys, or undefined if `compare` finds a difference. */
   keysIfEqual(tables: readonly TableRows[]): Promise<(KeyPage | undefined)[]>;
   close(): Promise<void>;
+}
+
+/** A source and a mirror of one connector give equal digests only for rows in which `compare` finds no difference. */
+export interface DigestInspector {
+  /** Digests the next rows of a table, in an order that writes do not change. */
+  digests(request: DigestRequest): Promise<DigestAnswer>;
+}
+
+export interface DigestRequest extends PageStart {
+  readonly rows: number;
+  /** Asks for those rows of the page that are in these buckets, in place of the sums. */
+  readonly buckets?: readonly number[] | undefined;
+}
+
+/** "late" follows a timeout, so a smaller page may pass. Undefined if the table has no digests. */
+export type DigestAnswer = DigestPage | "late" | undefined;
+
+export interface DigestPage extends PageEnd {
+  /** The key of a row decides its bucket. The sum of the rows' digests is a decimal integer. */
+  readonly sums:
+    readonly (readonly [bucket: number, count: number, sum: string])[];
+  /** Each is the JSON of an array of texts: the digest, and then the `RowKey`. */
+  readonly rows: readonly string[];
 }
 
 export interface TableRows {

@@ -85,6 +85,17 @@ export const inspectionNamesMax = 20;
 export const inspectionLockMs = 60_000;
 /** Keys of a target that `verify` looks up at the source at once. */
 export const inspectionKeys = 1_000;
+/** The buckets among which the servers divide the rows of a table for `verify`. It is a power of two. */
+export const digestBuckets = 1_024;
+/** The time that a page of digests aims at, and its most rows. More go into the next page. */
+export const digestPageMs = 1_000;
+export const digestPageRowsMax = 250_000;
+/** After this time for a page, `verify` asks for smaller ones. Below these rows, it reads the whole table instead. */
+export const digestTimeoutMs = 10_000;
+export const digestPageRowsMin = 1_000;
+/** Keys and digests that wait for their match. With more, `verify` starts again in these rounds, and then reads the whole table. */
+export const digestUnmatchedCharsMax = 6_000_000;
+export const digestRounds = 16;
 /** Rows that differ and have no verdict yet. With this many, `verify` judges them before it reads on. */
 export const verifySuspectsMax = 10_000;
 /** Keys of one query for such rows. */
@@ -93,7 +104,8 @@ export const verifyLookUpKeys = 1_000;
 export const verifyChangesMax = 3;
 /** Wrong rows of a table that are repaired by their keys. With more, the table is copied again. */
 export const verifyRepairKeysMax = 1_000;
-/** Pause between two questions whether the pipeline has caught up. */
+/** The first pause and the longest one between two questions whether the pipeline has caught up. */
+export const verifyPollFirstMs = 10;
 export const verifyPollMs = 200;
 /** `verify` fails if what it waits for does not move for this long. */
 export const verifyStallMs = 60_000;

@@ -208,6 +208,62 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "verify's digests overlook values that two rows have swapped",
+  job: "connectors/mirror/verify_digests",
+  edits: [{
+    file: "lib/builtin/postgres/row_digests.ts",
+    from: "bytesOf(table.columns)",
+    to: "bytesOf(table.columns.filter((it) => !key.includes(it)))",
+  }],
+}, {
+  name: "verify's digests skip a row between two pages",
+  job: "connectors/mirror/verify_digests",
+  edits: [{
+    file: "lib/builtin/postgres/row_digests.ts",
+    from: "offset ${rows - 1}",
+    to: "offset ${rows}",
+  }],
+}, {
+  name: "verify's digests trust a policy that hides rows",
+  job: "connectors/mirror/verify_digests",
+  edits: [{
+    file: "lib/builtin/postgres/row_digests.ts",
+    from: 'row_security: "off",',
+    to: "",
+  }],
+}, {
+  name: "verify's digests round floats",
+  job: "connectors/mirror/verify_digests",
+  edits: [{
+    file: "lib/builtin/postgres/row_digests.ts",
+    from: "...mirrorText,",
+    to: '...mirrorText, extra_float_digits: "0",',
+  }],
+}, {
+  name: "verify's digests skip a key that has NULL",
+  job: "connectors/mirror/verify_digests",
+  edits: [{
+    file: "lib/builtin/postgres/mirror/inspector.ts",
+    from: " || key.some((it) => !it.isRequired)",
+    to: "",
+  }],
+}, {
+  name: "verify's digests ignore a function",
+  job: "connectors/mirror/verify_digests",
+  edits: [{
+    file: "lib/hosting/stages/verify_pipeline.ts",
+    from: "functions.length === 0 &&",
+    to: "",
+  }],
+}, {
+  name: "verify's digests compare only the counts",
+  job: "lib/mirror/verify/digest_balance",
+  edits: [{
+    file: "lib/mirror/verify/digest_balance.ts",
+    from: " || sum !== 0n",
+    to: "",
+  }],
+}, {
   name: "verify overlooks a row that only the target has",
   job: "connectors/mirror/verify",
   filter: "verify of PostgreSQL",

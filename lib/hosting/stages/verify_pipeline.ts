@@ -109,7 +109,7 @@ export async function partsOf(
   const inspectors = path.filter(({ kind }) => kind === "source")
     .map((stage) => inspectorOf(stage, run));
   const source = inspectors[0]!, target = inspectorOf(path.at(-1)!, run);
-  await target.open();
+  await Promise.all([target.open(), source.open()]);
   const functions = path.flatMap((stage): RowFunction[] => {
     const { hosted } = stage.selector;
     if (stage.kind !== "transform" || hosted?.kind !== "function") return [];
@@ -123,8 +123,11 @@ export async function partsOf(
   });
   const memory = run.host.memoryOf({ pipelineId, stageId: path.at(-1)!.id });
   const workDone = () => workDoneIn(memory);
+  const hasDigests = functions.length === 0 &&
+    connectorOf(path[0]!) === connectorOf(path.at(-1)!);
   return {
     ...remembered(memory),
+    digests: hasDigests ? { source, target } : undefined,
     source,
     target: {
       keys: target.keys,
@@ -147,6 +150,12 @@ export async function partsOf(
     catchUp: (writers) =>
       catchUp({ pipelineId, inspectors, workDone, signal, action }, writers),
   };
+}
+
+function connectorOf(
+  { selector: { hosted } }: CompiledStage,
+): string | undefined {
+  return hosted?.kind === "connector" ? hosted.name : undefined;
 }
 
 /** The inspector of a stage, in a Worker. */

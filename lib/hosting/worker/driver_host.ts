@@ -220,6 +220,7 @@ export class DriverHost implements DriverCalls {
     const inspector =
       await (this.#inspector ??= driver.inspect(options, stage, stored));
     if (name === "open") return undefined;
+    if (name === "digests" && !(name in inspector)) return undefined;
     return await Reflect.get(inspector, name).call(
       inspector,
       name === "compare" ? new BatchView(request as Uint8Array) : request,

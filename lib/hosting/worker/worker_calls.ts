@@ -30,6 +30,7 @@ import type {
 import type { SavedCursor } from "../../connector/cursor/cursor_store.ts";
 import type {
   Difference,
+  DigestInspector,
   MirrorInspector,
   SourceInspector,
 } from "../../connector/inspection.ts";
@@ -133,7 +134,8 @@ export interface CheckRequest {
 /** The methods of all inspectors. A batch crosses as a serialized RecordBatch. */
 export interface InspectorCalls
   extends
-    Omit<SourceInspector, "close">,
+    Omit<SourceInspector, "close" | "digests">,
+    DigestInspector,
     Pick<MirrorInspector, "keys" | "keysIfEqual"> {
   /** Fails if the connector has no inspector. */
   open(): Promise<void>;

@@ -3,7 +3,7 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { BacklogInspector } from "../../connector/inspection.ts";
-import { verifyPollMs, verifyStallMs } from "../limits.ts";
+import { verifyPollFirstMs, verifyPollMs, verifyStallMs } from "../limits.ts";
 import { type Activity, activity } from "./comparison.ts";
 
 export interface Backlogs {
@@ -32,7 +32,7 @@ export async function* catchUp(
   for (const inspector of inspectors) {
     const mark = await inspector.mark({ writers });
     let progress: string | undefined, movedMs = 0;
-    let work = await workDone();
+    let work = await workDone(), pauseMs = verifyPollFirstMs;
     for (let backlog; (backlog = await inspector.backlog(mark));) {
       const nowMs = systemClock.monotonicMs();
       if (backlog.progress !== progress) movedMs = nowMs;
@@ -51,7 +51,8 @@ export async function* catchUp(
         );
       }
       yield activity(`waiting for ${backlog.waitsFor}`);
-      await pause(verifyPollMs, signal);
+      await pause(pauseMs, signal);
+      pauseMs = Math.min(pauseMs + verifyPollFirstMs, verifyPollMs);
       signal.throwIfAborted();
     }
   }

@@ -1,12 +1,14 @@
 /**
  * Compares tables of a source with their mirror while both are written. It pages through each side by
  * that side's own order, and looks the keys up on the other side. It holds one page, and the keys of
- * the rows that differ until they are judged.
+ * the rows that differ until they are judged. If the servers have digests,
+ * it reads only the rows that these leave in doubt.
  */
 import { crc32c } from "../../base/crc32c.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type {
   InspectedTable,
+  KeyPage,
   MirrorInspector,
   RowKey,
   SourceInspector,
@@ -18,6 +20,7 @@ import { verifyLookUpKeys, verifySuspectsMax } from "../limits.ts";
 import { keptRows } from "../migrations/partitions.ts";
 import { hasRow } from "../migrations/row_sets.ts";
 import { tableLabel } from "../stops.ts";
+import { comparedRows, type DigestSides, narrowByDigests } from "./digests.ts";
 import { keyReader } from "./record_keys.ts";
 import type { Remembered } from "./remembered.ts";
 import { lackedKeys } from "./spelled_keys.ts";
@@ -32,6 +35,8 @@ import {
 export interface Sides extends Pick<Remembered, "kept" | "present"> {
   readonly source: Pick<SourceInspector, "scan" | "lookUp" | "lacks">;
   readonly target: Pick<MirrorInspector, "compare" | "keys" | "keysIfEqual">;
+  /** Undefined if the digests of the two sides cannot be compared. */
+  readonly digests?: DigestSides | undefined;
   /** One record for each of these rows, as it would reach the mirror. */
   expected(table: InspectedTable, rows: SourceRows): Promise<Uint8Array>;
   /** Ends when the mirror has all that the source has now. */
@@ -84,6 +89,27 @@ export class Comparison {
 
   /** Compares all rows of a table. Some findings come only with `settle`. */
   async *table(table: InspectedTable): Events {
+    const { digests } = this.#sides;
+    const narrowed = digests && (yield* narrowByDigests(digests, table));
+    if (!narrowed) return yield* this.#allRows(table);
+    for (const side of ["source", "target"] as const) {
+      const all = narrowed.keys[side];
+      for (let done = 0; done < all.length;) {
+        const keys = all.slice(done, done + verifyLookUpKeys);
+        if (side === "source") await this.keys(table, keys);
+        else yield* this.#targetKeys(table, { keys, strays: [] });
+        done += keys.length;
+        yield activity(
+          `${table.schema}.${table.name}: ${done} of ${all.length} differing rows of the ${side} checked`,
+        );
+        yield* this.#settleIfFull();
+      }
+    }
+    const { source: rows, target: targetRows } = narrowed.rows;
+    yield { kind: "scanned", table, rows, targetRows };
+  }
+
+  async *#allRows(table: InspectedTable): Events {
     const { source, target } = this.#sides;
     const name = `${table.schema}.${table.name}`;
     let rows = 0, targetRows = 0, after: string | undefined;
@@ -93,30 +119,32 @@ export class Comparison {
         this.#suspect(table, seen);
       }
       rows += page.versions.length;
-      const all = table.rowsEstimated > rows
-        ? ` of about ${table.rowsEstimated}`
-        : "";
-      yield activity(`${name}: ${rows}${all} rows of the source compared`);
+      yield activity(`${name}: ${comparedRows(table, rows)}`);
       yield* this.#settleIfFull();
       after = page.next;
     } while (after !== undefined);
     do {
       const page = await target.keys({ table, after });
-      const { keys, strays, next } = page;
-      const { absent, impossible } = await lackedKeys(source, table, page);
-      for (const i of impossible) {
-        yield strayRow(table, labelOf(table, keys[i]!));
-      }
-      for (const label of strays) yield strayRow(table, label);
-      await this.keys(table, absent.map((i) => keys[i]!));
-      targetRows += keys.length;
+      yield* this.#targetKeys(table, page);
+      targetRows += page.keys.length;
       yield activity(
         `${name}: ${targetRows} of about ${rows} keys of the target checked`,
       );
       yield* this.#settleIfFull();
-      after = next;
+      after = page.next;
     } while (after !== undefined);
     yield { kind: "scanned", table, rows, targetRows };
+  }
+
+  /** Looks for the rows that only the target has. */
+  async *#targetKeys(table: InspectedTable, page: KeyPage): Events {
+    const { source } = this.#sides, { keys, strays } = page;
+    const { absent, impossible } = await lackedKeys(source, table, page);
+    for (const i of impossible) {
+      yield strayRow(table, labelOf(table, keys[i]!));
+    }
+    for (const label of strays) yield strayRow(table, label);
+    await this.keys(table, absent.map((i) => keys[i]!));
   }
 
   /** Compares single rows. The findings come with `settle`. */

@@ -290,7 +290,8 @@ function rowsAfter(
   } order by ${key}`;
 }
 
-function rowsOf(table: CatalogTable, partition?: number): string {
+/** The published rows and columns, with the name `t`. */
+export function rowsOf(table: CatalogTable, partition?: number): string {
   const { columns, filter, from, partitions } = table;
   return `(select ${listOf(columns.map(({ name }) => name))} from ${
     partitions.find(({ id }) => id === partition)?.from ?? from

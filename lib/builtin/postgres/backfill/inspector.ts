@@ -15,6 +15,8 @@ import { withoutSize } from "../../../table/postgres_types.ts";
 import type { StageContext, TableName } from "../../../connector/contract.ts";
 import type {
   Backlog,
+  DigestAnswer,
+  DigestRequest,
   InspectedTable,
   LackedKeys,
   PageEnd,
@@ -34,11 +36,12 @@ import {
   withDatabase,
 } from "../database.ts";
 import { slotOf, type SourceOptions } from "../definition.ts";
+import { rowDigests } from "../row_digests.ts";
 import type { PublicationPlan } from "../changes/publication.ts";
 import { inspect } from "../changes/slot.ts";
 import { Catalog, catalogSettings, type KnownTable } from "./catalog.ts";
 import { bytesOf, Chunk, type Rows } from "./chunk.ts";
-import { ChunkReader } from "./chunk_reader.ts";
+import { ChunkReader, rowsOf } from "./chunk_reader.ts";
 import { type CopyState, stateOf } from "./copy_state.ts";
 import {
   copiedRows,
@@ -75,7 +78,11 @@ export class PostgresSourceInspector implements SourceInspector {
     this.#options = options;
     this.#stage = stage;
     this.#storedCursor = storedCursor;
-    const sql = this.#sql = connect(options, catalogSettings);
+    const sql = this.#sql = connect(options, {
+      ...catalogSettings,
+      // With a snapshot from before its lock, a query would miss the rows of a rewritten table.
+      default_transaction_isolation: "read committed",
+    });
     // The running source logs the tables that it leaves out.
     const log = { ...stage.log, error: stage.log.debug };
     this.#catalog = new Catalog(sql, options, slotOf(options, stage), {
@@ -139,6 +146,27 @@ export class PostgresSourceInspector implements SourceInspector {
         for (const each of parts) each.release();
         return { ...records, next: last && JSON.stringify(last) };
       });
+    });
+  }
+
+  digests(request: DigestRequest): Promise<DigestAnswer> {
+    return this.#read(request.table, async (known) => {
+      const { key, columns } = JSON.parse(this.#describe(known).text);
+      const { table } = request;
+      // After a migration, the request may lack a column.
+      if (
+        JSON.stringify([key, columns]) !==
+          JSON.stringify([table.key, table.columns])
+      ) return undefined;
+      return await rowDigests(this.#sql, {
+        from: rowsOf(known),
+        order: known.key.map((name) => ({
+          name,
+          type: known.columns.find((it) => it.name === name)!.typeName,
+        })),
+        schemas: known.keySchemas,
+        nameOf: (name) => name,
+      }, request);
     });
   }
 

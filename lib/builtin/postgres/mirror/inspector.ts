@@ -27,6 +27,7 @@ import {
   textsParameter,
 } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
+import { type DigestedTable, rowDigests } from "../row_digests.ts";
 import { conversionOf, valueSql } from "./conversions.ts";
 import { sqlNameOf, targetOf } from "./sql_names.ts";
 import { sameKey } from "./table_statements.ts";
@@ -85,6 +86,11 @@ export function mirrorInspector(options: SinkOptions): MirrorInspector {
         ]);
         return differences?.length ? undefined : keys;
       })).catch(fail),
+    digests: (request) =>
+      find(request.table).then((found) => {
+        const own = found && digestedTable(found, request.table);
+        return own && rowDigests(sql, own, request);
+      }).catch(fail),
     close: () => disconnect(sql),
   };
 }
@@ -103,6 +109,28 @@ async function findTarget(
       table.key.join(", ")
     }). Create one`,
   );
+}
+
+/** Undefined unless the target keeps each value as the source has it. */
+function digestedTable(
+  { target, keyIndex: { parts }, options }: Target,
+  table: SourceTable,
+): DigestedTable | undefined {
+  const nameOf = (name: string) => usableName(name, options);
+  const hasEqualTypes = table.columns.every((source) => {
+    const [name, ...types] = source, column = columnOf(target, nameOf(name));
+    return column && types.includes(column.type) &&
+      !conversionOf(source, column, table.key.includes(name), options);
+  });
+  const key = parts.map(({ column }) => columnOf(target, column!)!);
+  // The pages would skip a row whose key has NULL.
+  if (!hasEqualTypes || key.some((it) => !it.isRequired)) return undefined;
+  return {
+    from: `${alone(target)} t`,
+    order: key.map(({ name, plainType }) => ({ name, type: plainType })),
+    schemas: parts.map(({ schema }) => schema),
+    nameOf,
+  };
 }
 
 async function compare(
