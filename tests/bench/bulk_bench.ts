@@ -8,6 +8,8 @@ import { assert, assertEquals } from "@std/assert";
 import { inTime } from "../../lib/base/pause.ts";
 import { print } from "../../lib/base/platform.ts";
 import { serversFolder } from "../connectors/servers/server_program.ts";
+import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
+import { until } from "../fixtures/time/until.ts";
 import { median } from "./load.ts";
 import { rssMaxOf } from "./process_usage.ts";
 import { dumpOf, type Run, Servers, shell } from "./two_servers.ts";
@@ -36,6 +38,8 @@ interface Job {
   readonly bar: number;
   readonly isNarrow?: boolean;
   readonly writesFile?: boolean;
+  /** True if a router mirrors the table first. The peak is then that of the router. */
+  readonly needsMirror?: boolean;
   /** The arguments of `conveyor`, and a line for bash. */
   conveyor(ends: Ends): string;
   native(ends: Ends): string;
@@ -44,6 +48,7 @@ interface Job {
 interface Ends {
   readonly from: string;
   readonly to: string;
+  readonly router?: HostedRouter | undefined;
 }
 
 const duck = (statement: string): string =>
@@ -60,12 +65,20 @@ const copy = {
   native,
 };
 const mirror = { conveyor: () => "once p.yaml", native };
+const digestAt = (url: string): string =>
+  `psql -X ${url} -c "select count(*), sum(('x' || left(md5(big::text), 15))::bit(60)::bigint) from big"`;
 
 const jobs: Readonly<Record<string, Job>> = {
   copy: { ...copy, bar: 1.25 },
   mirror: { ...mirror, bar: 1.5 },
   "copy-narrow": { ...copy, bar: 0.5, isNarrow: true },
   "mirror-narrow": { ...mirror, bar: 0.6, isNarrow: true },
+  verify: {
+    bar: 1.6,
+    needsMirror: true,
+    conveyor: ({ router }) => `verify big --router ${router!.url}`,
+    native: ({ from, to }) => `${digestAt(from)} & ${digestAt(to)} && wait $!`,
+  },
   load: {
     bar: 1.6,
     conveyor: ({ to }) => `copy big.csv ${to}`,
@@ -167,8 +180,17 @@ async function checked<T>(
   await target.sql`drop schema if exists conveyor cascade`;
   await target.sql`drop table if exists big`;
   await shell(folder, "rm -f out.parquet");
+  await using router = job.needsMirror ? await HostedRouter.start() : undefined;
+  if (router) await startMirror(router, run);
   for (const { sql } of [source, target]) await sql`checkpoint`;
-  const result = await side(run, job, { from: source[way], to: target[way] });
+  const result = await side(run, job, {
+    from: source[way],
+    to: target[way],
+    router,
+  });
+  for (const command of ["disable", "delete"]) {
+    await router?.ctl(command, "big");
+  }
   const totalsAt = async ({ sql }: Run["source"]) =>
     (await sql.unsafe(`${totals} big`).values())[0]![0];
   if (job.writesFile) {
@@ -183,6 +205,26 @@ async function checked<T>(
     await totalsAt(source),
   );
   return result;
+}
+
+async function startMirror(
+  router: HostedRouter,
+  { source, target }: Run,
+): Promise<void> {
+  await router.apply(
+    `{ id: big, enabled: true, edges: [read -> write], stages: [
+    { id: read, connector: { postgres: { url: "${source.directUrl}", tables: [public.big], existing_rows: true } } },
+    { id: write, connector: { postgres: { url: "${target.directUrl}", mirror: true } } }] }`,
+  );
+  // It waits for the copy.
+  const { code, stderr } = await router.ctl("verify", "big");
+  assertEquals(code, 0, stderr);
+  await target.sql`vacuum analyze big`;
+  // The copy's memory does not count.
+  await router.restart("SIGTERM");
+  await until(async () =>
+    (await source.sql`select from pg_replication_slots where active`).length > 0
+  );
 }
 
 function nativeRun({ folder }: Run, job: Job, ends: Ends): Promise<number> {
@@ -201,7 +243,7 @@ async function ownRun({ folder }: Run, job: Job, ends: Ends) {
   let peak = 0;
   while (await inTime(100, ended) === undefined) {
     try {
-      peak = rssMaxOf(process.pid);
+      peak = rssMaxOf((ends.router?.process ?? process).pid);
     } catch {
       // The process has just ended.
     }

@@ -159,7 +159,10 @@ testOrSkip(postgresMissing, "verify with digests", async (t) => {
   });
 
   await t.step("has equal digests for every type", async () => {
-    assertEquals((await mirror.router.ctl("delete", "shop")).code, 0);
+    for (const command of ["disable", "delete"]) {
+      const { code, stderr } = await mirror.router.ctl(command, "shop");
+      assertEquals(code, 0, stderr);
+    }
     await createEveryType(mirror.source.sql);
     await insertEveryValue(mirror.source.sql);
     await mirror.source.sql.unsafe(
