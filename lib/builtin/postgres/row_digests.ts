@@ -13,7 +13,7 @@ import type {
 import type { SourceColumn } from "../../data/table_change.ts";
 import { digestBuckets, digestTimeoutMs } from "../../mirror/limits.ts";
 import { identifier } from "../../sql/clauses.ts";
-import { withoutSize } from "../../table/postgres_types.ts";
+import { typeNamed } from "../../table/postgres_types.ts";
 import { mirrorText } from "./changes/settings.ts";
 import { type Sql, textParameter } from "./database.ts";
 
@@ -26,13 +26,6 @@ export interface DigestedTable {
   readonly schemas: readonly string[];
   nameOf(sourceColumn: string): string;
 }
-
-/** The binary form of these types is cheaper than their text, and means the same in each server. */
-const binaryTypes = new Set([
-  ...["smallint", "integer", "bigint", "real", "double precision", "numeric"],
-  ...["boolean", "text", "character varying", "bytea", "uuid", "json", "jsonb"],
-  ...["date", "timestamp with time zone", "timestamp without time zone"],
-]);
 
 const settings = {
   ...mirrorText,
@@ -89,9 +82,7 @@ function pageSql(
   const bytesOf = (columns: readonly SourceColumn[]): string => {
     // Unlike a cast of the value, the text of a row has exactly what the type prints.
     const values = columns.map((it) =>
-      binaryTypes.has(withoutSize(it[1]))
-        ? valueOf(it)
-        : `row(${valueOf(it)})::text`
+      isSentAlike(it) ? valueOf(it) : `row(${valueOf(it)})::text`
     );
     return `record_send(row(${values}))`;
   };
@@ -114,6 +105,12 @@ function pageSql(
         from ${page} group by ${bucket})) as sums`;
   return `select ${answer}, (select ${jsonOf(indexed)}
     from (select ${indexed} ${rest} offset ${rows - 1} limit 1) t) as next`;
+}
+
+/** The binary form is cheaper than the text. But that of other types can have ids that only one server knows. */
+function isSentAlike([, type]: SourceColumn): boolean {
+  const { kind } = typeNamed(type);
+  return kind !== "other" && kind !== "list";
 }
 
 /** Before PostgreSQL 18, SQL reaches the 64-bit hash of a `bytea` only through an array. */

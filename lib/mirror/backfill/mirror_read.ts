@@ -52,6 +52,8 @@ export abstract class MirrorRead<F extends Forms> {
   protected readonly stage: StageContext;
   /** The cursor of the last event. Records that are not in the server's log repeat it. */
   protected cursor = "";
+  /** From this time on, the cursor moves even without a record. */
+  protected progressDueMs = 0;
   readonly #parts: ReadParts;
   readonly #sent: SentTables;
   readonly #announcedJobs = new WeakSet<Job>();
@@ -95,7 +97,7 @@ export abstract class MirrorRead<F extends Forms> {
   ): AsyncGenerator<SourceEvent> {
     const { copier } = this, { signal, until } = this.#parts.start;
     this.cursor = cursorWith(copier.state, streamCursor);
-    for (let progressDueMs = 0; !signal.aborted;) {
+    while (!signal.aborted) {
       const wait = await (this.#ahead ?? this.inTime(copier.advance()));
       this.#ahead = undefined;
       if (until && copier.isDone && mayEnd()) return yield this.#progress();
@@ -112,8 +114,8 @@ export abstract class MirrorRead<F extends Forms> {
       if (copier.hasArrived) {
         yield* this.#step(await this.inTime(copier.arrive()));
       }
-      if (systemClock.monotonicMs() >= progressDueMs) {
-        progressDueMs = systemClock.monotonicMs() + this.#parts.progressMs;
+      if (systemClock.monotonicMs() >= this.progressDueMs) {
+        this.progressDueMs = systemClock.monotonicMs() + this.#parts.progressMs;
         yield this.#progress();
       }
     }

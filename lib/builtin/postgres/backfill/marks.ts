@@ -13,7 +13,10 @@ type Mark = readonly [lsn: string, writers: readonly string[]];
 
 export async function writeMark(sql: Sql, writers: boolean): Promise<string> {
   // After this commit, a snapshot lists each transaction that began to write before it.
-  const [written] = await writeMessage(sql, { marker: crypto.randomUUID() });
+  const [written] = await writeMessage(sql, {
+    marker: crypto.randomUUID(),
+    isAwaited: true,
+  });
   const running = writers
     ? await sql`select pg_snapshot_xip(pg_current_snapshot())::text as id`
     : [];

@@ -8,8 +8,8 @@ import type { Key } from "../../../mirror/backfill/progress.ts";
 import { type Sql, textParameter } from "../database.ts";
 
 export type Message =
-  /** Marks the place of a chunk. */
-  | { readonly marker: string }
+  /** Marks the place of a chunk. With `isAwaited`, a command waits until the cursor has passed it. */
+  | { readonly marker: string; readonly isAwaited?: true }
   /** Asks for a new copy of these tables, or of all. */
   | { readonly slot: string; readonly tables?: readonly number[] }
   /** Asks for single rows. An absent row is sent as a delete. Without keys, it asks for the notice of the table. */

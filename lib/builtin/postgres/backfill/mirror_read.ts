@@ -141,6 +141,10 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     this.#count = records?.batch.count ?? 0;
     if (records) yield records;
     if (hasGap) copier.state = copyAll(copier.state);
+    if (this.observer.isAwaited && !changes.isInTransaction) {
+      this.observer.isAwaited = false;
+      this.progressDueMs = 0;
+    }
     if (this.observer.undescribed) yield* this.#describe();
   }
 

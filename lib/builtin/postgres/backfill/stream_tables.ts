@@ -25,6 +25,8 @@ import { nameSum } from "./table_marks.ts";
 export class StreamTables implements ChangeObserver {
   /** A table that the server has described, and `describe` has not. */
   undescribed: Relation | undefined;
+  /** True if a command waits for a cursor behind the last message. */
+  isAwaited = false;
   readonly #copier: PostgresCopier;
   readonly #catalog: Catalog;
   readonly #marks: ChangeMarks<PostgresForms>;
@@ -100,6 +102,7 @@ export class StreamTables implements ChangeObserver {
   message(view: DataView, at: number): void {
     const message = readMessage(view, at);
     if (message) this.#copier.message(message);
+    if (message && "isAwaited" in message) this.isAwaited = true;
   }
 
   admits(
