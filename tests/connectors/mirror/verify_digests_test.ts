@@ -94,9 +94,9 @@ testOrSkip(postgresMissing, "verify with digests", async (t) => {
   };
   await mirror.apply(sink, { source });
 
-  const verify = async () => {
+  const verify = async (of = mirror) => {
     await server.superuser`select pg_stat_statements_reset()`;
-    const report = await mirror.verify("--limit", "100");
+    const report = await of.verify("--limit", "100");
     const [found] = await server
       .superuser`select coalesce(sum(rows), 0)::int as rows
       from pg_stat_statements where query like '%select v.index%'`;
@@ -159,19 +159,14 @@ testOrSkip(postgresMissing, "verify with digests", async (t) => {
   });
 
   await t.step("has equal digests for every type", async () => {
-    for (const command of ["disable", "delete"]) {
-      const { code, stderr } = await mirror.router.ctl(command, "shop");
-      assertEquals(code, 0, stderr);
-    }
-    await createEveryType(mirror.source.sql);
-    await insertEveryValue(mirror.source.sql);
-    await mirror.source.sql.unsafe(
-      "insert into every_type (id) select generate_series(100, 1100); analyze every_type",
+    await using typed = await VerifiedMirror.start({ version });
+    await createEveryType(typed.source.sql);
+    await insertEveryValue(typed.source.sql);
+    await typed.source.sql.unsafe(
+      "insert into every_type (id) select generate_series(100, 1100); analyze",
     );
-    await mirror.apply({ postgres: { url: server.url, mirror: true } }, {
-      source: { tables: ["public.every_type"], slot: "types" },
-    });
-    const { report: { code }, compared } = await verify();
+    await typed.apply({ postgres: { url: server.url, mirror: true } });
+    const { report: { code }, compared } = await verify(typed);
     assertEquals([code, compared], [0, 0]);
   });
 });
