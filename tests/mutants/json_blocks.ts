@@ -42,4 +42,12 @@ export const jsonBlockMutants: readonly Mutant[] = [{
     to: "",
   }],
   job: "lib/data/valid_json",
+}, {
+  name: "JSON blocks: a late key joins pages of two codecs",
+  edits: [{
+    file: "lib/formats/parquet/field_widener.ts",
+    from: "codecNames[column[4]] === style.compression",
+    to: "true",
+  }],
+  job: "lib/formats/parquet/field_widener",
 }];

@@ -6,7 +6,8 @@
 import { basename } from "node:path";
 import { factsOf, partsNote } from "../../formats/parquet/file_facts.ts";
 import { groupFiles, joinedFile } from "../../formats/parquet/file_joiner.ts";
-import { TooNarrow, widenedFiles } from "../../formats/parquet/file_widener.ts";
+import { widenedGroups } from "../../formats/parquet/field_widener.ts";
+import { TooNarrow } from "../../formats/parquet/file_widener.ts";
 import { type DataType, isSameType } from "../../table/data_type.ts";
 import type { StageContext } from "../../connector/contract.ts";
 import type { FolderSchema } from "../../connector/files/folder_schema.ts";
@@ -124,7 +125,7 @@ export class ParquetFile extends SinkFolder {
       using input = this.open(file);
       const pieces = isSameType(types[n]!, type)
         ? groupFiles(input)
-        : widenedFiles(input, type, style);
+        : widenedGroups(input, types[n]!, type, style);
       for await (const piece of pieces) {
         signal.throwIfAborted();
         yield piece;

@@ -16,8 +16,10 @@ import { appendFooter, type FileStyle, noteFields } from "./file_builder.ts";
 import { footerOf as footerBytesOf } from "./file_reader.ts";
 import { type Fields, readStruct, writeStruct } from "./thrift.ts";
 
-/** The parts of a footer that depend on the rows. */
-type Footer = Fields & {
+/** The schema with the name and the number of children of each element, and the parts that depend on the rows. */
+export type Footer = Fields & {
+  readonly 2:
+    readonly (Fields & { readonly 4: Uint8Array; readonly 5?: number })[];
   readonly 3: bigint;
   readonly 4: readonly {
     readonly 1: readonly { readonly 3: Column }[];
@@ -114,7 +116,7 @@ export async function* groupFiles(
   file.free();
 }
 
-class RowGroup {
+export class RowGroup implements Disposable {
   readonly columns: { column: Column; readonly pages: Uint8Array[] }[] = [];
   rows = 0n;
   unpackedBytes = 0n;
@@ -144,6 +146,10 @@ class RowGroup {
         this.columns[n]!.pages.push(new Uint8Array(pages));
       }
     }
+  }
+
+  [Symbol.dispose](): void {
+    for (const { pages } of this.columns) pages.forEach(free);
   }
 }
 
@@ -183,7 +189,7 @@ export function footerStart(file: Uint8Array): number {
 }
 
 /** Reads a copy, because views into the file would keep all of it in memory. */
-function footerOf(file: Uint8Array): Footer {
+export function footerOf(file: Uint8Array): Footer {
   const copy = Uint8Array.from(file.subarray(footerStart(file)));
   return readStruct(new ByteReader(copy)) as Footer;
 }

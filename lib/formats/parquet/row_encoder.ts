@@ -1,4 +1,5 @@
 /** Checks a record against the schema of a Parquet file, and writes it as a tree of tagged values. */
+import { cachedText } from "../../../proto/text_cache.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { type ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { isNullCell } from "../../data/cell_marks.ts";
@@ -235,11 +236,9 @@ export class RowEncoder {
 }
 
 export function nameOf(json: JsonSource, parts: JsonParts, n: number): string {
-  return fieldJson(
-    json,
-    parts.nameStarts[n]! - 1,
-    parts.nameEnds[n]! + 1,
-  ) as string;
+  const start = parts.nameStarts[n]!, end = parts.nameEnds[n]!;
+  const name = cachedText(json.bytes, start, end);
+  return name.includes("\\") ? JSON.parse(`"${name}"`) : name;
 }
 
 /** DuckDB refuses a whole file for one map with a repeated key. */

@@ -1,0 +1,105 @@
+/** A file that is widened field by field must have the rows and the schema of one that is read and written again. */
+import { assertEquals, assertRejects } from "@std/assert";
+import { BlockBuilder } from "../../../../lib/data/block.ts";
+import { BlockBatch } from "../../../../lib/data/block_batch.ts";
+import {
+  noColumns,
+  widerColumn,
+} from "../../../../lib/formats/parquet/column_choice.ts";
+import { valueTypeOf } from "../../../../lib/formats/parquet/column_types.ts";
+import { widenedGroups } from "../../../../lib/formats/parquet/field_widener.ts";
+import { parquetFile } from "../../../../lib/formats/parquet/file_builder.ts";
+import { GrowingEncoder } from "../../../../lib/formats/parquet/file_encoder.ts";
+import {
+  joinedFile,
+  schemaBytes,
+} from "../../../../lib/formats/parquet/file_joiner.ts";
+import {
+  TooNarrow,
+  widenedFiles,
+} from "../../../../lib/formats/parquet/file_widener.ts";
+import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
+import { unknownType } from "../../../../lib/table/data_type.ts";
+import { binaryRowsOf } from "../../../fixtures/formats/binary_rows.ts";
+import { drawnRow } from "../../../fixtures/formats/drawn_json.ts";
+import { Chance } from "../../../simulation/chance.ts";
+
+const zstd = { compression: "zstd" } as const;
+
+async function fileOf(
+  texts: readonly string[],
+  before = noColumns,
+  style: { compression: "zstd" | "gzip" } = zstd,
+) {
+  const rows = new BlockBuilder();
+  for (const text of texts) {
+    rows.lines.text(text);
+    rows.end(0);
+  }
+  const growth = {
+    atSource: unknownType,
+    reading: { infers: true },
+    join: widerColumn,
+  };
+  const encoder = new GrowingEncoder(before, growth);
+  const batch = BlockBatch.of(rows.take({ columns: [], keyStart: "" }));
+  const bytes = (await encoder.blockFile(batch, () => style))!;
+  return { bytes, type: encoder.type };
+}
+
+function inputOf(file: Uint8Array) {
+  return {
+    size: file.length,
+    readAt: (at: number, length: number) => file.slice(at, at + length),
+  };
+}
+
+async function contentOf(files: AsyncIterable<Uint8Array>, last: Uint8Array) {
+  async function* all() {
+    yield* files;
+    yield last;
+  }
+  const out = new ByteWriter();
+  for await (const piece of joinedFile(all())) out.raw(piece);
+  return (await binaryRowsOf("parquet", out.written)).flat();
+}
+
+Deno.test("widenedGroups() gives the rows of widenedFiles()", async () => {
+  const news = [
+    '{"late":[{"a":1}]}',
+    '{"first":1.5}',
+    '{"user":{"new":1},"paid":"x","late":1}',
+    '{"first":[],"tags":7}',
+  ];
+  for (let seed = 0; seed < 24; seed++) {
+    const chance = new Chance(seed, "fields");
+    const rows = Array.from({ length: 1 + seed }, () => drawnRow(chance, 0));
+    const old = await fileOf(['{"first":1}', ...rows]);
+    const style = seed % 3 ? zstd : { compression: "gzip" } as const;
+    const { type, bytes } = await fileOf([news[seed % 4]!], old.type, style);
+    const input = inputOf(
+      seed % 5 ? old.bytes : await parquetFile(valueTypeOf(old.type), [], zstd),
+    );
+    const groups = () => widenedGroups(input, old.type, type, style);
+    for await (const file of groups()) {
+      assertEquals(schemaBytes(file), schemaBytes(bytes));
+    }
+    assertEquals(
+      await contentOf(groups(), bytes),
+      await contentOf(widenedFiles(input, type, style), bytes),
+      `seed ${seed}`,
+    );
+  }
+});
+
+Deno.test("widenedGroups() names the whole type that a long integer needs", async () => {
+  const old = await fileOf(['{"a":"x","n":9007199254740993}']);
+  const { type } = await fileOf(['{"n":1.5}'], old.type),
+    input = inputOf(old.bytes);
+  const neededBy = async (files: AsyncIterable<Uint8Array>) =>
+    (await assertRejects(() => Array.fromAsync(files), TooNarrow)).needed;
+  assertEquals(
+    await neededBy(widenedGroups(input, old.type, type, zstd)),
+    await neededBy(widenedFiles(input, type, zstd)),
+  );
+});
