@@ -95,6 +95,8 @@ function reused(size: number): ArrayBuffer | undefined {
 
 /** Adds a buffer to the pool. The buffer can come from another thread. */
 export function keepBuffer(buffer: ArrayBuffer): void {
+  // Such a buffer would push all others out, and then leave too.
+  if (buffer.byteLength > pooledBytesMax) return void buffer.transfer(0);
   freeBytes += buffer.byteLength;
   free.push(buffer.transfer());
   while (free.length > pooledBuffersMax || freeBytes > pooledBytesMax) {

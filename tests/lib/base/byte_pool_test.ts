@@ -82,3 +82,11 @@ Deno.test("keepBuffer() reuses a buffer that has come from another thread", () =
   assertEquals(back.byteLength, 0);
   assertEquals(takeMessage(290_000).buffer.byteLength, 300_005);
 });
+
+Deno.test("keepBuffer() frees a buffer that is larger than the pool, and keeps the others", () => {
+  const large = new ArrayBuffer(pooledBytesMax + 1);
+  keepBuffer(new ArrayBuffer(700_000));
+  keepBuffer(large);
+  assertEquals(large.byteLength, 0);
+  assertEquals(takeBytes(690_000).buffer.byteLength, 700_000);
+});
