@@ -21,7 +21,9 @@ export class CursorLedger {
   #oldest = 0;
   #next = 0;
   /** The ends of the settled ranges after the oldest unsettled record, by their starts. */
-  readonly #settled: Map<number, number> = new Map();
+  #settled: Map<number, number> = new Map();
+  /** The ranges that have left this Map. */
+  #passed = 0;
 
   constructor(cursor: string | undefined, first: bigint) {
     this.#reached = { from: 0, to: 0, cursorAfter: () => cursor };
@@ -84,8 +86,16 @@ export class CursorLedger {
     }
     for (let to; (to = this.#settled.get(this.#oldest)); this.#oldest = to) {
       this.#settled.delete(this.#oldest);
+      this.#passed++;
     }
+    if (this.#passed > this.#settled.size) this.#renew();
     this.#advance();
+  }
+
+  /** A filter leaves a range for every few records. V8 frees the former tables of an old Map only in a full collection. */
+  #renew(): void {
+    this.#settled = new Map(this.#settled);
+    this.#passed = 0;
   }
 
   #isOpen(index: number): boolean {

@@ -42,3 +42,13 @@ Deno.test("CursorLedger finds a cursor inside a batch, and makes no other", () =
   ledger.settle(110n, [0, 10]);
   assertEquals([ledger.cursor, ledger.size, asked], ["b9", 0, [3]]);
 });
+
+Deno.test("CursorLedger keeps the records that a filter has settled ahead of the others", () => {
+  const ledger = new CursorLedger(undefined, 0n);
+  ledger.add(100, String);
+  for (let i = 1; i < 100; i += 2) ledger.settle(0n, [i, i + 1]);
+  for (let i = 0; i < 100; i += 2) {
+    ledger.settle(0n, [i, i + 1]);
+    assertEquals(ledger.cursor, `${i + 1}`);
+  }
+});
