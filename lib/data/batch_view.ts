@@ -124,6 +124,11 @@ export class BatchView {
     return slice;
   }
 
+  /** Frees the positions at once, also those of all slices. No record can be read afterwards. */
+  free(): void {
+    (this.#records.starts.buffer as ArrayBuffer).transfer(0);
+  }
+
   /** The payload of record `i`. Like all bytes of a record, it is not copied. */
   payload(i: number): Uint8Array {
     return this.bytes.subarray(this.payloads.starts[i], this.payloads.ends[i]);

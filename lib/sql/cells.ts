@@ -39,6 +39,12 @@ export class Cells {
     this.flags = new Uint8Array(batch.count);
   }
 
+  /** Frees the memory at once. Cells that have waited for a server would stay until a full collection. */
+  free(): void {
+    (this.ranges.buffer as ArrayBuffer).transfer(0);
+    this.made.free();
+  }
+
   /** Sets a value that is a range of the batch. */
   set(column: Column, i: number, start: number, end: number): void {
     const cell = this.cell(column, i);

@@ -306,7 +306,9 @@ export class DriverHost implements DriverCalls {
       return { response: writeResults(batch, failures, this.#loaded.hide) };
     }
     const { bytes } = request;
-    return bytes.length < movedBytesMin ? {} : { bytes };
+    if (bytes.length < movedBytesMin) return {};
+    batch.free();
+    return { bytes };
   }
 
   async open(): Promise<void> {

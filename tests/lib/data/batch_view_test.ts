@@ -46,3 +46,10 @@ Deno.test("BatchView.slice() has a part of the records, and ends with the batch"
   assertEquals(recordsIn(part), records.slice(50));
   assertEquals(recordsIn(part.slice(3, 5)), records.slice(53, 55));
 });
+
+Deno.test("BatchView.free() frees the positions of its slices too, and leaves the bytes", () => {
+  const batch = batchOf(records), part = batch.slice(3, 5);
+  batch.free();
+  assertEquals(part.payloads.ends.buffer.byteLength, 0);
+  assertEquals(recordsIn(new BatchView(batch.bytes)), records);
+});

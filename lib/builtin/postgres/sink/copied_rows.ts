@@ -96,6 +96,7 @@ export class BatchCopy {
       yield* piecesOf(out, rows, columns);
     }
     await opening;
+    out.free();
   }
 }
 

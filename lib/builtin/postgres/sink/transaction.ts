@@ -67,6 +67,7 @@ export async function commit(
     const copying = copy?.run(sql, opening);
     await Promise.allSettled([opening, copying]);
     added = await opening;
+    freeParameters(client);
     await copying;
     // The rows are locked by now. If the lease ends before the commit, the next owner waits for it.
     if (call.checkLease) await call.checkLease();
@@ -114,8 +115,11 @@ export function queriesOf(
   textOf: (parameters: readonly Parameter[], part: Part) => string,
 ): Query[] {
   const out = parameterBytes.get(sql) ?? new ByteWriter();
+  parameterBytes.set(sql, out);
   out.length = 0;
-  const queries = parts.flatMap((part) =>
+  // A buffer that grows step by step would leave as much garbage as it has bytes.
+  out.reserve(parts.reduce((sum, part) => sum + payloadBytes(part), 0));
+  return parts.flatMap((part) =>
     parametersOf(part.rows, part.indexes, out, part.oneRowEach ?? false).map((
       each,
     ) =>
@@ -125,7 +129,15 @@ export function queriesOf(
       )
     )
   );
-  if (out.length > postgresKeptBytesMax) parameterBytes.delete(sql);
-  else parameterBytes.set(sql, out);
-  return queries;
+}
+
+function payloadBytes({ rows, indexes }: Part): number {
+  const { starts, ends } = rows.cells.batch.payloads;
+  return indexes.reduce((sum, i) => sum + ends[i]! - starts[i]!, 0);
+}
+
+/** A sink makes little other garbage, so a collection would come only after several large batches. */
+function freeParameters(sql: Sql): void {
+  const out = parameterBytes.get(sql)!;
+  if (out.bytes.length > postgresKeptBytesMax) out.free();
 }

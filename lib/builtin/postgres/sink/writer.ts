@@ -122,7 +122,12 @@ class TableSession {
         (rows, indexes) => this.#writeInHalves(rows, indexes, call),
       );
     }
-    if (rows) this.#warnings.add(rows);
+    if (rows) this.#finish(rows);
+  }
+
+  #finish(rows: Rows): void {
+    this.#warnings.add(rows);
+    rows.cells.free();
   }
 
   /** ON CONFLICT DO NOTHING is a third of the server's work, so the clause is omitted while no row needs it. */
@@ -153,7 +158,7 @@ class TableSession {
     call.written(copy.accepted());
     this.#newRows += batch.count - refusals.length;
     for (const [i, refusal] of refusals) call.refuse(i, refusal);
-    for (const rows of copy.slices) this.#warnings.add(rows);
+    for (const rows of copy.slices) this.#finish(rows);
     return true;
   }
 
