@@ -4,6 +4,8 @@
  * shows in the count of the draft, and a draft without its key is never swapped in.
  */
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import type { DataType } from "../../../table/data_type.ts";
+import { typeNamed } from "../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import type { TableOptions } from "../../../sql/options.ts";
 import type { TableChange } from "../../../sql/table_change.ts";
@@ -19,8 +21,17 @@ import { draftLockIdleMs } from "../limits.ts";
 import type { PlannedDraft } from "./draft_tables.ts";
 
 /** Different values of these types arrive as different values. A new column has no collation that folds texts. */
-const exactTypes =
-  /^(smallint|integer|bigint|numeric|uuid|date|timestamp|text|character varying|bytea)($|[ (][^[]*$)/;
+const exactKinds: readonly DataType["kind"][] = [
+  "short",
+  "int",
+  "long",
+  "decimal",
+  "bigDecimal",
+  "uuid",
+  "time",
+  "string",
+  "bytes",
+];
 
 /** The transaction of a lost connection keeps its lock on the draft until the server ends it. */
 const settingsSql = `set local lock_timeout = ${draftLockIdleMs};
@@ -33,9 +44,10 @@ export function canKeyWait(
 ): boolean {
   if (named || on_conflict !== "error" || key.length === 0) return false;
   if (copied?.definition.family !== postgresFamily) return false;
-  return key.every((name) =>
-    exactTypes.test(added.find((it) => it.name === name)?.declared ?? "")
-  );
+  return key.every((name) => {
+    const declared = added.find((it) => it.name === name)?.declared ?? "";
+    return exactKinds.includes(typeNamed(declared).kind);
+  });
 }
 
 /** The number of round trips does not depend on the number of tables. */
