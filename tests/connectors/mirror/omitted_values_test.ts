@@ -106,12 +106,18 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
   });
 
   await t.step("of updates that were read before that edit", async () => {
+    const statusOf = (stage: string) => router.stage("omitted", stage);
+    const isHeld = async () => !!(await statusOf("copy"))?.recordsBuffered;
+    const computed = async () =>
+      (await statusOf("compute"))?.recordsProcessed ?? 0n;
+    const before = await computed();
     await startWithoutFunction();
+    await until(async () => !await isHeld());
     proxy.kill();
-    const { accepted } = proxy;
     await source`update posts set views = 20, size = length(body) + 20 where id = 1`;
-    await until(() => proxy.accepted > accepted + 2);
+    await until(isHeld);
     await apply();
+    await until(async () => await computed() > before);
     proxy.restart();
     await arrival();
   });
