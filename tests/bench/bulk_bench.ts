@@ -10,6 +10,7 @@ import { print } from "../../lib/base/platform.ts";
 import { serversFolder } from "../connectors/servers/server_program.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
+import { columns, values } from "./big_table.ts";
 import { median } from "./load.ts";
 import { rssMaxOf } from "./process_usage.ts";
 import { dumpOf, type Run, Servers, shell } from "./two_servers.ts";
@@ -23,13 +24,6 @@ const { values: flags, positionals } = parseArgs({
 });
 
 const growthMax = 11, peakMibMax = 300;
-const columns =
-  `id bigint primary key, shop bigint, items int, price numeric(12,2), kilos float8, is_sent boolean,
-  due date, seen timestamptz, code uuid, state text, buyer text, remark text`;
-const values =
-  `n, n * 104729::bigint % 999983, n % 23, n % 90000 / 100.0, n / 3.0, n % 4 = 0, date '2025-03-01' + n % 700,
-  to_timestamp(1780000000 + n), md5(n::text)::uuid, (array['new', 'packed', 'gone'])[1 + n % 3], 'Jörg ' || n % 8999,
-  case when n % 9 > 0 then 'Call first, and use the back gate ' || md5((n % 66667)::text) end`;
 const totals =
   "select concat_ws(' ', count(*), sum(price::numeric(12,2)), count(remark), max(buyer)) from";
 
@@ -37,7 +31,8 @@ interface Job {
   /** The most times as long as `native`. */
   readonly bar: number;
   readonly isNarrow?: boolean;
-  readonly writesFile?: boolean;
+  /** The target, unless that is a table. */
+  readonly file?: string;
   /** True if a router mirrors the table first. The peak is then that of the router. */
   readonly needsMirror?: boolean;
   /** The arguments of `conveyor`, and a line for bash. */
@@ -59,6 +54,11 @@ const toParquet = (from: string): string =>
   );
 const converted = (from: string, to: string): string =>
   duck(`duckdb.sql('copy (from \\'${from}\\') to \\'${to}\\'')`);
+const sqliteToCsv = `import csv, sqlite3
+rows = sqlite3.connect('big.db').execute('select * from big')
+with open('out.csv', 'w') as file:
+    csv.writer(file).writerow(it[0] for it in rows.description)
+    csv.writer(file).writerows(rows)`;
 const native = ({ from, to }: Ends): string => dumpOf(from, to);
 const copy = {
   conveyor: ({ from, to }: Ends) => `copy ${from} ${to} --table big`,
@@ -89,19 +89,25 @@ const jobs: Readonly<Record<string, Job>> = {
   },
   convert: {
     bar: 3.5,
-    writesFile: true,
+    file: "out.parquet",
     conveyor: () => "copy big.csv out.parquet",
     native: () => toParquet("big.csv"),
   },
   json: {
     bar: 3.5,
-    writesFile: true,
+    file: "out.parquet",
     conveyor: () => "copy big.jsonl out.parquet",
     native: () => converted("big.jsonl", "out.parquet"),
   },
+  sqlite: {
+    bar: 1.2,
+    file: "out.csv",
+    conveyor: () => "copy big.db out.csv --table big",
+    native: () => `${serversFolder}/parquet/bin/python -c "${sqliteToCsv}"`,
+  },
   export: {
     bar: 1.2,
-    writesFile: true,
+    file: "out.parquet",
     conveyor: ({ from }) => `copy ${from} out.parquet --table big`,
     native: ({ from }) =>
       `psql -X ${from} -c '\\copy big to stdout csv header' | ${
@@ -166,6 +172,10 @@ async function filled(count: number): Promise<Run & AsyncDisposable> {
   if (growing || names.includes("json")) {
     await shell(folder, converted("big.csv", "big.jsonl"));
   }
+  if (growing || names.includes("sqlite")) {
+    const { code, stderr } = await folder.run("copy big.csv big.db");
+    assertEquals(code, 0, stderr);
+  }
   return run;
 }
 
@@ -179,7 +189,7 @@ async function checked<T>(
     way = job.isNarrow ? "url" : "directUrl";
   await target.sql`drop schema if exists conveyor cascade`;
   await target.sql`drop table if exists big`;
-  await shell(folder, "rm -f out.parquet");
+  await shell(folder, "rm -f out.*");
   await using router = job.needsMirror ? await HostedRouter.start() : undefined;
   if (router) await startMirror(router, run);
   for (const { sql } of [source, target]) await sql`checkpoint`;
@@ -193,15 +203,15 @@ async function checked<T>(
   }
   const totalsAt = async ({ sql }: Run["source"]) =>
     (await sql.unsafe(`${totals} big`).values())[0]![0];
-  if (job.writesFile) {
-    const query = `${totals} 'out.parquet'`.replaceAll("'", "\\'");
+  if (job.file) {
+    const query = `${totals} '${job.file}'`.replaceAll("'", "\\'");
     await shell(
       folder,
       `${duck(`print(duckdb.sql('${query}').fetchall()[0][0])`)} > totals`,
     );
   }
   assertEquals(
-    job.writesFile ? folder.lines("totals")[0] : await totalsAt(target),
+    job.file ? folder.lines("totals")[0] : await totalsAt(target),
     await totalsAt(source),
   );
   return result;

@@ -30,6 +30,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       models: run("tests/bench/models_bench.ts"),
       mysql: run("tests/bench/mysql_bench.ts"),
       once: run("tests/bench/once_bench.ts"),
+      pairs: run("tests/bench/pairs_bench.ts"),
       parquet: run("tests/bench/parquet_bench.ts"),
       raft: run("tests/bench/raft_bench.ts"),
       registry: run("tests/bench/registry_bench.ts"),
