@@ -8,6 +8,9 @@ export type Literal = (json: string) => string;
 
 const time =
   /^(\d{4})-?(\d\d)-?(\d\d)(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
+/** Each month has such a minute, so no `Date` must check it. */
+const certainMinute =
+  /-(0[1-9]|1[0-2])-(0[1-9]|1\d|2[0-8])T([01]\d|2[0-3]):[0-5]\d$/;
 
 /** `type` is as SHOW COLUMNS has it. The result throws InvalidArgument. */
 export function literalFor(name: string, type: string): Literal {
@@ -104,7 +107,8 @@ export function literalFor(name: string, type: string): Literal {
 const textBytes: Record<string, number> = { tinytext: 255, text: 65_535 };
 
 function textOf(json: string): string {
-  return json[0] === '"' ? JSON.parse(json) : json;
+  if (json[0] !== '"') return json;
+  return json.includes("\\") ? JSON.parse(json) : json.slice(1, -1);
 }
 
 /** It needs a session without NO_BACKSLASH_ESCAPES. */
@@ -118,10 +122,12 @@ function timeOf(text: string, toUtc: boolean): string | false {
     time.exec(text) ?? [];
   if (!year) return false;
   const local = `${year}-${month}-${day}T${clock}`;
-  if (zone === "Z" || !toUtc) return `'${local}${seconds}'`;
+  const isUtc = zone === "Z" ||
+    /^.[0:]+$/.test(zone) && certainMinute.test(local);
+  if (isUtc || !toUtc) return `'${local}${seconds}'`;
   const minutes = zone.length > 3 ? zone.slice(-2) : "00";
-  const utc = new Date(`${local}${zone.slice(0, 3)}:${minutes}`);
-  return new Date(`${local}Z`).toJSON()?.startsWith(local) && utc.toJSON()
-    ? `'${utc.toJSON().slice(0, 16)}${seconds}'`
+  const utc = new Date(`${local}${zone.slice(0, 3)}:${minutes}`).toJSON();
+  return new Date(`${local}Z`).toJSON()?.startsWith(local) && utc
+    ? `'${utc.slice(0, 16)}${seconds}'`
     : false;
 }
