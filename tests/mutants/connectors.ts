@@ -574,6 +574,14 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "block.count > 0",
   }],
 }, {
+  name: "an array of a block loses the backslash of a line feed",
+  job: "lib/builtin/postgres/sink/array_cells",
+  edits: [{
+    file: "lib/builtin/postgres/sink/array_cells.ts",
+    from: "!plain[n]?.test(chars.slice(start, end))",
+    to: "!plain[n]",
+  }],
+}, {
   name: "two tables of a snapshot share a target",
   job: "lib/sql/table_driver",
   edits: [{

@@ -147,3 +147,5 @@ export const postgresOmittedKeysMax = 1_000;
 export const postgresOmittedWaitMs = 10_000;
 /** The connection for such values closes after this time without a query. */
 export const postgresOmittedIdleMs = 30_000;
+/** Bytes of an array that the sink checks in a block. With a larger one, the block goes as records. */
+export const postgresArrayCellBytesMax = 256 * 1024;

@@ -198,6 +198,14 @@ async function compareWays(
   );
   await isRefused("j", `conveyor copy ${oddJson} "$TO" --table j --key id`);
 
+  await sql.unsafe(String.raw`drop table if exists lists;
+    create table lists as select id, array['a,"b"', 'é\', 'NULL', '', ' {x} ', repeat('y', 300)] as texts,
+      array[id, nullif(-id, -7000)] as counts, array[id / 7.0, 1e-7, 1e22, '-0'::float8] as floats,
+      array[1.50, id] as amounts, array[id > 9] as flags, array[md5(id::text)::uuid] as codes,
+      case when id % 2 = 0 then '{}'::varchar(3)[] end as empty
+    from generate_series(1, ${rows}) id`);
+  await compare("lists", 'conveyor copy "$FROM" "$TO" --table lists');
+
   const sqlite = `${sides[0].folder.path}/source.db`;
   drawSqliteFile(seededRandom(seed), sqlite, rows);
   for (const file of ["s.csv", "s.parquet", "s.db"]) {

@@ -206,7 +206,7 @@ export function drawColumns(random: Random, engine: Engine): DrawnColumn[] {
 
 type Values = Pick<DrawnColumn, "name" | "type" | "values">;
 
-/** Has every kind of the engine, but seldom arrays, for which PostgreSQL's sink takes no block. Half of the columns with rare values get some. */
+/** Has every kind of the engine, but seldom arrays, whose odd values keep PostgreSQL's sink from taking a block. Half of the columns with rare values get some. */
 export function drawLargeTable(
   random: Random,
   engine: Engine,

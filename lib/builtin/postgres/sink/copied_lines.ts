@@ -1,5 +1,6 @@
 /**
- * Sends the lines of blocks to COPY unread. If no one can see the order of the rows, several connections share them.
+ * Sends the lines of blocks to COPY, and reads only their arrays. If no one can see the order of the rows,
+ * several connections share them.
  *
  *   connection A   BEGIN  COPY part 1 ...........  COMMIT
  *   connection B   BEGIN  COPY part 2 ......  waits       COMMIT
@@ -34,6 +35,7 @@ import {
 } from "../limits.ts";
 import { connectionsOf, type PooledClient } from "../pool.ts";
 import { copyIn } from "../wire/copy_in.ts";
+import { linesFor } from "./array_cells.ts";
 import type { Column, PostgresColumn } from "./table.ts";
 import { openingOf, versionOf } from "./transaction.ts";
 
@@ -64,7 +66,7 @@ export class LineCopy implements LineWriter<PostgresColumn> {
     return (lines.table.onConflict === "error" || !showsOrder(lines)) &&
       lines.columns.every((it, n) =>
         it.takesCopy && reads(it, fields[n]!.form)
-      );
+      ) && lines.blocks.every((it) => linesFor(it, lines.columns));
   }
 
   async write(lines: Lines<PostgresColumn>, call: LinesCall): Promise<number> {
@@ -142,7 +144,7 @@ async function commit(
     await copyIn(
       sql,
       `copy ${table.name} (${namesOf(columns)}) from stdin`,
-      part.map(({ lines }) => lines),
+      part.map((block) => linesFor(block, columns)!),
       // The transaction has the table's lock by now, so no change can follow the version.
       async () => {
         const [found] = await versionOf(sql, table);
@@ -183,6 +185,6 @@ function reads(column: Column, form: CellForm): boolean {
     case "timestamp":
       return /^timestamp(tz)?_out$/.test(output);
     case "json":
-      return input === "json";
+      return input === "json" || column.isArray;
   }
 }
