@@ -78,6 +78,8 @@ interface SourceFacts {
   readonly lacksKeys?: boolean;
   /** True if it can send rows as blocks. It asks `wantsBlocks`. */
   readonly sendsBlocks?: boolean;
+  /** True if its sinks keep the batches that they have for records. Other batches could choose other types. */
+  readonly keepsBatches?: boolean;
   /** True if its records have what a mirror needs. The option for that is `existing_rows`. */
   readonly feedsMirror?: boolean;
   /** Why it cannot read its records again, and the way out. `ctl offsets reset` is then refused. */

@@ -241,7 +241,7 @@ export function metadataName(name: string): Uint8Array {
 }
 
 /** The fields of a RecordId, up to the tag of the sequence number. Valid until the next call. */
-function idHead(
+export function idHead(
   { sourceId, partition }: Omit<FirstId, "sequenceNumber">,
 ): ByteWriter {
   head.length = 0;
@@ -252,7 +252,8 @@ function idHead(
 
 const head = new ByteWriter();
 
-function fieldBytes(size: number): number {
+/** The bytes of a field with its tag and its length. An empty field is left out. */
+export function fieldBytes(size: number): number {
   return size && 1 + varintSize(size) + size;
 }
 

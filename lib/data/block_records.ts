@@ -1,5 +1,12 @@
 /** Makes the records that a block stands for. They are those that its source would have made of the same rows. */
-import { BatchBuilder, NumberedFields, sharedFields } from "./batch_builder.ts";
+import {
+  BatchBuilder,
+  fieldBytes,
+  type FirstId,
+  idHead,
+  NumberedFields,
+  sharedFields,
+} from "./batch_builder.ts";
 import {
   type Block,
   BlockCells,
@@ -73,6 +80,56 @@ export function asRecords(rows: BatchBuilder | Block): BatchBuilder {
 /** About the bytes that the record of a row has besides its line. */
 export function extraBytesOf(shape: BlockShape): number {
   return textsOf(shape).extraBytes;
+}
+
+/**
+ * The bytes of the records before each border. They are exact for a block of payloads, so a batch ends at the same
+ * row as a batch of records, and chooses the same types.
+ */
+export function recordBorders(block: Block, first: FirstId): Uint32Array {
+  const { count, borders, shape } = block;
+  if (hasPayloads(shape)) return exactBorders(block, first);
+  const sums = new Uint32Array(count + 1), extra = extraBytesOf(shape);
+  for (let i = 1; i <= count; i++) sums[i] = borders[i]! + i * extra;
+  return sums;
+}
+
+function exactBorders(block: Block, first: FirstId): Uint32Array {
+  const { count, borders, numbers, shape } = block;
+  const { recordType = "", metadata, keyNumbers = 1, numbered } = shape;
+  const { keyStart, fields } = textsOf(shape), width = widthOf(shape);
+  const numberedBytes = numbered === undefined
+    ? 0
+    : sharedFields({ recordType, metadata: { ...metadata, [numbered]: "" } })
+      .length;
+  const sharedBytes = fields.byteLength + numberedBytes;
+  const sharedKeyBytes = keyStart.byteLength + keyNumbers - 1;
+  const headBytes = idHead(first).length;
+  const sequence = Number(first.sequenceNumber);
+  const sums = new Uint32Array(count + 1);
+  for (let i = 0; i < count; i++) {
+    const at = i * width, keyEnd = at + keyNumbers;
+    const keyBytes = sharedKeyBytes + digitsIn(numbers, at, keyEnd);
+    const idBytes = headBytes + lengthOf(sequence + i, 128) +
+      fieldBytes(keyBytes);
+    sums[i + 1] = sums[i]! + fieldBytes(idBytes) +
+      fieldBytes(borders[i + 1]! - borders[i]!) + sharedBytes +
+      digitsIn(numbers, keyEnd, at + width);
+  }
+  return sums;
+}
+
+function digitsIn(numbers: Float64Array, from: number, to: number): number {
+  let digits = 0;
+  for (let at = from; at < to; at++) digits += lengthOf(numbers[at]!, 10);
+  return digits;
+}
+
+/** The digits of an integer. A varint has the base 128. */
+function lengthOf(value: number, base: number): number {
+  let digits = 1;
+  for (let next = base; next <= value; next *= base) digits++;
+  return digits;
 }
 
 function writeLabel(

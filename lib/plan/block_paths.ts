@@ -29,8 +29,10 @@ export function blockBatch(
   { id, facts: { takesBlocks } }: PlannedStage,
 ): MessageInit<BatchPolicy> | undefined {
   if (typeof takesBlocks !== "object") return undefined;
+  const keepsBatches = (source: string) =>
+    plan.stages.some((it) => it.id === source && it.facts.keepsBatches);
   const getsBlocks = plan.config.edges.every(({ fromStage, toStage }) =>
-    toStage !== id || sendsBlocks(plan, fromStage)
+    toStage !== id || sendsBlocks(plan, fromStage) && !keepsBatches(fromStage)
   );
   return getsBlocks ? takesBlocks : undefined;
 }

@@ -50,4 +50,12 @@ export const jsonBlockMutants: readonly Mutant[] = [{
     to: "true",
   }],
   job: "lib/formats/parquet/field_widener",
+}, {
+  name: "JSON blocks: a smaller batch chooses the types",
+  edits: [{
+    file: "lib/plan/block_paths.ts",
+    from: " && !keepsBatches(fromStage)",
+    to: "",
+  }],
+  job: "lib/plan/block_paths",
 }];

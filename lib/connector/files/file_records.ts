@@ -217,13 +217,9 @@ export class FileRecords implements PartOutput {
     }
     if (mayBeLine && fault === undefined) {
       rows.moveToLines();
-      this.endLine(end);
-    } else {this.#endRecord(
-        mayBeLine ? rows.beginRecord() : batch,
-        end,
-        fault,
-        cells,
-      );}
+      return this.endLine(end);
+    }
+    this.#endRecord(mayBeLine ? rows.beginRecord() : batch, end, fault, cells);
   }
 
   #endRecord(

@@ -171,12 +171,16 @@ export function blockFacts(
   const mayBeCsv = format === "auto"
     ? !/\.((nd)?jsonl?|xlsx|avro)(\.\w+)?$/i.test(path)
     : /^[ct]sv$/.test(format);
-  const needsNoRule = format === "auto"
-    ? /\.(parquet|(nd)?jsonl?(\.\w+)?)$/i.test(path)
-    : /^(parquet|jsonl?)$/.test(format);
-  return needsNoRule || mayBeCsv && types?.has(otherColumns)
-    ? { sendsBlocks: true }
-    : {};
+  const isParquet = format === "auto"
+    ? /\.parquet$/i.test(path)
+    : format === "parquet";
+  if (isParquet || mayBeCsv && types?.has(otherColumns)) {
+    return { sendsBlocks: true };
+  }
+  const isJson = format === "auto"
+    ? /\.(nd)?jsonl?(\.\w+)?$/i.test(path)
+    : /^jsonl?$/.test(format);
+  return isJson ? { sendsBlocks: true, keepsBatches: true } : {};
 }
 
 export type LakeOptions = Partial<ValuesOf<typeof lakeFields>>;

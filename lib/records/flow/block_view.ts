@@ -4,7 +4,8 @@
  * know blocks. Whatever reads the content of a row gets its record, which is made then.
  */
 import { RecordView } from "../../../proto/record_view.ts";
-import { extraBytesOf } from "../../data/block_records.ts";
+import { hasPayloads } from "../../data/block.ts";
+import { recordBorders } from "../../data/block_records.ts";
 import {
   type NumberedBlock,
   readParts,
@@ -26,18 +27,26 @@ export class BlockView extends RecordView {
     this.message = message;
     const { block, first } = this.#rows = readParts(message).next()
       .value as NumberedBlock;
-    const { count, borders, shape } = block, extra = extraBytesOf(shape);
-    const sizes = new Uint32Array(count + 1);
-    for (let i = 1; i <= count; i++) sizes[i] = borders[i]! + i * extra;
+    const { count, shape } = block, sizes = recordBorders(block, first);
     this.starts = sizes.subarray(0, count);
     this.ends = sizes.subarray(1);
     this.ids.fill(first, count);
     this.recordTypes = new Array(count).fill(shape.recordType ?? "");
   }
 
-  /** About the bytes of its records. The limits of the flow count these, so there is room to make the records. */
-  get recordBytes(): number {
-    return this.ends.at(-1)!;
+  get hasColumns(): boolean {
+    return !hasPayloads(this.#rows.block.shape);
+  }
+
+  /**
+   * What the limits of the flow count. Cells count as their records, so there is room to make those. Payloads do not
+   * grow, and count as they are. So their source can read on while a large batch is written.
+   */
+  get countedBytes(): number {
+    const { lines, numbers } = this.#rows.block;
+    return this.hasColumns
+      ? this.ends.at(-1)!
+      : lines.length + numbers.byteLength;
   }
 
   /** The rows from `from` to before `to`. */

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
-import { sendsBlocks } from "../../../lib/plan/block_paths.ts";
+import { blockBatch, sendsBlocks } from "../../../lib/plan/block_paths.ts";
 
 function sends(edges: string, more = "", top = ""): boolean {
   const { plan } = readPipelines(
@@ -41,4 +41,21 @@ Deno.test("the source of a mirror sends blocks only to mirrors that take them", 
     sendsTo(`postgres: { ${url}, table: b }`),
     sendsTo("sqlite: { path: a.db, mirror: true }"),
   ], [true, false, false]);
+});
+
+Deno.test("a sink of JSON keeps the batches that it has for records", () => {
+  const hasOwnBatches = (path: string): boolean => {
+    const { plan } = readPipelines(
+      "a.yaml",
+      `{ id: a, edges: [in -> out], stages: [
+        { id: in, connector: { file: { path: ${path}, types: auto } } },
+        { id: out, connector: { postgres: { url: "postgres://127.0.0.1/a", table: a } } }] }`,
+    )[0]!;
+    return blockBatch(plan, plan.stages[1]!) !== undefined;
+  };
+  assertEquals(["a.csv", "a.jsonl", "a.json.gz"].map(hasOwnBatches), [
+    true,
+    false,
+    false,
+  ]);
 });

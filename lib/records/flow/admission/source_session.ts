@@ -180,7 +180,7 @@ export class SourceSession implements BatchSender, Producer {
   acceptBlock(message: Uint8Array): void {
     if (!this.#isOpenFor(message)) return;
     const view = new BlockView(message);
-    this.#add(view, new Map(), view.recordBytes);
+    this.#add(view, new Map(), view.countedBytes);
   }
 
   #isOpenFor(bytes: Uint8Array): boolean {

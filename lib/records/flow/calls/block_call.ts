@@ -10,12 +10,14 @@ export function hasBlockRows({ buffers }: LaneBatch): boolean {
   return buffers.some(({ view }) => view instanceof BlockView);
 }
 
-/** The first of the planned positions. A long run of rows of blocks gets a call of its own. */
+/** The first of the planned positions. A long run of rows of blocks with columns gets a call of its own. */
 export function cutAtBlocks(
   batch: LaneBatch,
   positions: Uint32Array,
 ): Uint32Array {
-  const isBlock = batch.buffers.map(({ view }) => view instanceof BlockView);
+  const isBlock = batch.buffers.map(({ view }) =>
+    view instanceof BlockView && view.hasColumns
+  );
   const { bufferOf } = batch, { length } = positions;
   for (let start = 0, end = 0; start < length; start = ++end) {
     while (end < length && isBlock[bufferOf[positions[end]!]!]) end++;

@@ -2,12 +2,14 @@
 import { assert, assertEquals } from "@std/assert";
 import { readPipelines } from "../../../../lib/apply/pipeline_file.ts";
 import { Code } from "../../../../lib/base/errors.ts";
+import { BlockBuilder } from "../../../../lib/data/block.ts";
 import {
   serializedRecords,
   writeParts,
 } from "../../../../lib/data/block_wire.ts";
 import { BlockView } from "../../../../lib/records/flow/block_view.ts";
-import { orderRows } from "../../../fixtures/data/blocks.ts";
+import type { RecordView } from "../../../../proto/record_view.ts";
+import { orderRows, orderShape } from "../../../fixtures/data/blocks.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
 import { passesOn, writesAll } from "../../../fixtures/flow/world_services.ts";
@@ -67,4 +69,30 @@ Deno.test("the ids of a BlockView pass 2^32", () => {
     writeParts([orderRows(2 ** 32 - 1, 2 ** 32 + 1)]),
   );
   assertEquals([ids.sequence(0), ids.sequence(1)], [2n ** 32n - 1n, 2n ** 32n]);
+});
+
+Deno.test("each row of payloads has exactly the size of its record", () => {
+  const sizesOf = ({ count, starts, ends }: RecordView) =>
+    Array.from({ length: count }, (_, i) => ends[i]! - starts[i]!);
+  for (const [partition, bits] of [7n, 28n, 42n].entries()) {
+    const rows = new BlockBuilder();
+    for (let i = 0; i < 140; i++) {
+      rows.lines.text(`"${"a".repeat(i * i)}"`);
+      rows.end(i ** 5, i ** 3, i);
+    }
+    const block = rows.take({
+      ...orderShape,
+      columns: [],
+      keyStart: "é".repeat(30 * partition),
+      keyNumbers: 2,
+      numbered: "line",
+    });
+    const first = {
+      sourceId: "a",
+      partition,
+      sequenceNumber: 2n ** bits - 128n + BigInt(partition),
+    };
+    const view = new BlockView(writeParts([{ block, first }]));
+    assertEquals(sizesOf(view), sizesOf(view.serialized()));
+  }
 });

@@ -15,15 +15,20 @@ import {
 } from "../../../../../lib/records/flow/calls/lane_batch.ts";
 import { RecordBuffer } from "../../../../../lib/records/flow/record_buffer.ts";
 import { RecordView } from "../../../../../proto/record_view.ts";
-import { orderRows } from "../../../../fixtures/data/blocks.ts";
+import type { BlockShape } from "../../../../../lib/data/block.ts";
+import { orderRows, orderShape } from "../../../../fixtures/data/blocks.ts";
 import { Releases } from "../../../../fixtures/flow/record_buffers.ts";
 
 /** A negative size stands for as many records. */
 function batchOf(...sizes: readonly number[]): LaneBatch {
+  return shapedBatch(orderShape, sizes);
+}
+
+function shapedBatch(shape: BlockShape, sizes: readonly number[]): LaneBatch {
   const batch = new LaneBatch();
   for (const size of sizes) {
     const count = Math.abs(size);
-    const rows = orderRows(batch.count, batch.count + count);
+    const rows = orderRows(batch.count, batch.count + count, shape);
     const view = size > 0
       ? new BlockView(writeParts([rows]))
       : new RecordView().reset(serializedRecords(rows)).addBatch();
@@ -58,4 +63,9 @@ Deno.test("blockRequest() has the planned rows and records in their order, unles
   assertEquals(blockRequest(batch, all.subarray(5, 9)), undefined);
   const one = batchOf(9), even = firstPositions(9).filter((i) => i % 2 === 0);
   assertEquals(blockRequest(one, even), undefined);
+});
+
+Deno.test("cutAtBlocks() leaves payloads with the records before them, so all choose the types", () => {
+  const batch = shapedBatch({ ...orderShape, columns: [] }, [-5, 1_000]);
+  assertEquals(cutAtBlocks(batch, firstPositions(1_005)).length, 1_005);
 });
