@@ -7,6 +7,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import {
   beatMs,
+  frugalSwingBytes,
   heapLookMs,
   heapSlackBytes,
   heapTrimBytesMax,
@@ -33,6 +34,28 @@ export function needsTrim(heap: HeapSize, last: Trim, nowMs: number): boolean {
     heap.heapUsed <= heapTrimBytesMax;
 }
 
+/** The memory of the process after its last trim, and the least since then. */
+export interface RssMarks {
+  readonly trimmed: number;
+  readonly least: number;
+}
+
+/**
+ * V8 knows nothing of a limit, and lets 64 MiB of dead buffers collect. Near the limit, any growth is worth a trim.
+ * Being frugal is only about the peak, so large batches that come and go below it cause none.
+ */
+export function nextTrimRss(
+  { trimmed, least }: RssMarks,
+  tightRss: number,
+  frugalRss: number,
+): number {
+  const highRss = Math.min(tightRss, frugalRss + frugalSwingBytes);
+  return Math.min(
+    Math.max(highRss, least + heapSlackBytes),
+    Math.max(frugalRss, trimmed + heapSlackBytes),
+  );
+}
+
 /** Trims the heap now, and whenever it has grown. Only a server that loads more code gains by an early second trim. */
 export function keepHeapTrimmed(hasAllCode = false): Disposable {
   // Loading the modules has made the young generation grow.
@@ -49,22 +72,18 @@ export function trimWhenGrown(
   const malloc = openMallocTrim(frugalRss);
   // A process that has just grown is likely to grow again, so the next looks come sooner.
   let quickLooks = 0;
-  const tightRss = Math.min(
-    memoryBounds().limitBytes * tightMemoryShare,
-    frugalRss,
-  );
-  let leastRss = Infinity;
+  const tightRss = memoryBounds().limitBytes * tightMemoryShare;
+  const marks = { trimmed: 0, least: Infinity };
   const look = (): void => {
     const memory = Deno.memoryUsage();
-    leastRss = Math.min(leastRss, memory.rss);
-    // V8 knows nothing of the limit, and lets 64 MiB of dead buffers collect.
-    const isTight = memory.rss >= Math.max(tightRss, leastRss + heapSlackBytes);
+    marks.least = Math.min(marks.least, memory.rss);
+    const isTight = memory.rss >= nextTrimRss(marks, tightRss, frugalRss);
     if (isTight || needsTrim(memory, last, performance.now())) {
       trimHeap();
       last = heapNow();
-      leastRss = Deno.memoryUsage().rss;
+      marks.trimmed = marks.least = Deno.memoryUsage().rss;
     }
-    if (memory.rss >= tightRss) quickLooks = 1;
+    if (memory.rss >= Math.min(tightRss, frugalRss)) quickLooks = 1;
     if (malloc?.look(memory.rss)) quickLooks = heapLookMs / beatMs;
     cancel = onBeat().after(quickLooks-- > 0 ? beatMs : heapLookMs, look);
   };

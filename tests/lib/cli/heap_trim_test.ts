@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { heapTrimMs } from "../../../lib/base/limits.ts";
-import { needsTrim } from "../../../lib/cli/heap_trim.ts";
+import { needsTrim, nextTrimRss } from "../../../lib/cli/heap_trim.ts";
 
 const mib = 2 ** 20;
 
@@ -33,4 +33,12 @@ Deno.test("trimHeap() shrinks the young generation, and needs no permission", as
   }).output();
   const leftMib = Number(new TextDecoder().decode(stdout)) / mib;
   assert(leftMib > 0 && leftMib < 16, `${leftMib} MiB`);
+});
+
+Deno.test("nextTrimRss() follows a dip of the memory only near the limit", () => {
+  const marks = { trimmed: 250 * mib, least: 200 * mib };
+  assertEquals(nextTrimRss(marks, Infinity, 232 * mib), 262 * mib);
+  assertEquals(nextTrimRss(marks, Infinity, 200 * mib), 236 * mib);
+  assertEquals(nextTrimRss(marks, 180 * mib, 232 * mib), 212 * mib);
+  assertEquals(nextTrimRss(marks, 700 * mib, Infinity), 700 * mib);
 });
