@@ -13,7 +13,9 @@ const removed = "Zero bytes were removed from a text";
 export function handleZeroBytes(rows: Rows, removes: boolean): void {
   const { cells, table } = rows, { batch, made, ranges } = cells;
   const { starts, ends } = batch.payloads;
-  const payloads = batch.bytes.subarray(starts[0], ends[batch.count - 1]);
+  // A missing payload ends at 0.
+  const lastEnd = ends.findLast((end) => end > 0) ?? 0;
+  const payloads = batch.bytes.subarray(starts[0], lastEnd);
   if (![payloads, made.written].some((it) => includesAscii(it, zero))) return;
   for (const column of table.columns) {
     // This type keeps the escape as it is.

@@ -614,6 +614,22 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "/^jsonb$/",
   }],
 }, {
+  name: "postgres finds no zero byte before an empty last record",
+  job: "connectors/postgres/sink",
+  edits: [{
+    file: "lib/sql/zero_bytes.ts",
+    from: "ends.findLast((end) => end > 0)",
+    to: "ends.at(-1)",
+  }],
+}, {
+  name: "postgres frees the cells of a batch that it then writes in halves",
+  job: "connectors/postgres/sink",
+  edits: [{
+    file: "lib/builtin/postgres/sink/writer.ts",
+    from: "      await inHalves(",
+    to: "      rows.cells.made.free();\n      await inHalves(",
+  }],
+}, {
   name: "a late write makes the folder of drafts again",
   job: "connectors/replace/drafts",
   edits: [{

@@ -133,6 +133,32 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
     },
   );
 
+  await t.step("removes zero bytes before an empty last record", async () => {
+    await sql`create table zeros (note text)`;
+    await using sink = await open({ table: "zeros", remove_zero_bytes: true });
+    await sink.write(['{"note":"a\\u0000b"}', ""]);
+    assertEquals(await rows("zeros"), ["(ab)"]);
+  });
+
+  await t.step("keeps all values when it frees large batches", async () => {
+    await sql`create table large (id int check (id <> 1100), note text, list text)`;
+    await using sink = await open({ table: "large" });
+    const rowOf = (id: number) =>
+      JSON.stringify({ id, note: `${id}`.repeat(2_000), list: [id] });
+    const results = [];
+    // The first batch is copied. The second is refused, and goes in halves. The third is inserted.
+    for (const first of [0, 600, 1_200]) {
+      const batch = Array.from({ length: 600 }, (_, i) => rowOf(first + i));
+      results.push(...await sink.write(batch));
+    }
+    assertStringIncludes(results.splice(1_100, 1)[0]!, "check constraint");
+    assertEquals(new Set(results), new Set(["ok"]));
+    const stored = await sql`
+      select count(*)::int, count(distinct id)::int as ids from large
+      where note = repeat(id::text, 2000) and list = '[' || id || ']'`;
+    assertEquals([...stored], [{ count: 1_799, ids: 1_799 }]);
+  });
+
   await t.step(
     "blames a row for its syntax errors, but not for those of a trigger",
     async () => {
