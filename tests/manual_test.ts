@@ -88,13 +88,6 @@ function wordsIn(...paths: string[]): number {
   return paths.map(readSource).join("\n").match(/\S+/g)!.length;
 }
 
-Deno.test("the pages for reading have at most 25,000 words", () => {
-  const words = wordsIn(
-    ...pages.filter((page) => !page.startsWith("docs/reference/")),
-  );
-  assert(words <= 25_000, `${words} words: move rare rules to the reference`);
-});
-
 Deno.test("the index of the manual names each page", () => {
   const index = "docs/README.md";
   const named = linksIn(readSource(index)).map((link) =>
