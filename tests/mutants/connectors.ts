@@ -11,6 +11,14 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "folder ? steps : []",
   }],
 }, {
+  name: "a run waits for a late key of a lost server",
+  job: "connectors/upkeep/late_key",
+  edits: [{
+    file: "lib/builtin/postgres/replace/drafts.ts",
+    from: "this.#beating.abort(this.#lost);",
+    to: "",
+  }],
+}, {
   name: "a late key is never added",
   job: "connectors/upkeep/late_key",
   edits: [{

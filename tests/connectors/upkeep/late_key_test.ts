@@ -87,6 +87,21 @@ testOrSkip(postgresMissing, "a key after the rows", async (t) => {
     },
   );
 
+  await t.step("a run that has lost its lock waits for no key", async () => {
+    await prepare(
+      `perform pg_terminate_backend(pid) from pg_locks where locktype = 'advisory';
+      for n in 1..2000 loop exit when (select last_value from keys) > 1; perform pg_sleep(0.01); end loop;
+      perform nextval('keys');`,
+    );
+    await assertRejects(copyTable, Error, "broke");
+    const [next] = await to.query("select nextval('keys')::int as n");
+    assertEquals(Number(next!.n), 2);
+    await until(async () =>
+      Number((await to.query("table keys"))[0]!.last_value) === 3
+    );
+    assertEquals(await tables(), []);
+  });
+
   await t.step("kill -9 before the key leaves only a draft", async () => {
     await prepare(
       "while (select last_value from keys) = 1 loop perform pg_sleep(0.01); end loop;",

@@ -158,7 +158,7 @@ class PostgresDrafts implements OpenDrafts {
   }
 
   addKeys(): Promise<void> {
-    return addLateKeys(this.drafts);
+    return addLateKeys(this.drafts, this.#beating.signal);
   }
 
   readonly swap = async (all: readonly Draft[]): Promise<boolean> => {
@@ -271,6 +271,7 @@ class PostgresDrafts implements OpenDrafts {
     } catch (error) {
       if (signal.aborted) return;
       this.#lost = this.#broken(error);
+      this.#beating.abort(this.#lost);
       await disconnect(this.#client);
     }
   }

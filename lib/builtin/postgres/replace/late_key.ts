@@ -3,6 +3,7 @@
  * for each row. The key then refuses no row, so only a key that the source guarantees can wait. A repeated batch
  * shows in the count of the draft, and a draft without its key is never swapped in.
  */
+import { abortable } from "../../../base/abortable.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { DataType } from "../../../table/data_type.ts";
 import { typeNamed } from "../../../table/postgres_types.ts";
@@ -50,9 +51,10 @@ export function canKeyWait(
   });
 }
 
-/** The number of round trips does not depend on the number of tables. */
+/** The number of round trips does not depend on the number of tables. A sort can take any time, so only `signal` ends the wait. */
 export async function addLateKeys(
   drafts: readonly PlannedDraft[],
+  signal: AbortSignal,
 ): Promise<void> {
   const due = drafts.filter(({ lateKey }) => lateKey?.columns);
   if (due.length === 0) return;
@@ -62,7 +64,8 @@ export async function addLateKeys(
   const { options } = due[0]!;
   const sql = connect(options);
   try {
-    await sql.unsafe([settingsSql, ...statements].join(";")).simple();
+    const text = [settingsSql, ...statements].join(";");
+    await abortable(sql.unsafe(text).simple(), signal);
   } catch (error) {
     const reason = wordsOf(error);
     const draft = due.find(({ bareName }) => reason.includes(bareName));
