@@ -41,6 +41,7 @@ export function readMessage(view: DataView, at: number): Message | undefined {
   try {
     const end = start + bytes.readUInt32BE(start - 4);
     const message = JSON.parse(bytes.toString("utf8", start, end));
+    if (typeof message !== "object") return undefined;
     const { tables = [], keys = [] } = message;
     const isKey = (key: Key) => key.every((text) => typeof text === "string");
     return tables.every(Number.isInteger) && keys.every(isKey)
