@@ -177,7 +177,7 @@ Deno.test("a second router joins with the command in the manual", async () => {
 Deno.test("a sidecar registers with the command in the manual", async () => {
   await using setup = await RouterSetup.start();
   const [grpc, service] = freePorts(2);
-  const start = await blockUnder("docs/reference/sidecar.md", "Settings");
+  const start = await blockUnder("docs/tasks/sidecar.md", "Settings");
   await runUntil(
     "The sidecar is ready",
     start.replace(/CLUSTER_ENDPOINT=\S+/, `CLUSTER_ENDPOINT=${setup.url}`)

@@ -3,7 +3,7 @@
  * Who may call each method of routers and sidecars. An operator may call all of them, so the rows
  * list only the other roles. A method without a row is for operators only.
  *
- * A new method needs a row here. Then `deno task roles` writes the table of docs/reference/access.md.
+ * A new method needs a row here. Then `deno task roles` writes the table of docs/tasks/access.md.
  */
 import type { Role } from "./roles.ts";
 
