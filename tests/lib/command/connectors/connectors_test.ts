@@ -1,4 +1,5 @@
-import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { dirname, resolve } from "node:path";
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import type { Call } from "../../../../lib/command/command.ts";
 import { describe } from "../../../../lib/command/connectors/connectors.ts";
 import type { Output } from "../../../../lib/command/output.ts";
@@ -6,7 +7,11 @@ import { pipelineSchema } from "../../../../lib/command/pipeline_file/pipeline_s
 import { render } from "../../../../lib/command/render.ts";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import { builtins, connectors } from "../../../../lib/builtin/connectors.ts";
-import { optionHelp } from "../../../../lib/command/connectors/option_help.ts";
+import {
+  optionHelp,
+  recordPart,
+  withoutLinks,
+} from "../../../../lib/command/connectors/option_help.ts";
 import { rolesOf } from "../../../../lib/connector/definition.ts";
 import {
   pageOf,
@@ -77,19 +82,68 @@ Deno.test("the manual has each table of connectors and options once, and it is c
   }
 });
 
-Deno.test("a connector's page has each option of each role", () => {
+/** The cells of each row of the first generated table in a text. */
+function rowsOf(text: string): string[][] {
+  const [table] = text.match(tablePattern)!;
+  return table.match(/^\|.*/gm)!.slice(2).map((row) =>
+    row.split(/(?<!\\)\|/).slice(1, -1).map((cell) => cell.trim())
+  );
+}
+
+/** Finds the type, default and meaning of an option as a reader does, from the table below `start`. */
+function lookUp(
+  name: string,
+  page: string,
+  start: string,
+): string[] | undefined {
+  const text = pages.get(page)!;
+  const rows = rowsOf(text.slice(text.indexOf(start)));
+  const rowOf = (option: string) =>
+    rows.find(([first]) => first === `\`${option}\``);
+  const linkOf = (option: string) =>
+    rows.find(([, type, , names]) => !type && names!.includes(`\`${option}\``));
+  const [mapping = "", ...members] = name.split(".");
+  const row = rowOf(name) ?? linkOf(name) ?? linkOf(mapping) ??
+    rowOf(name.replace("key_schema.", "value_schema."));
+  if (!row) {
+    return members.length > 0
+      ? lookUp(members.join("."), page, start)
+      : undefined;
+  }
+  const [, heading, path] = /^see \[(.*)\]\((.*)#/.exec(row[0]!) ?? [];
+  if (!heading) return row.slice(1).map(withoutLinks);
+  return lookUp(
+    name,
+    path ? resolve(dirname(page), path) : page,
+    `# ${heading}\n`,
+  );
+}
+
+Deno.test("a connector's page names each option, and leads to its type, default and meaning", () => {
   for (const connector of connectors) {
-    const found = [...pages.get(pageOf(connector))!.matchAll(tablePattern)];
+    const page = pageOf(connector);
     for (const role of rolesOf(connector)) {
-      const title = `${connector.name} ${role}`;
-      const [table = ""] = found.find(([, name]) => name === title) ?? [];
-      assertEquals<unknown>(
-        table.match(/(?<=^\| `)[^`]+/gm),
-        optionHelp(connector[role]!.options.type.fields).map(({ name }) =>
-          name
-        ),
-        title,
-      );
+      const table = `${connector.name} ${role}`;
+      const options = optionHelp(connector[role]!.options.type.fields)
+        .filter(({ help }) => !help.startsWith("Has no effect"));
+      for (const { name, type, default: unset, help } of options) {
+        assert(pages.get(page)!.includes(`\`${name}\``), `${table}: ${name}`);
+        assertEquals(
+          lookUp(name, page, `<!-- table: ${table} -->`),
+          [type.replace(recordPart, "record part"), unset, help].map(
+            withoutLinks,
+          ),
+          `${table}: ${name}`,
+        );
+      }
     }
   }
+});
+
+Deno.test("the manual describes no option twice, and none that has no effect", () => {
+  const rows = [...pages.values()].join("").match(tablePattern)!.flatMap(rowsOf)
+    .map((cells) => cells.join(" | "))
+    .filter((row) => !row.startsWith("see "));
+  assertEquals(rows.filter((row, at) => rows.indexOf(row) < at), []);
+  assertEquals(rows.filter((row) => row.includes("Has no effect")), []);
 });
