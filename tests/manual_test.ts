@@ -110,10 +110,10 @@ Deno.test("the page of limits has at most 2,500 words", () => {
   assert(wordsIn("docs/reference/limits.md") <= 2_500);
 });
 
-Deno.test("the manual calls the command conveyor, except in the list of changes", () => {
+Deno.test("the manual calls the command conveyor, except on the page for upgrades", () => {
   assertEquals(
     pages.filter((page) => /(?<![\w/])ctl\b/.test(readSource(page))),
-    ["docs/reference/changes.md"],
+    ["docs/tasks/upgrade.md"],
   );
 });
 

@@ -6,6 +6,7 @@
  */
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
+import { filesAt, readSource } from "../../lib/pack/package_files.ts";
 import {
   postgresMissing,
   PostgresServer,
@@ -31,7 +32,8 @@ import { resultsOf } from "./results/results.ts";
 import { bothNights, firstNight } from "./results/steps.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
-const manual = Deno.readTextFileSync(`${root}docs/reference/changes.md`);
+const manual = filesAt("docs").filter((path) => path.endsWith(".md"))
+  .map(readSource).join("\n");
 const missing = postgresMissing ?? await releaseMissing(lastRelease);
 
 /** The results of the releases in the cases of a level, and last those of this version. */
@@ -57,7 +59,7 @@ function assertCorrected(release: string, old: Results, own: Results): void {
     faults.length === 0,
     `${
       faults.join("\n")
-    }\nMend the change. Only if the old result was wrong, say why in tests/releases/results/allowed.ts, and write a note in docs/reference/changes.md`,
+    }\nMend the change. Only if the old result was wrong, say why in tests/releases/results/allowed.ts, and state the new rule in the manual`,
   );
 }
 
@@ -102,8 +104,7 @@ if (Deno.args.includes("long")) {
 
 Deno.test("an allowance needs its difference, its new result, its reason and its note", () => {
   const old = new Map([["a", "1"], ["b", "1"]]), own = new Map([["a", "2"]]);
-  const notes =
-    "\n## After 2 (new)\nNow it\nis 2.\n## After 1 (old)\nOther words";
+  const notes = "Here it\nis 2.";
   const faults = (change: Partial<Allowance>) =>
     faultsOf(old, own, [{
       release: "new",
@@ -125,6 +126,6 @@ Deno.test("an allowance needs its difference, its new result, its reason and its
     ]);
   }
   assertEquals(faults({ note: "Other words" }), [
-    'The section on new lacks "Other words"',
+    'The manual lacks "Other words"',
   ]);
 });

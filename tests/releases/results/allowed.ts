@@ -1,4 +1,4 @@
-/** The wrong results of a release that were corrected, each with its reason and its note in docs/reference/changes.md. */
+/** The wrong results of a release that were corrected, each with its reason and its rule in the manual. */
 import {
   fifthRelease,
   fourthRelease,
@@ -8,7 +8,7 @@ import type { Allowance } from "./differences.ts";
 
 export const allowed: readonly Allowance[] = [{
   release: sixthRelease,
-  note: "drops a copied column that the source has dropped",
+  note: "It loses its rules. `--replace` drops it",
   wasWrong:
     "The NOT NULL of a column that no longer existed refused each row of the source.",
   now: {
@@ -20,7 +20,7 @@ export const allowed: readonly Allowance[] = [{
   },
 }, {
   release: sixthRelease,
-  note: "a copied rule could refuse or round later rows",
+  note: "a type that holds the old and the new values",
   wasWrong: "The source had 1.125, and the target got 1.13.",
   now: {
     "more decimals 1 again: postgres items types":
@@ -29,7 +29,7 @@ export const allowed: readonly Allowance[] = [{
   },
 }, {
   release: sixthRelease,
-  note: "values arrive as they are",
+  note: "The same holds between two SQLite files",
   wasWrong:
     "A backup lost texts and respelled dates that its target could hold.",
   now: {
@@ -42,23 +42,8 @@ export const allowed: readonly Allowance[] = [{
       "'port',8080,NULL\n'proxy','none',NULL\n'retries',3,NULL\n'separator','-','31/01/2026'",
   },
 }, {
-  release: sixthRelease,
-  note: "follows the definition of its source",
-  wasWrong:
-    "A copied rule outlived its source: a dropped column refused each row, and an old type rounded 1.125.",
-  now: {
-    "dropped column 1 again: exit code": "0",
-    "dropped column 1 again: dead letters": null,
-    "dropped column 1 again: postgres items types":
-      "id integer, price numeric(5,2)",
-    "dropped column 1 again: postgres items": "(1,1.50)\n(2,3.00)",
-    "more decimals 1 again: postgres items types":
-      "id integer, code text, price numeric(9,3)",
-    "more decimals 1 again: postgres items": "(1,a,1.125)",
-  },
-}, {
   release: fifthRelease,
-  note: "Under `replace`, a column [keeps its type]",
+  note: "a column that the sink has created keeps its type",
   wasWrong:
     "A night with only whole prices made the column an integer, so the users' divisions lost their fractions.",
   now: {
@@ -68,20 +53,20 @@ export const allowed: readonly Allowance[] = [{
   },
 }, {
   release: fifthRelease,
-  note: "A zip's `license.txt` is read",
+  note: "A `license.txt` can be data",
   wasWrong:
     "The only member with data was skipped for its name, so its rows were lost.",
   now: { "register 1: out/rows.jsonl": '{"no":"17","holder":"Ann Lee"}\n' },
 }, {
   release: fourthRelease,
-  note: "CSV output keeps the digits",
+  note: "Numbers keep their digits in CSV",
   wasWrong: "Nested numbers lost digits that the source had: 2.50 became 2.5.",
   now: {
     "digits 1: out/n.csv": "n,cost.net,all\n1.50,2.50,[1.10]\n1e400,1e3,[]\n",
   },
 }, {
   release: fourthRelease,
-  note: "CSV output has no `'` before a signed amount",
+  note: "A signed amount such as `-$5.50` is no formula",
   wasWrong:
     "An amount got an apostrophe that the source did not have, although it is no formula.",
   now: {
@@ -100,7 +85,7 @@ export const allowed: readonly Allowance[] = [{
   },
 }, {
   release: fourthRelease,
-  note: "years below a merged name are a part of the header",
+  note: "Years below a merged name are a part of the header",
   wasWrong:
     "The second line of the header arrived as a row, so a sum of the sales included the years.",
   now: {

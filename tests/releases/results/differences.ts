@@ -4,9 +4,9 @@
 export type Results = ReadonlyMap<string, string>;
 
 export interface Allowance {
-  /** The last release with the old results. The note is in its section. */
+  /** The last release with the old results. */
   readonly release: string;
-  /** Words of the note. */
+  /** Words with which the manual states the new rule. */
   readonly note: string;
   /** What the old result has lost, changed or refused. If it was right too, keep it, and add an option. */
   readonly wasWrong: string;
@@ -28,6 +28,7 @@ export function faultsOf(
 ): string[] {
   const show = (text?: string | null) => JSON.stringify(text ?? null);
   const names = differing(old, own);
+  const prose = manual.replace(/\s+/g, " ");
   const wanted = new Map(allowed.flatMap(({ now }) => Object.entries(now)));
   return [
     ...names.filter((name) => wanted.get(name) !== (own.get(name) ?? null))
@@ -42,15 +43,7 @@ export function faultsOf(
       .map(({ note }) =>
         `"${note}" needs the reason why the old result was wrong`
       ),
-    ...allowed.filter(({ release, note }) =>
-      !sectionOf(manual, release).includes(note)
-    )
-      .map(({ release, note }) => `The section on ${release} lacks "${note}"`),
+    ...allowed.filter(({ note }) => !prose.includes(note))
+      .map(({ note }) => `The manual lacks "${note}"`),
   ];
-}
-
-function sectionOf(manual: string, release: string): string {
-  return (manual.split("\n## ").find((it) =>
-    it.split("\n")[0]!.endsWith(`(${release})`)
-  ) ?? "").replace(/\s+/g, " ");
 }
