@@ -87,6 +87,7 @@ export const sqliteSource: Spec<SourceOptions> = {
   facts: (options) => ({
     ...fileFacts(options),
     ...queryFacts(options, true),
+    ...options.snapshot && { keepsBatches: true },
     input: queryInput(options, [resolve(options.path)]),
   }),
   words: queryWords,
