@@ -42,7 +42,7 @@ export const mallocSlackBytes = 2 * 1024 * 1024;
 /** When `once` or `copy` has so much memory, it trims its heap sooner, and buffers of `mallocDirectBytes` return to the system as they are freed. */
 export const onceFrugalBytes = 232 * 1024 * 1024;
 export const mallocDirectBytes = 900_000;
-/** Up to this much above `onceFrugalBytes`, memory may fall and rise again without a further trim. */
+/** After a trim that has freed less than this, the next one waits until memory is this much above `onceFrugalBytes`. */
 export const frugalSwingBytes = 36 * 1024 * 1024;
 /** Above this share of the memory limit, a server checks its memory at each beat, and trims after each growth. */
 export const tightMemoryShare = 0.7;

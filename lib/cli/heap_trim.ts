@@ -34,26 +34,13 @@ export function needsTrim(heap: HeapSize, last: Trim, nowMs: number): boolean {
     heap.heapUsed <= heapTrimBytesMax;
 }
 
-/** The memory of the process after its last trim, and the least since then. */
-export interface RssMarks {
-  readonly trimmed: number;
-  readonly least: number;
-}
+type Held = Pick<Deno.MemoryUsage, "heapTotal" | "external">;
 
-/**
- * V8 knows nothing of a limit, and lets 64 MiB of dead buffers collect. Near the limit, any growth is worth a trim.
- * Being frugal is only about the peak, so large batches that come and go below it cause none.
- */
-export function nextTrimRss(
-  { trimmed, least }: RssMarks,
-  tightRss: number,
-  frugalRss: number,
-): number {
-  const highRss = Math.min(tightRss, frugalRss + frugalSwingBytes);
-  return Math.min(
-    Math.max(highRss, least + heapSlackBytes),
-    Math.max(frugalRss, trimmed + heapSlackBytes),
-  );
+/** If a trim has freed little, large batches have made the memory rise. They get room to come and go. */
+export function swingAfter(before: Held, after: Held): number {
+  const freed = before.heapTotal + before.external - after.heapTotal -
+    after.external;
+  return freed < frugalSwingBytes ? frugalSwingBytes : 0;
 }
 
 /** Trims the heap now, and whenever it has grown. Only a server that loads more code gains by an early second trim. */
@@ -72,18 +59,22 @@ export function trimWhenGrown(
   const malloc = openMallocTrim(frugalRss);
   // A process that has just grown is likely to grow again, so the next looks come sooner.
   let quickLooks = 0;
-  const tightRss = memoryBounds().limitBytes * tightMemoryShare;
-  const marks = { trimmed: 0, least: Infinity };
+  const limitRss = memoryBounds().limitBytes * tightMemoryShare;
+  let leastRss = Infinity, swing = 0;
   const look = (): void => {
     const memory = Deno.memoryUsage();
-    marks.least = Math.min(marks.least, memory.rss);
-    const isTight = memory.rss >= nextTrimRss(marks, tightRss, frugalRss);
+    leastRss = Math.min(leastRss, memory.rss);
+    const tightRss = Math.min(limitRss, frugalRss + swing);
+    // V8 knows nothing of the limit, and lets 64 MiB of dead buffers collect.
+    const isTight = memory.rss >= Math.max(tightRss, leastRss + heapSlackBytes);
     if (isTight || needsTrim(memory, last, performance.now())) {
       trimHeap();
       last = heapNow();
-      marks.trimmed = marks.least = Deno.memoryUsage().rss;
+      const left = Deno.memoryUsage();
+      leastRss = left.rss;
+      swing = swingAfter(memory, left);
     }
-    if (memory.rss >= Math.min(tightRss, frugalRss)) quickLooks = 1;
+    if (memory.rss >= Math.min(limitRss, frugalRss)) quickLooks = 1;
     if (malloc?.look(memory.rss)) quickLooks = heapLookMs / beatMs;
     cancel = onBeat().after(quickLooks-- > 0 ? beatMs : heapLookMs, look);
   };

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { heapTrimMs } from "../../../lib/base/limits.ts";
-import { needsTrim, nextTrimRss } from "../../../lib/cli/heap_trim.ts";
+import { needsTrim, swingAfter } from "../../../lib/cli/heap_trim.ts";
 
 const mib = 2 ** 20;
 
@@ -35,10 +35,9 @@ Deno.test("trimHeap() shrinks the young generation, and needs no permission", as
   assert(leftMib > 0 && leftMib < 16, `${leftMib} MiB`);
 });
 
-Deno.test("nextTrimRss() follows a dip of the memory only near the limit", () => {
-  const marks = { trimmed: 250 * mib, least: 200 * mib };
-  assertEquals(nextTrimRss(marks, Infinity, 232 * mib), 262 * mib);
-  assertEquals(nextTrimRss(marks, Infinity, 200 * mib), 236 * mib);
-  assertEquals(nextTrimRss(marks, 180 * mib, 232 * mib), 212 * mib);
-  assertEquals(nextTrimRss(marks, 700 * mib, Infinity), 700 * mib);
+Deno.test("swingAfter() gives room only after a trim that has freed little", () => {
+  const after = { heapTotal: 30 * mib, external: 30 * mib };
+  assert(swingAfter({ ...after, heapTotal: 35 * mib }, after) > 0);
+  assertEquals(swingAfter({ ...after, heapTotal: 70 * mib }, after), 0);
+  assertEquals(swingAfter({ ...after, external: 70 * mib }, after), 0);
 });
