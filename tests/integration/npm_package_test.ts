@@ -22,6 +22,7 @@ import {
   postgresMissing,
   PostgresServer,
 } from "../connectors/servers/postgres.ts";
+import { blockUnder } from "../fixtures/manual/manual_blocks.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
@@ -130,7 +131,7 @@ testOrSkip(
     }),
 );
 
-/** Installs the package and a compiler, and returns the user's shell. */
+/** Installs the package and a compiler as the manual says, and returns the user's shell. */
 async function installIn(folder: string): Promise<Shell> {
   const source = Deno.args.includes("git")
     ? `git+file://${checkout}`
@@ -138,7 +139,9 @@ async function installIn(folder: string): Promise<Shell> {
   const [grpc, http] = freePorts(2);
   const user = new Shell(folder, {
     HOME: `${folder}/home`,
+    PATH: `${folder}/home/.local/bin:${Deno.env.get("PATH")}`,
     DENO_DIR: `${folder}/home/deno`,
+    npm_config_audit: "false",
     npm_config_cache: `${folder}/home/npm`,
     npm_config_registry: (await developer.output("npm config get registry"))
       .trim(),
@@ -147,9 +150,13 @@ async function installIn(folder: string): Promise<Shell> {
     CONVEYOR_CONNECTOR_HOSTS: "127.0.0.1",
     CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}`,
   });
-  await user.output(`mkdir home
-    echo '{ "type": "module" }' > package.json
-    npm install --no-audit ${source} typescript@${packageJson.devDependencies.typescript}`);
+  const steps = await blockUnder(
+    "docs/learn/install.md",
+    "A project of your own",
+  );
+  const packages =
+    `${source} typescript@${packageJson.devDependencies.typescript}`;
+  await user.output(`mkdir home\n${steps.replace(/\S+\.tgz/, packages)}`);
   return user;
 }
 
