@@ -101,8 +101,8 @@ Deno.test("the index of the manual names each page", () => {
   );
 });
 
-Deno.test("the README's commands use nothing that PowerShell lacks", () => {
-  const commands = blocksOf("README.md", "sh").join("");
+Deno.test("the README's first commands use nothing that PowerShell lacks", () => {
+  const commands = blocksOf("README.md", "sh")[0]!;
   assertEquals(commands.match(/.*(?:[<&$%\\]|^\w+=|^export ).*/gm), null);
 });
 

@@ -12,7 +12,10 @@ import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
 
-const [, table, load, sum, clients] = blocksOf("docs/tasks/library.md", "ts");
+const [, table, load, sum, shout, clients] = blocksOf(
+  "docs/tasks/library.md",
+  "ts",
+);
 const [router] = blocksOf("docs/reference/library.md", "ts");
 
 /** V8 grows both generations at moments that depend on the load of the machine, and their garbage would move the peak. */
@@ -80,6 +83,11 @@ Deno.test("the router starts and assigns its pipeline, and leaves globals and si
       const added = Reflect.ownKeys(globalThis).filter((name) => !before.includes(name));
       console.log(added, signals, process.eventNames().filter((name) => /^SIG|^un/.test(name)));`;
     assertEquals(await outputOf(folder, guarded), "1 0\n[] [] []\n");
+  }));
+
+Deno.test("a router in the program sends a record through a service", () =>
+  inFolder(async (folder) => {
+    assertEquals(await outputOf(folder, shout!), "GOOD MORNING\n");
   }));
 
 Deno.test("the three clients call their services", () =>

@@ -7,7 +7,6 @@ import { SourceClient } from "@conveyor/grpc";
 import {
   blockUnder,
   clone,
-  greetings,
   root,
   withCommand,
 } from "../fixtures/manual/manual_blocks.ts";
@@ -105,13 +104,19 @@ Deno.test("a Deno project can link to the sources of the package", async () => {
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("the pipeline of the README's router runs with the named permissions for functions", async () => {
+Deno.test("a function runs with the named permissions for functions", async () => {
   const cwd = await clone();
   try {
     await Deno.mkdir(`${cwd}/pipelines`);
     await Deno.writeTextFile(
       `${cwd}/pipelines/greetings.yaml`,
-      await greetings(),
+      `id: greetings
+enabled: true
+stages:
+  - { id: people, source: people }
+  - { id: shout, function: "export default (it) => ({ ...it, text: it.text.toUpperCase() });" }
+  - { id: wall, connector: log }
+edges: [people -> shout -> wall]`,
     );
     await using router = new ServerProcess(
       ["pipelines", "--listen-addr", "127.0.0.1:0", "--http-addr", "off"],

@@ -1,9 +1,8 @@
 /** What the README names, and the job that runs it from end to end. Each gate has these jobs. */
 export const jobOfFeature: Readonly<Record<string, string>> = {
   "the demo": "connectors/recipes/recipes+readme",
-  "the installed package": "integration/npm_package",
-  "the first pipeline, a function, serve and push":
-    "connectors/recipes/recipes+readme",
+  "the installed package, and a function": "integration/npm_package",
+  "the first pipeline, server.ts and push": "connectors/recipes/recipes+readme",
   "the library": "integration/library",
   "the sidecar": "integration/sidecar",
   "services in another language": "integration/languages/python",

@@ -1,4 +1,4 @@
-/** Runs "Mirror a database" of the README and the manual with users who are no superusers, and the commands of a mirror. */
+/** Runs "Mirror a database" of the manual with users who are no superusers, and the commands of a mirror. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { parse } from "yaml";
 import { airports } from "../../demo/dataset.ts";
@@ -55,10 +55,8 @@ testOrSkip(postgresMissing, "the manual's mirror", async (t) => {
   await t.step(
     "copies and follows, and the status says what it waits for",
     async () => {
-      const ofReadme = blocksOf("README.md", "yaml").at(-1);
-      assertEquals(parse(ofReadme!), parse(file!));
       assertStringIncludes(
-        await router.apply(ofReadme!),
+        await router.apply(file!),
         "Table history is left out",
       );
       await source`delete from orders where id < 10`;

@@ -17,7 +17,7 @@ import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import { postgresMissing } from "../servers/postgres.ts";
+import { python } from "../servers/grpc_python.ts";
 import { checks as avro } from "./checks/avro.ts";
 import { checks as dedupe } from "./checks/dedupe.ts";
 import { checks as deploy } from "./checks/deploy.ts";
@@ -61,14 +61,12 @@ let installed: Promise<Record<string, string>> | undefined;
 
 if (chosen.includes("README")) {
   testOrSkip(
-    npmMissing ?? postgresMissing,
+    npmMissing ?? python.missing,
     "each block of the README",
     () =>
-      inFolder(async (folder) => {
-        const env = await withPrefix();
-        await followReadme(folder, env);
-        installed = Promise.resolve(env);
-      }),
+      inFolder(async (folder) =>
+        await followReadme(folder, await withPrefix())
+      ),
   );
 }
 
