@@ -205,6 +205,17 @@ export class CheckpointClient extends Client {
     return partitions;
   }
 
+  /** As `resetOffset` to 0. If the option `since` sets the beginning of a connector, the result has that time. */
+  async resetToStart(
+    sourceId: string,
+    { partition, ...options }: PartitionOptions = {},
+  ): Promise<{ partitions: readonly number[]; since?: string | undefined }> {
+    return await this.call(methods.resetSourceOffset, {
+      sourceId: requiredString("sourceId", sourceId),
+      partition,
+    }, options);
+  }
+
   /**
    * Moves a connector to its first record at or after `time`, such as "2026-01-31T08:00:00Z". It skips
    * unread records from before that time. Resolves with the place of each partition, in words. Rejects

@@ -385,6 +385,8 @@ export const protoLines: Record<string, string[]> = {
   "message ResetSourceOffsetResponse {",
   "  // The partitions.",
   "  repeated uint32 partitions = 1;",
+  "  // The option \"since\" of the source's connector: the time of its beginning.",
+  "  optional string since = 2;",
   "}",
   "",
   "// The time at which a connector resumes.",

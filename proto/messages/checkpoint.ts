@@ -335,6 +335,10 @@ export interface ResetSourceOffsetRequest {
 export interface ResetSourceOffsetResponse {
   /** The partitions. */
   partitions: number[];
+  /**
+   * The option "since" of the source's connector: the time of its beginning.
+   */
+  since?: string | undefined;
 }
 
 /** The time at which a connector resumes. */

@@ -86,10 +86,12 @@ async function resetToNumber(
     `delivered records of "${sourceId}" will be delivered again`,
   );
   await using checkpoints = await session.checkpoints();
-  const partitions = await checkpoints.resetOffset(sourceId, next, {
-    ...partition !== undefined && { partition },
-  });
-  const place = next === 0n ? "its beginning" : `record ${next}`;
+  const options = { ...partition !== undefined && { partition } };
+  const { partitions, since } = next === 0n
+    ? await checkpoints.resetToStart(sourceId, options)
+    : { partitions: await checkpoints.resetOffset(sourceId, next, options) };
+  const start = since ? `${since}, the time in "since"` : "its beginning";
+  const place = next === 0n ? start : `record ${next}`;
   for (const each of partitions) {
     say(`partition ${each} of ${sourceId} resumes at ${place}`);
   }

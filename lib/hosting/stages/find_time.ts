@@ -82,6 +82,15 @@ export async function findTime(
   };
 }
 
+/** The time at which a source without a cursor starts, if its options name one. */
+export function sinceOf(state: State, sourceId: string): string | undefined {
+  const source = connectorOf(state, sourceId);
+  const stage = source?.plan.stages.find(({ id }) =>
+    id === source.stage.stageId
+  );
+  return stage?.facts.input?.start?.since as string | undefined;
+}
+
 function connectorOf(
   { pipelines }: State,
   sourceId: string,

@@ -154,7 +154,7 @@ export class CheckpointHandler implements CheckpointHandlers {
   ) => {
     const sourceId = requiredString("source_id", request.sourceId);
     await this.#stateWithAcks(sourceId, context.signal);
-    return { partitions: await this.#resets.toNumber(request, context) };
+    return await this.#resets.toNumber(request, context);
   };
 
   resetSourceToTime: CheckpointHandlers["resetSourceToTime"] = async (

@@ -2,6 +2,7 @@
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   ResetSourceOffsetRequest,
+  ResetSourceOffsetResponse,
   ResetSourceToTimeRequest,
   ResetSourceToTimeResponse,
 } from "../../../proto/messages/checkpoint.ts";
@@ -12,7 +13,7 @@ import type {
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { wordsOf } from "../../builtin/connectors.ts";
 import { firstNumber } from "../../connector/cursor/cursor_store.ts";
-import { findTime } from "../../hosting/stages/find_time.ts";
+import { findTime, sinceOf } from "../../hosting/stages/find_time.ts";
 import type { ConnectorHost } from "../../hosting/stages/remote_driver.ts";
 import {
   cursorPartitions,
@@ -44,11 +45,10 @@ export class SourceResets {
     this.#host = host;
   }
 
-  /** Resolves with the partitions. */
   async toNumber(
     { sourceId, partition, next }: ResetSourceOffsetRequest,
     context: CallContext,
-  ): Promise<number[]> {
+  ): Promise<MessageInit<ResetSourceOffsetResponse>> {
     const { state } = this.#replicated;
     this.#requireWayBack(sourceId);
     if (next > 0n && storedCursor(state, sourceId, partition ?? 0)) {
@@ -74,7 +74,10 @@ export class SourceResets {
       epoch: Number(epochs[Number(partition)]),
     }));
     if (held.length > 0) await commitOffsets(this.#replicated, held);
-    return Object.keys(epochs).map(Number);
+    return {
+      partitions: Object.keys(epochs).map(Number),
+      since: sinceOf(state, sourceId),
+    };
   }
 
   async toTime(
