@@ -349,6 +349,7 @@ async function openTargets(
         stageId,
         peers.members,
       ),
+    registry: () => replicated.state,
     feedOf: (stage: StageName): MirrorFeed =>
       feedOf(host, replicated.state, stage),
     sinksBehind: (stage: StageName) =>

@@ -448,4 +448,12 @@ export const recordMutants: readonly Mutant[] = [{
     from: "chosen && infersTypes",
     to: "chosen && !infersTypes",
   }],
+}, {
+  name: "apply is silent about a dedupe stage behind a port of each router",
+  job: "lib/plan/dedupe_checks",
+  edits: [{
+    file: "lib/hosting/placement/source_spreads.ts",
+    from: "facts.listens !== undefined",
+    to: "false",
+  }],
 }];

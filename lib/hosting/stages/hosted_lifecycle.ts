@@ -24,6 +24,8 @@ import {
   hostedStages,
   mirrorFeeds,
 } from "../../plan/hosted_stages.ts";
+import { sourceSpreads } from "../placement/source_spreads.ts";
+import { dedupeWarnings } from "../../plan/dedupe_checks.ts";
 import { keyWarnings } from "../../plan/key_collisions.ts";
 import { mirrorSource } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
@@ -64,10 +66,15 @@ export class HostedLifecycle {
     const stranding = replaced
       ? await this.bufferFaults(replaced.plan, plan)
       : [];
+    const spreads = await sourceSpreads(plan, found.homes, this.#host);
     return {
       homes: found.homes,
       faults: [...found.faults, ...stranding],
-      warnings: [...plan.warnings, ...found.warnings],
+      warnings: [
+        ...plan.warnings,
+        ...found.warnings,
+        ...dedupeWarnings(plan, spreads),
+      ],
     };
   }
 

@@ -1,4 +1,5 @@
 /** The driver of one stage in a Worker, from its start to its end. No secret leaves it in a log line or an error. */
+import type { SelectedFrom } from "../../metadata/state/selection.ts";
 import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { log, withFields } from "../../base/log.ts";
@@ -72,6 +73,8 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly sinksBehind?: (stage: StageName) => SinksBehind;
   /** The routers that have the files of a stored stage. */
   readonly homeOf?: (stage: StageName) => readonly number[] | undefined;
+  /** The services that are registered now. */
+  readonly registry?: () => SelectedFrom;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
   readonly requests?: SourceRequests;

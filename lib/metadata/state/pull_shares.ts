@@ -136,7 +136,7 @@ function isDivided({ metadata }: RegisteredService): boolean {
   return metadata.labels[partitionsLabel] !== undefined;
 }
 
-function sharesOf({ metadata }: RegisteredService): number {
+export function sharesOf({ metadata }: RegisteredService): number {
   return partitionsIn(metadata.labels[partitionsLabel] ?? "1") ?? 1;
 }
 

@@ -3,12 +3,15 @@
  * and checkpoints that the stages select.
  */
 import { ServiceType } from "../../../proto/messages/common.ts";
-import { StageType } from "../../../proto/messages/router.ts";
+import {
+  type ServiceSelector,
+  StageType,
+} from "../../../proto/messages/router.ts";
 import type { Checkpoint, Pipeline } from "../../../proto/messages/state.ts";
 import type { CheckpointsView } from "./checkpoints.ts";
 import type { GroupsView } from "./groups.ts";
 import { outlineOf, type StageOutline } from "./pipeline_outline.ts";
-import { sourceIdFor } from "./pull_shares.ts";
+import { sharesOf, sourceIdFor } from "./pull_shares.ts";
 import type { PipelinesView } from "./pipelines.ts";
 import {
   matchesQuery,
@@ -75,6 +78,19 @@ export function pulledSources(from: SelectedFrom): RegisteredService[] {
   return [...found.keys()].sort().map((id) => found.get(id)!);
 }
 
+/** True if the selected services are replicas of one pulled source, which has one partition. */
+export function hasOnePuller(
+  from: SelectedFrom,
+  { serviceName, groupId = "", labels }: ServiceSelector,
+): boolean {
+  const sources = sourcesOf(from, { service: serviceName, groupId, labels });
+  return new Set(sources.map(sourceIdFor)).size === 1 &&
+    sources.every((each) =>
+      each.identity.capabilities.includes(pullCapability) &&
+      sharesOf(each) === 1
+    );
+}
+
 /** The known ids of the sources whose records a pipeline takes, sorted. */
 export function sourceIdsOf(
   from: SelectedFrom,
@@ -117,7 +133,10 @@ function sourceStages(pipeline: Readonly<Pipeline>): StageOutline[] {
 /** The registered sources that a stage selects. */
 function sourcesOf(
   from: SelectedFrom,
-  { service, groupId, labels }: StageOutline,
+  { service, groupId, labels }: Pick<
+    StageOutline,
+    "service" | "groupId" | "labels"
+  >,
   includeUnhealthy = false,
 ): RegisteredService[] {
   const query = {
