@@ -19,6 +19,7 @@ import { Client } from "./client.ts";
 import {
   type ReceivedRecord,
   type RecordInit,
+  type RecordInput,
   withPayload,
 } from "./records.ts";
 
@@ -31,9 +32,10 @@ export interface ReceivedLetter extends DeadLetter {
 }
 
 /** A dead letter to store. */
-export interface LetterInit extends Omit<MessageInit<DeadLetter>, "record"> {
+export interface LetterInit<R = RecordInit>
+  extends Omit<MessageInit<DeadLetter>, "record"> {
   /** The record as it entered the stage that failed. */
-  readonly record?: RecordInit | undefined;
+  readonly record?: R | undefined;
 }
 
 /** Options of `DeadLetterClient.list`. */
@@ -152,11 +154,13 @@ export class DeadLetterClient extends Client {
 
   /** Stores dead letters of stages that run elsewhere. Resolves when all are on disk. */
   async keep(
-    letters: readonly LetterInit[],
+    letters: readonly LetterInit<RecordInput>[],
     options?: CallOptions,
   ): Promise<void> {
     const request = {
-      letters: Array.isArray(letters) ? letters.map(sent) : letters,
+      letters: Array.isArray(letters)
+        ? letters.map(sent)
+        : letters as readonly LetterInit[],
     };
     await this.call(methods.keep, request, options);
   }
@@ -192,8 +196,10 @@ function received(letter: DeadLetter): ReceivedLetter {
 }
 
 /** The codec reports what is no dead letter. */
-function sent(letter: LetterInit): LetterInit {
-  if (!letter?.record) return letter;
+function sent(letter: LetterInit<RecordInput>): LetterInit {
+  if (!letter?.record) return letter as LetterInit;
   const record = withPayload(letter.record);
-  return record === letter.record ? letter : { ...letter, record };
+  return record === letter.record
+    ? letter as LetterInit
+    : { ...letter, record };
 }

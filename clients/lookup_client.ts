@@ -10,7 +10,7 @@ import type {
 } from "../proto/messages/lookup.ts";
 import { lookupService } from "../proto/services.ts";
 import { Client } from "./client.ts";
-import { type RecordInit, withPayload, withPayloads } from "./records.ts";
+import { type RecordInput, withPayload, withPayloads } from "./records.ts";
 import { UnansweredRecords } from "./unanswered_records.ts";
 
 /**
@@ -62,7 +62,7 @@ export class LookupClient extends Client {
 
   /** Looks up one record by the metadata fields in `keyFields`. */
   async lookup(
-    record: RecordInit,
+    record: RecordInput,
     keyFields: readonly string[] = [],
     options?: CallOptions,
   ): Promise<LookupResponse> {
@@ -81,7 +81,7 @@ export class LookupClient extends Client {
 
   /** Looks up many records in one call. Resolves with one result for each, in any order. `id.tag` tells equal ids apart. */
   async batchLookup(
-    records: readonly RecordInit[],
+    records: readonly RecordInput[],
     keyFields: readonly string[] = [],
     options?: CallOptions,
   ): Promise<BatchLookupResponse> {

@@ -31,7 +31,9 @@ export type {
   ReceivedRecord,
   RecordBatchInit,
   RecordInit,
+  RecordInput,
 } from "./records.ts";
+export type { EventDate } from "../lib/data/event_date.ts";
 export type { PayloadViews } from "../lib/data/payload_views.ts";
 export { SinkClient } from "./sink_client.ts";
 export type { WriteStreamOptions } from "./sink_client.ts";

@@ -41,9 +41,9 @@ export interface StreamProtocol<I, O, R> {
 }
 
 /** A source of records. */
-export type Records =
-  | AsyncIterable<RecordInit>
-  | Iterable<RecordInit>;
+export type Records<R = RecordInit> =
+  | AsyncIterable<R>
+  | Iterable<R>;
 
 /** State of the sender. */
 interface Sent {

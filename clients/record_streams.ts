@@ -15,7 +15,7 @@ import {
   type Records,
   type StreamProtocol,
 } from "./record_stream.ts";
-import { withPayload } from "./records.ts";
+import { type RecordInput, withPayload } from "./records.ts";
 import { Resent } from "./resent.ts";
 import { keyOf } from "./unanswered_records.ts";
 
@@ -29,7 +29,7 @@ interface Entry {
 export async function* streamRecords<I, O, R>(
   transport: Transport,
   protocol: StreamProtocol<I, O, R>,
-  records: Records,
+  records: Records<RecordInput>,
   options: CallOptions,
 ): AsyncGenerator<R, void, void> {
   requireRecords(records);
@@ -117,7 +117,9 @@ export async function* streamRecords<I, O, R>(
 }
 
 /** The bytes are copied, as the caller may fill them again for its next record. */
-async function* entriesOf(records: Records): AsyncGenerator<Entry> {
+async function* entriesOf(
+  records: Records<RecordInput>,
+): AsyncGenerator<Entry> {
   for await (const given of records) {
     const record = { ...withPayload(given), id: { ...given?.id } };
     for (const field of ["payload", "key"] as const) {

@@ -3,6 +3,7 @@ import { invalidArgument, messageOf, notAccepted } from "../lib/base/errors.ts";
 import { log } from "../lib/base/log.ts";
 import { ByteWriter } from "../lib/data/byte_writer.ts";
 import { unwatched } from "../lib/data/copy_watch.ts";
+import { type EventDate, wireEventTime } from "../lib/data/event_date.ts";
 import { UnwritableValue } from "../lib/data/json_digits.ts";
 import { writeJson } from "../lib/data/json_writer.ts";
 import type { PayloadViews } from "../lib/data/payload_views.ts";
@@ -23,13 +24,21 @@ export interface RecordInit extends MessageInit<ConveyorRecord> {
   readonly json?: unknown;
   /** The payload as text. It is sent as UTF-8. */
   readonly text?: string | undefined;
+  /** When the event happened. */
+  readonly eventTime?: MessageInit<ConveyorRecord>["eventTime"] | EventDate;
+}
+
+/** A record as clients and sources take it: a `RecordInit` whose key can also be a string. */
+export interface RecordInput extends Omit<RecordInit, "key"> {
+  /** The key. A string is sent as UTF-8. */
+  readonly key?: Uint8Array | string | undefined;
 }
 
 /** A batch to send. */
-export interface RecordBatchInit
+export interface RecordBatchInit<R = RecordInit>
   extends Omit<MessageInit<RecordBatch>, "records"> {
   /** The records. */
-  readonly records?: readonly RecordInit[] | undefined;
+  readonly records?: readonly R[] | undefined;
 }
 
 /** A record that a client returns. It always has the views; they are optional so that a `ConveyorRecord` fits too. */
@@ -39,17 +48,41 @@ const encoder = new TextEncoder();
 /** A program makes the same mistake for each record. */
 const warned = new Set<string>();
 
-/** The record with the payload that its `json` or `text` stands for. Later checks report what is no record. */
-export function withPayload(record: RecordInit): RecordInit {
+/** The record with the payload that its `json` or `text` stands for, and with its key and time as on the wire. Later checks report what is no record. */
+export function withPayload(record: RecordInput): RecordInit {
   if (typeof record !== "object" || record === null) return record;
   return unwatched(() =>
-    (record.payload ?? undefined) === undefined
-      ? fromView(record)
-      : withChange(record)
+    withWireFields(
+      (record.payload ?? undefined) === undefined
+        ? fromView(record)
+        : withChange(record),
+    )
   );
 }
 
-function fromView(record: RecordInit): RecordInit {
+function withWireFields(record: RecordInput): RecordInit {
+  if (typeof record.key !== "string" && !(record.eventTime instanceof Date)) {
+    return record as RecordInit;
+  }
+  // A spread alone would lose the fields that are inherited, or are getters of a class.
+  const { id, recordType, payload, metadata, ingestionTime } = record;
+  const kept = { id, recordType, payload, metadata, ingestionTime };
+  const key = typeof record.key === "string"
+    ? utf8Of("record.key", record.key)
+    : record.key;
+  try {
+    return {
+      ...record,
+      ...kept,
+      key,
+      eventTime: wireEventTime(record.eventTime),
+    };
+  } catch (error) {
+    throw notAccepted("record", messageOf(error));
+  }
+}
+
+function fromView(record: RecordInput): RecordInput {
   const { json, text, ...rest } = record;
   if (text === undefined) {
     const payload = json === undefined ? bytesOf(record) : jsonBytes(json);
@@ -58,30 +91,38 @@ function fromView(record: RecordInit): RecordInit {
   if (json !== undefined) {
     throw notAccepted("record", 'it has both "json" and "text". Keep one');
   }
+  return { ...rest, payload: utf8Of("record.text", text) };
+}
+
+function utf8Of(field: string, text: unknown): Uint8Array {
   if (typeof text !== "string" || !text.isWellFormed()) {
     const rule = "must be a string of well-formed Unicode";
-    throw invalidArgument("record.text", rule, text);
+    throw invalidArgument(field, rule, text);
   }
-  return { ...rest, payload: encoder.encode(text) };
+  return encoder.encode(text);
 }
 
 /** `withPayload` for each record. Later checks report what is no array. */
 export function withPayloads(
-  records: readonly RecordInit[],
+  records: readonly RecordInput[],
 ): readonly RecordInit[] {
-  return Array.isArray(records) ? records.map(withPayload) : records;
+  return Array.isArray(records)
+    ? records.map(withPayload)
+    : records as readonly RecordInit[];
 }
 
 /** `withPayload` for each record of a batch. */
-export function batchWithPayloads(batch: RecordBatchInit): RecordBatchInit {
+export function batchWithPayloads(
+  batch: RecordBatchInit<RecordInput>,
+): RecordBatchInit {
   const { batchId, records, watermark } = batch;
   return records
     ? { ...batch, batchId, watermark, records: withPayloads(records) }
-    : batch;
+    : batch as RecordBatchInit;
 }
 
 /** Released programs may send other fields beside a payload. So the payload wins, unless a program has changed a view of it. */
-function withChange(given: RecordInit): RecordInit {
+function withChange(given: RecordInput): RecordInput {
   let record;
   try {
     record = settled(given);
@@ -97,7 +138,7 @@ function withChange(given: RecordInit): RecordInit {
   return record;
 }
 
-function warningFor(record: RecordInit): string | undefined {
+function warningFor(record: RecordInput): string | undefined {
   const ignored = ignoredView(record);
   if (ignored) {
     return `Ignoring "${ignored}" of a record that has a payload. To send it, set "payload" to undefined`;
@@ -110,14 +151,14 @@ function warningFor(record: RecordInit): string | undefined {
   }
 }
 
-function ignoredView(record: RecordInit): string | undefined {
+function ignoredView(record: RecordInput): string | undefined {
   if ((bytesOf(record) ?? record.payload) !== record.payload) return "bytes";
   if (!("json" in record || "text" in record)) return;
   return Object.keys(record).find((name) => name === "json" || name === "text");
 }
 
 /** A function can return `bytes`, so programs give it to clients too. A field of another type has another purpose. */
-function bytesOf(record: RecordInit): Uint8Array | undefined {
+function bytesOf(record: RecordInput): Uint8Array | undefined {
   const { bytes } = record as Partial<PayloadViews>;
   return bytes instanceof Uint8Array ? bytes : undefined;
 }

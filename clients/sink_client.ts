@@ -17,7 +17,11 @@ import { sinkService } from "../proto/services.ts";
 import { Client } from "./client.ts";
 import type { Records, StreamAnswer } from "./record_stream.ts";
 import { streamRecords } from "./record_streams.ts";
-import { batchWithPayloads, type RecordBatchInit } from "./records.ts";
+import {
+  batchWithPayloads,
+  type RecordBatchInit,
+  type RecordInput,
+} from "./records.ts";
 import { UnansweredRecords } from "./unanswered_records.ts";
 
 /** Options of `SinkClient.writeStream`. */
@@ -78,7 +82,7 @@ export class SinkClient extends Client {
    * applies to every record.
    */
   async writeBatch(
-    batch: RecordBatchInit,
+    batch: RecordBatchInit<RecordInput>,
     write: MessageInit<WriteOptions> = {},
     options?: CallOptions,
   ): Promise<WriteBatchResponse> {
@@ -107,7 +111,7 @@ export class SinkClient extends Client {
    * written again.
    */
   writeStream(
-    records: Records,
+    records: Records<RecordInput>,
     options: WriteStreamOptions = {},
   ): AsyncGenerator<RecordWriteResult, void, void> {
     const sinkId = this.#sinkId;

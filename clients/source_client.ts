@@ -31,7 +31,7 @@ import { PushStream } from "./push_stream.ts";
 import type { PushAnswer, PushWire } from "./push_wire.ts";
 import { type NumberedPush, RecordNumbers } from "./record_numbers.ts";
 import type { Records } from "./record_stream.ts";
-import { type RecordInit, withPayloads } from "./records.ts";
+import { type RecordInput, withPayloads } from "./records.ts";
 import { RouterPush } from "./router_push.ts";
 import { SidecarChannel } from "./sidecar_channel.ts";
 import { SidecarPush } from "./sidecar_push.ts";
@@ -226,7 +226,7 @@ export class SourceClient implements AsyncDisposable {
    * within a partition.
    */
   async push(
-    records: readonly RecordInit[],
+    records: readonly RecordInput[],
   ): Promise<readonly RecordOutcome[]> {
     const sent = withPayloads(records);
     if (areFresh(sent)) {
@@ -267,7 +267,7 @@ export class SourceClient implements AsyncDisposable {
    * settled or rejected.
    */
   async pushAll(
-    records: Records,
+    records: Records<RecordInput>,
     { onOutcome }: PushAllOptions = {},
   ): Promise<PushSummary> {
     const counts = { accepted: 0, duplicate: 0, rejected: 0 };

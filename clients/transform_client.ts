@@ -19,6 +19,7 @@ import {
   batchWithPayloads,
   type ReceivedRecord,
   type RecordBatchInit,
+  type RecordInput,
 } from "./records.ts";
 import { UnansweredRecords } from "./unanswered_records.ts";
 
@@ -90,7 +91,7 @@ export class TransformClient extends Client {
 
   /** Transforms a batch. Resolves with one result for each record, in any order. `id.tag` tells equal ids apart. */
   async processBatch(
-    batch: RecordBatchInit,
+    batch: RecordBatchInit<RecordInput>,
     config: TransformConfig = {},
     options?: CallOptions,
   ): Promise<ReceivedBatch> {
@@ -114,7 +115,7 @@ export class TransformClient extends Client {
    * result are sent again.
    */
   processStream(
-    records: Records,
+    records: Records<RecordInput>,
     options: ProcessStreamOptions = {},
   ): AsyncGenerator<ReceivedResult, void, void> {
     const { config = {} } = requireCallOptions(options);

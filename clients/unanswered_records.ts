@@ -37,7 +37,7 @@ export class UnansweredRecords {
   }
 
   /** Adds a record before it is sent. One without identity is InvalidArgument. */
-  send(record: MessageInit<Record>, field: string): void {
+  send(record: Pick<MessageInit<Record>, "id">, field: string): void {
     const id: MessageInit<RecordId> = record?.id ?? {};
     const sourceId: unknown = id.sourceId;
     // A string that is not well-formed changes when it is encoded, and its result would match no

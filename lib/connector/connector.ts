@@ -44,8 +44,13 @@ export type {
   RpcServerOptions,
   ServerTlsOptions,
 } from "../net/rpc/server_options.ts";
-export type { ConveyorRecord, RecordInit } from "../../clients/records.ts";
+export type {
+  ConveyorRecord,
+  RecordInit,
+  RecordInput,
+} from "../../clients/records.ts";
 export { serveTransform } from "../kit/serve_transform.ts";
+export type { EventDate } from "../data/event_date.ts";
 export type { PayloadViews } from "../data/payload_views.ts";
 export type {
   FunctionRecord,

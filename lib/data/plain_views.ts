@@ -16,6 +16,7 @@ import { sameBytes } from "../base/same_bytes.ts";
 import { ByteWriter } from "./byte_writer.ts";
 import { markAfter } from "./cell_marks.ts";
 import { lostChange, markOf, unwatched } from "./copy_watch.ts";
+import { wireEventTime } from "./event_date.ts";
 import {
   defineField,
   fieldsOf,
@@ -112,8 +113,10 @@ function withChangedView(
   const input = batch && inputOf(output, origin, batch) || origin[views];
   const payload = encoded(ViewedRecord.payloadOf(viewed, input));
   const key = encoded(output.key);
-  const isSame = payload === output.payload && key === output.key;
-  return isSame ? output : { ...output, payload, key };
+  const eventTime = wireEventTime(output.eventTime);
+  const isSame = payload === output.payload && key === output.key &&
+    eventTime === output.eventTime;
+  return isSame ? output : { ...output, payload, key, eventTime };
 }
 
 function inputOf(

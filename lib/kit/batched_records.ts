@@ -8,7 +8,7 @@ import type { Record } from "../../proto/messages/common.ts";
 import { pullBatchBytes } from "../records/limits.ts";
 
 /** One record, or several. An empty array shows the router that the source works. */
-export type Yielded = MessageInit<Record> | MessageInit<Record>[];
+export type Yielded<R = MessageInit<Record>> = R | R[];
 
 /**
  * Yields batches of up to `recordsMax()` records. A record larger than a batch goes alone. Ends

@@ -2,6 +2,7 @@
 import { AckStatus, type RecordAck } from "../../proto/messages/source.ts";
 import { invalidArgument } from "../base/errors.ts";
 import { requiredString } from "../base/options.ts";
+import type { RecordInput } from "../../clients/records.ts";
 import type { Yielded } from "./batched_records.ts";
 import type {
   CursorRecord,
@@ -15,7 +16,7 @@ import type { CursorStore } from "../connector/cursor/cursor_store.ts";
 export class CursorPulls implements NumberedSource {
   readonly waitsAtLargeRecord = true;
   readonly #parts: {
-    readonly source: CursorSource;
+    readonly source: CursorSource<RecordInput>;
     readonly store: CursorStore;
     readonly report: (error: unknown) => void;
   };
@@ -24,7 +25,7 @@ export class CursorPulls implements NumberedSource {
 
   /** `report` gets the errors of saving a cursor. */
   constructor(
-    source: CursorSource,
+    source: CursorSource<RecordInput>,
     store: CursorStore,
     report: (error: unknown) => void,
   ) {
@@ -33,7 +34,7 @@ export class CursorPulls implements NumberedSource {
 
   async *pull(
     { sourceId, partitions, positions, signal }: PullStart,
-  ): AsyncGenerator<Yielded> {
+  ): AsyncGenerator<Yielded<RecordInput>> {
     const { source } = this.#parts;
     if ((partitions.size || source.partitions || 1) > 1) {
       const rule = "must name one partition, because each has its own cursor";
@@ -87,8 +88,8 @@ export class CursorPulls implements NumberedSource {
 
 /** Throws InvalidArgument if a record has no cursor. */
 function recordsIn(
-  item: CursorRecord | readonly CursorRecord[],
-): readonly CursorRecord[] {
+  item: CursorRecord<RecordInput> | readonly CursorRecord<RecordInput>[],
+): readonly CursorRecord<RecordInput>[] {
   const records = Array.isArray(item) ? item : [item];
   for (const record of records) requiredString("cursor", record?.cursor);
   return records;
@@ -101,7 +102,7 @@ function numbering(
   read: CursorRead,
   sourceId: string,
   partition: number,
-): (records: readonly CursorRecord[]) => Yielded {
+): (records: readonly CursorRecord<RecordInput>[]) => Yielded<RecordInput> {
   // The cursor of the last record, and how many records before it have the same one.
   let last = read.ledger.cursor;
   let repeats = 0;

@@ -1,6 +1,6 @@
 /** Serves a stream of records as a source that a router pulls from. */
 import type { MessageInit } from "../../proto/codec.ts";
-import type { RecordInit } from "../../clients/records.ts";
+import type { RecordInit, RecordInput } from "../../clients/records.ts";
 import type { Watermark } from "../../proto/messages/common.ts";
 import type { RecordAck } from "../../proto/messages/source.ts";
 import { sourceService } from "../../proto/services.ts";
@@ -52,14 +52,14 @@ export interface PullStart {
  * Yields records from the start of the pull, in order within each partition. Each needs its `id`.
  * Without a `payload`, its `json` or its `text` is sent.
  */
-export type SourceFunction = (
+export type SourceFunction<R = RecordInit> = (
   start: PullStart,
-) => AsyncIterable<RecordInit>;
+) => AsyncIterable<R>;
 
 /** A source with more than one function. */
-export interface SourceHandlers {
+export interface SourceHandlers<R = RecordInit> {
   /** Yields the records. */
-  readonly pull: SourceFunction;
+  readonly pull: SourceFunction<R>;
   /**
    * Called with the results of records. Rejected records are requested again. Records that can
    * never be accepted are skipped, for example if they are too large for a message.
@@ -105,13 +105,17 @@ export interface SourceOptions extends ConnectorOptions {
  * ```
  */
 export async function serveSource(
-  source: SourceFunction | SourceHandlers | CursorSource,
+  source:
+    | SourceFunction<RecordInput>
+    | SourceHandlers<RecordInput>
+    | CursorSource<RecordInput>,
   options: SourceOptions = {},
 ): Promise<RunningService> {
   const resolved = resolveConnectorOptions(options);
-  const handlers: SourceHandlers | CursorSource = typeof source === "function"
-    ? { pull: source }
-    : requiredObject("source", source);
+  const handlers: SourceHandlers<RecordInput> | CursorSource<RecordInput> =
+    typeof source === "function"
+      ? { pull: source }
+      : requiredObject("source", source);
   const { register, sourceId } = options;
   if (sourceId !== undefined && register === undefined) {
     throw invalidArgument("sourceId", 'requires "register"', sourceId);
@@ -171,8 +175,8 @@ export async function serveSource(
 }
 
 function hasCursors(
-  source: SourceHandlers | CursorSource,
-): source is CursorSource {
+  source: SourceHandlers<RecordInput> | CursorSource<RecordInput>,
+): source is CursorSource<RecordInput> {
   return "read" in source && !("pull" in source);
 }
 

@@ -21,6 +21,7 @@ import {
   requiredString,
 } from "../base/options.ts";
 import { markAfter } from "../data/cell_marks.ts";
+import type { EventDate } from "../data/event_date.ts";
 import {
   type Output,
   outputsOf,
@@ -75,10 +76,12 @@ export interface FunctionRecord<Json = any>
 // deno-lint-ignore no-explicit-any
 export interface ReturnedRecord<Json = any>
   extends
-    Omit<MessageInit<ConveyorRecord>, "key">,
+    Omit<MessageInit<ConveyorRecord>, "key" | "eventTime">,
     Partial<PayloadViews<Json>> {
   /** The key. A string is sent as UTF-8. */
   readonly key?: Uint8Array | string | undefined;
+  /** When the event happened. */
+  readonly eventTime?: MessageInit<ConveyorRecord>["eventTime"] | EventDate;
 }
 
 /**

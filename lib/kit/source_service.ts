@@ -4,7 +4,7 @@
  * it, unless the source has `waitsAtLargeRecord`.
  */
 import { recordBytes } from "../../clients/record_bytes.ts";
-import { withPayload } from "../../clients/records.ts";
+import { type RecordInput, withPayload } from "../../clients/records.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type {
   Record,
@@ -37,7 +37,7 @@ const { methods } = sourceService;
 /** A source whose records have their numbers. */
 export interface NumberedSource
   extends Pick<SourceHandlers, "acknowledge" | "watermarks"> {
-  readonly pull: (start: PullStart) => AsyncIterable<Yielded>;
+  readonly pull: (start: PullStart) => AsyncIterable<Yielded<RecordInput>>;
   /** True if a pull fails at a record that is too large, so that the record stays in the source. */
   readonly waitsAtLargeRecord?: boolean;
 }
@@ -173,7 +173,7 @@ async function* pullBatches(
 }
 
 async function* wanted(
-  source: AsyncIterable<Yielded>,
+  source: AsyncIterable<Yielded<RecordInput>>,
   partitions: ReadonlySet<number>,
 ): AsyncGenerator<Yielded, void, void> {
   for await (const item of source) {
@@ -212,7 +212,7 @@ function rejected(
 }
 
 /** The source is at fault here, not the puller: nobody could acknowledge such a record. */
-function requireSourceId(record: MessageInit<Record> | null): void {
+function requireSourceId(record: RecordInput | null): void {
   if (record?.id?.sourceId) return;
   throw new ConveyorError(
     Code.Internal,
@@ -222,7 +222,7 @@ function requireSourceId(record: MessageInit<Record> | null): void {
 
 function isWanted(
   partitions: ReadonlySet<number>,
-  { id }: MessageInit<Record>,
+  { id }: RecordInput,
 ): boolean {
   return partitions.size === 0 || partitions.has(id?.partition ?? 0);
 }

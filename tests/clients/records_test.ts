@@ -9,11 +9,14 @@ import {
   serveTransform,
 } from "../../lib/connector/connector.ts";
 import {
+  chain,
   configureLog,
   ConveyorError,
   type ConveyorRecord,
   LookupClient,
   type OnceStage,
+  type RecordInit,
+  type ReturnedRecord,
   RouterServer,
   runOnce,
   SinkClient,
@@ -124,6 +127,8 @@ Deno.test("a client refuses a view that it cannot send", async () => {
   const faults = [
     [{ json: 1, text: "1" }, 'both "json" and "text"'],
     [{ text: "\ud800" }, "record.text"],
+    [{ key: "\ud800" }, "record.key"],
+    [{ eventTime: new Date("soon") }, '"eventTime" must be a valid Date'],
     [{ json: { a: NaN } }, "record.json.a"],
   ] as const;
   for (const [views, message] of faults) {
@@ -179,3 +184,34 @@ Deno.test("json keeps its type from an iterable through a closure to a callback"
     { id: "out", sink: ({ json }) => json.sum },
   ] satisfies OnceStage<Order>[];
 });
+
+Deno.test("a client, a service and a closure take a string as key and a Date as eventTime", async () => {
+  const fields = { key: "é", eventTime: new Date(-1) };
+  const arrived: unknown[] = [];
+  const note = ({ key, eventTime }: ConveyorRecord) =>
+    void arrived.push([[...key], eventTime]);
+  await using sink = await serveSink(note, at);
+  await using writer = await SinkClient.connect(sink.url, "s");
+  await writer.writeBatch({ records: [{ ...order, ...fields }] });
+  await Array.fromAsync(writer.writeStream([{ id, ...fields }]));
+  await using transform = await serveTransform(
+    (record) => ({ ...record, ...fields }),
+    at,
+  );
+  await using client = await TransformClient.connect(transform.url, "t");
+  const { results } = await client.processBatch({ records: [order] });
+  note(results[0]!.outputRecords[0]!);
+  await runOnce(
+    chain("p", [1]).through(({ json }) => ({ json, ...fields })).into(note),
+  );
+  const expected = [[0xc3, 0xa9], { seconds: -1n, nanos: 999_000_000 }];
+  assertEquals(arrived, Array(4).fill(expected));
+});
+
+/** The type check fails if a program can no longer read the records that it has built. */
+export function partsOf(
+  sent: RecordInit,
+  returned: ReturnedRecord,
+): [Uint8Array | undefined, bigint | undefined, number | undefined] {
+  return [sent.key, sent.eventTime?.seconds, returned.eventTime?.nanos];
+}

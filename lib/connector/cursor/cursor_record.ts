@@ -2,7 +2,7 @@
 import type { RecordInit } from "../../../clients/records.ts";
 
 /** A record with its position. The kit numbers it. Of `id`, only `idempotencyKey` counts. */
-export type CursorRecord = RecordInit & {
+export type CursorRecord<R = RecordInit> = R & {
   /**
    * The position after this record: an LSN, a page token, a file and a byte. It should also name
    * its topic, table or file. The idempotency key is made from it. If the records of a page
@@ -14,14 +14,14 @@ export type CursorRecord = RecordInit & {
 };
 
 /** A source with cursors. The kit keeps the cursor of the last settled record in the cluster. */
-export interface CursorSource {
+export interface CursorSource<R = RecordInit> {
   /**
    * Yields the records after the cursor, one by one or in arrays. An empty array shows that the
    * source works. If it throws or ends, it is called again after a pause.
    */
   readonly read: (
     start: CursorStart,
-  ) => AsyncIterable<CursorRecord | readonly CursorRecord[]>;
+  ) => AsyncIterable<CursorRecord<R> | readonly CursorRecord<R>[]>;
   /**
    * The cluster has stored this cursor, so the source may forget the records up to it. After a
    * partition has moved between routers, `read` can still get an earlier cursor.

@@ -1,5 +1,6 @@
 /** Checks and serializes the fields of a record that a function has changed. */
 import type { ByteWriter } from "../../data/byte_writer.ts";
+import { wireEventTime } from "../../data/event_date.ts";
 import {
   badField,
   isPlainObject,
@@ -29,7 +30,7 @@ export function writeChangedField(
     case 3:
       return writeKey(out, output.key ?? "");
     case 6:
-      return writeTime(out, 0x32, "eventTime", output.eventTime);
+      return writeTime(out, 0x32, "eventTime", wireEventTime(output.eventTime));
     case 7:
       return writeTime(out, 0x3a, "ingestionTime", output.ingestionTime);
   }
@@ -111,7 +112,11 @@ function writeTime(
     !isPlainObject(time) ||
     typeof seconds !== "bigint" || BigInt.asIntN(64, seconds) !== seconds ||
     typeof nanos !== "number" || (nanos | 0) !== nanos
-  ) throw badField(field, "must be { seconds: bigint, nanos: number }", time);
+  ) {
+    const date = field === "eventTime" ? "a Date or " : "";
+    const rule = `must be ${date}{ seconds: bigint, nanos: number }`;
+    throw badField(field, rule, time);
+  }
   const start = out.open(tag);
   writeInteger(out, 0x08, seconds);
   writeInteger(out, 0x10, nanos);
