@@ -18,8 +18,10 @@ export interface FunctionRecord {
 }
 
 /** A changed `json`, `text` or `bytes` becomes the payload. */
-export interface ReturnedRecord extends Partial<Omit<FunctionRecord, "key">> {
+export interface ReturnedRecord
+  extends Partial<Omit<FunctionRecord, "key" | "eventTime">> {
   key?: Uint8Array | string;
+  eventTime?: FunctionRecord["eventTime"] | Date;
 }
 
 export interface TransformContext {

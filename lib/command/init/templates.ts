@@ -1,7 +1,7 @@
 // deno-fmt-ignore-file
 // Written by "deno task options", from docs/tasks/recipes.md and docs/recipes/. Do not edit.
 export type Template = Record<'name' | 'title' | 'steps', string> & { files: Record<string, string> };
-export const functionTypes: string = "// Types for the editor. They need no installed package.\n\nexport interface FunctionRecord {\n  /** The payload as JSON. Integers beyond 2^53 are `bigint`. */\n  // deno-lint-ignore no-explicit-any\n  json: any;\n  /** The payload as text. */\n  text: string;\n  /** The payload itself. */\n  bytes: Uint8Array;\n  key: Uint8Array;\n  recordType: string;\n  metadata: { [name: string]: string };\n  eventTime?: { seconds: bigint; nanos: number } | undefined;\n  id?:\n    | { sourceId: string; partition: number; sequenceNumber: bigint }\n    | undefined;\n}\n\n/** A changed `json`, `text` or `bytes` becomes the payload. */\nexport interface ReturnedRecord extends Partial<Omit<FunctionRecord, \"key\">> {\n  key?: Uint8Array | string;\n}\n\nexport interface TransformContext {\n  /** The `config` of the stage. */\n  readonly config: { readonly [name: string]: string };\n  /** The values of the function's `secrets`, if it has any. */\n  readonly secrets?: { readonly [name: string]: string };\n  /** Aborts when the router no longer waits for the result. */\n  readonly signal: AbortSignal;\n}\n\n/** A list splits the record, and null drops it. */\nexport type TransformOutput = ReturnedRecord | readonly ReturnedRecord[] | null;\n\nexport type RecordFunction = (\n  record: FunctionRecord,\n  context: TransformContext,\n) => TransformOutput | Promise<TransformOutput>;\n";
+export const functionTypes: string = "// Types for the editor. They need no installed package.\n\nexport interface FunctionRecord {\n  /** The payload as JSON. Integers beyond 2^53 are `bigint`. */\n  // deno-lint-ignore no-explicit-any\n  json: any;\n  /** The payload as text. */\n  text: string;\n  /** The payload itself. */\n  bytes: Uint8Array;\n  key: Uint8Array;\n  recordType: string;\n  metadata: { [name: string]: string };\n  eventTime?: { seconds: bigint; nanos: number } | undefined;\n  id?:\n    | { sourceId: string; partition: number; sequenceNumber: bigint }\n    | undefined;\n}\n\n/** A changed `json`, `text` or `bytes` becomes the payload. */\nexport interface ReturnedRecord\n  extends Partial<Omit<FunctionRecord, \"key\" | \"eventTime\">> {\n  key?: Uint8Array | string;\n  eventTime?: FunctionRecord[\"eventTime\"] | Date;\n}\n\nexport interface TransformContext {\n  /** The `config` of the stage. */\n  readonly config: { readonly [name: string]: string };\n  /** The values of the function's `secrets`, if it has any. */\n  readonly secrets?: { readonly [name: string]: string };\n  /** Aborts when the router no longer waits for the result. */\n  readonly signal: AbortSignal;\n}\n\n/** A list splits the record, and null drops it. */\nexport type TransformOutput = ReturnedRecord | readonly ReturnedRecord[] | null;\n\nexport type RecordFunction = (\n  record: FunctionRecord,\n  context: TransformContext,\n) => TransformOutput | Promise<TransformOutput>;\n";
 export const templates: readonly Template[] = [
   {
     "name": "start",
@@ -109,6 +109,46 @@ export const templates: readonly Template[] = [
       "new.test.yaml": "cases:\n  - name: keeps the first row of each order\n    input: orders-monday.csv\n    sinks:\n      write:\n        - json.id: \"1\"\n        - json.id: \"2\"\n",
       "new.yaml": "id: new-orders\nstages:\n  - { id: read, connector: { file: { path: \"orders-*.csv\" } } }\n  - { id: new, dedupe: { key: json.id, within: 7d } }\n  - { id: write, connector: { file: { path: new.jsonl } } }\nedges: [read -> new -> write]\n",
       "orders-monday.csv": "id,total\n1,9\n2,5\n1,9\n"
+    }
+  },
+  {
+    "name": "repeats",
+    "title": "Drop repeats across three routers",
+    "steps": "export DATABASE_URL=postgres://ada@localhost/shop\na=127.0.0.1:7001 b=127.0.0.1:7002 c=127.0.0.1:7003\nfounders=127.0.0.1:7011,127.0.0.1:7012,127.0.0.1:7013\nrouter() {\n  conveyor serve --data-dir $1 --listen-addr 127.0.0.1:$2 --http-addr off \\\n    --founders $founders --raft-addr 127.0.0.1:$3 --advertise-addr 127.0.0.1:$3 &\n}\nrouter a 7001 7011; router b 7002 7012; router c 7003 7013\nuntil conveyor nodes --router http://$a >/dev/null 2>&1; do sleep 0.2; done\nconveyor apply -f payments.yaml --router http://$a\nfor each in $a $b $c; do\n  echo '{\"id\":1,\"cents\":950}' | conveyor push till --router http://$each\ndone",
+    "files": {
+      "payments.test.yaml": "cases:\n  - name: stores a payment unchanged\n    input:\n      - json: { id: 1, cents: 950 }\n    sinks:\n      store:\n        - json: { id: 1, cents: 950 }\n",
+      "payments.yaml": "id: payments\nenabled: true\nstages:\n  - { id: till, source: till }\n  - id: store\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        table: payments\n        create: true\n        key: [id]\n        on_conflict: nothing\nedges: [till -> store]\n"
+    }
+  },
+  {
+    "name": "counts",
+    "title": "Count each minute and alert",
+    "steps": "export DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve pipelines --listen-addr 127.0.0.1:50051 &",
+    "files": {
+      "pipelines/counts.test.yaml": "cases:\n  - name: alerts from two errors on\n    input:\n      - json: { errors: 1 }\n      - json: { errors: 2 }\n    sinks:\n      store:\n        - json.errors: 1\n        - json.errors: 2\n      alert:\n        - json.errors: 2\n",
+      "pipelines/counts.yaml": "id: counts\nenabled: true\nstages:\n  - id: count\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        query: |\n          select minute, count(*) as requests, count(*) filter (where status >= 500) as errors\n          from requests where minute < now() - interval '1 minute' group by minute\n        cursor: minute\n        key: [minute]\n        overlap: 1h\n        every: 10s\n  - id: store\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        table: counts\n        create: true\n        key: [minute]\n        on_conflict: update\n  - { id: alert, connector: { http: { url: \"https://alerts.example.com\" } } }\nedges:\n  - count -> store\n  - from_stage: count\n    to_stage: alert\n    condition: { expression: \"record.json.errors >= 2\" }\n",
+      "pipelines/requests.yaml": "id: requests\nenabled: true\nstages:\n  - { id: log, connector: { file: { path: requests.txt, follow: true } } }\n  - id: parse\n    function: |\n      export default ({ text }) => {\n        const [time, id, status] = text.split(\" \");\n        return { key: id, eventTime: new Date(time), json: { status: Number(status) } };\n      };\n  - id: store\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        table: requests\n        columns: { id: key, at: event_time, status: json.status }\n        on_conflict: nothing\nedges: [log -> parse -> store]\n",
+      "requests.txt": "2026-01-31T08:00:05Z a 200\n2026-01-31T08:00:40Z b 500\n2026-01-31T08:00:40Z b 500\n2026-01-31T08:01:10Z c 500\n2026-01-31T08:01:59Z d 503\n"
+    }
+  },
+  {
+    "name": "sessions",
+    "title": "Group clicks into sessions",
+    "steps": "conveyor serve clicks.yaml --listen-addr 127.0.0.1:50051 &\nuntil conveyor get clicks >/dev/null 2>&1; do sleep 0.2; done\nconveyor push site -f clicks.jsonl\nconveyor once sessions.yaml",
+    "files": {
+      "clicks.jsonl": "{\"id\":1,\"visitor\":\"ada\",\"at\":\"2026-01-31T08:00:00Z\"}\n{\"id\":2,\"visitor\":\"bob\",\"at\":\"2026-01-31T08:05:00Z\"}\n{\"id\":3,\"visitor\":\"ada\",\"at\":\"2026-01-31T08:10:00Z\"}\n{\"id\":4,\"visitor\":\"ada\",\"at\":\"2026-01-31T09:00:00Z\"}\n",
+      "clicks.test.yaml": "cases:\n  - name: stores a click unchanged\n    input:\n      - json: { id: 1, visitor: ada }\n    sinks:\n      store:\n        - json: { id: 1, visitor: ada }\n",
+      "clicks.yaml": "id: clicks\nenabled: true\nstages:\n  - { id: site, source: site }\n  - id: store\n    connector:\n      sqlite:\n        path: site.db\n        table: clicks\n        create: true\n        key: [id]\n        on_conflict: nothing\nedges: [site -> store]\n",
+      "sessions.yaml": "id: sessions\nstages:\n  - id: group\n    connector:\n      sqlite:\n        path: site.db\n        query: |\n          with timed as (\n            select visitor, unixepoch(at) as time from clicks\n          ), paused as (\n            select *, time - lag(time, 1, time) over (partition by visitor order by time) as pause from timed\n          ), numbered as (\n            select *, sum(pause > 30 * 60) over (partition by visitor order by time) as session from paused\n          )\n          select visitor, datetime(min(time), 'unixepoch') as started,\n            max(time) - min(time) as seconds, count(*) as clicks\n          from numbered group by visitor, session\n  - id: store\n    connector:\n      sqlite: { path: site.db, table: sessions, create: true, replace: true }\nedges: [group -> store]\n"
+    }
+  },
+  {
+    "name": "again",
+    "title": "Read yesterday again",
+    "steps": "conveyor serve sales.yaml --listen-addr 127.0.0.1:50051 &\nuntil conveyor get sales >/dev/null 2>&1; do sleep 0.2; done",
+    "files": {
+      "sales.test.yaml": "cases:\n  - name: adds the tax\n    input:\n      - json: { id: 1, net: 100 }\n    sinks:\n      store:\n        - json: { id: 1, gross: 120 }\n",
+      "sales.yaml": "id: sales\nenabled: true\nstages:\n  - id: read\n    connector:\n      kafka:\n        brokers: [\"kafka.example.com:9092\"]\n        topic: sales\n  - id: tax\n    function: |\n      export default ({ json }) => ({ json: { id: json.id, gross: json.net * 1.20 } });\n  - id: store\n    connector:\n      sqlite:\n        path: shop.db\n        table: sales\n        create: true\n        key: [id]\n        on_conflict: update\nedges: [read -> tax -> store]\n"
     }
   },
   {

@@ -18,6 +18,7 @@ import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { python } from "../servers/grpc_python.ts";
+import { checks as again } from "./checks/again.ts";
 import { checks as avro } from "./checks/avro.ts";
 import { checks as dedupe } from "./checks/dedupe.ts";
 import { checks as deploy } from "./checks/deploy.ts";
@@ -27,8 +28,10 @@ import { checks as mysql } from "./checks/mysql.ts";
 import { checks as nightly } from "./checks/nightly.ts";
 import { checks as parquet } from "./checks/parquet.ts";
 import { checks as query } from "./checks/query.ts";
+import { checks as repeats } from "./checks/repeats.ts";
 import { checks as telemetry } from "./checks/telemetry.ts";
 import { checks as trial } from "./checks/trial.ts";
+import { checks as windows } from "./checks/windows.ts";
 import { followReadme } from "./readme.ts";
 
 const developer = new Shell(checkout);
@@ -36,6 +39,7 @@ const sections = sectionsOf(
   Deno.readTextFileSync(`${checkout}/docs/tasks/recipes.md`),
 );
 const checks: RecipeChecks = {
+  ...again,
   ...avro,
   ...dedupe,
   ...deploy,
@@ -45,8 +49,10 @@ const checks: RecipeChecks = {
   ...nightly,
   ...parquet,
   ...query,
+  ...repeats,
   ...telemetry,
   ...trial,
+  ...windows,
 };
 const chosen = Deno.args.filter((word) =>
   sections.has(word) || word === "README"
