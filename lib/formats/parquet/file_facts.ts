@@ -3,12 +3,11 @@ import { type DataType, isSameType } from "../../table/data_type.ts";
 import type { NotedType } from "../../table/usual_type.ts";
 import type { BinaryInput } from "../binary_format.ts";
 import { ByteReader } from "../byte_reader.ts";
-import { writerName } from "./codes.ts";
 import { columnFor } from "./column_choice.ts";
 import { valueTypeOf } from "./column_types.ts";
 import { parquetDataType } from "./data_type.ts";
 import { damagedFooter, footerOf } from "./file_reader.ts";
-import { fileSchema } from "./file_schema.ts";
+import { fileSchema, isOwnFooter } from "./file_schema.ts";
 import { Struct } from "./thrift.ts";
 
 /** The note with the type of the rows, as JSON. It also has the omitted fields. Files of d4ace07 lack it. */
@@ -35,8 +34,8 @@ export function factsOf(input: BinaryInput): Promise<FileFacts> {
 
 function factsIn(bytes: Uint8Array): FileFacts {
   const footer = new Struct(new ByteReader(bytes), 4);
-  const { row, leaves } = fileSchema(footer.structs(2));
-  const isOwn = footer.has(6) && footer.text(6) === writerName;
+  const { row, leaves } = fileSchema(footer);
+  const isOwn = isOwnFooter(footer);
   // Another program copies the notes when it changes a file.
   const notes = new Map(
     (isOwn && footer.has(5) ? footer.structs(5) : [])

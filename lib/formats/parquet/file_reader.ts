@@ -131,7 +131,7 @@ function parsed(bytes: Uint8Array): Footer {
   if (rows !== footer.count(3) || !Number.isSafeInteger(rows)) {
     throw new Misfit("has another number of rows than its row groups");
   }
-  return { schema: fileSchema(footer.structs(2)), groups, groupAt };
+  return { schema: fileSchema(footer), groups, groupAt };
 }
 
 async function columnsOf(

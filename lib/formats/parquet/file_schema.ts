@@ -24,7 +24,13 @@ import {
 } from "../limits.ts";
 import { Misfit } from "../misfit.ts";
 import { writeTime } from "../times.ts";
-import { Converted, Logical, Physical, Repetition } from "./codes.ts";
+import {
+  Converted,
+  Logical,
+  Physical,
+  Repetition,
+  writerName,
+} from "./codes.ts";
 import type { Struct } from "./thrift.ts";
 
 /** Appends the JSON of a plain value. Throws a Misfit. */
@@ -72,10 +78,24 @@ interface Element {
   readonly children: readonly Element[];
 }
 
+export function isOwnFooter(footer: Struct): boolean {
+  return footer.has(6) && footer.text(6) === writerName;
+}
+
+/** Other programs leave the byte order mark of a CSV file in a name. It stays only if it tells two fields apart. */
+function withoutMarks(siblings: readonly Element[]): Element[] {
+  const names = new Set(siblings.map(({ name }) => name));
+  return siblings.map((element) => {
+    const name = element.name.replace(/^\uFEFF/, "");
+    return names.has(name) ? element : { ...element, name };
+  });
+}
+
 /** Throws a Misfit. */
 export function fileSchema(
-  list: readonly Struct[],
+  footer: Struct,
 ): { readonly row: Shape; readonly leaves: readonly Leaf[] } {
+  const list = footer.structs(2), isOwn = isOwnFooter(footer);
   let next = 0;
   const elementAt = (depth: number): Element => {
     const fields = list[next++], children: Element[] = [];
@@ -89,7 +109,7 @@ export function fileSchema(
       fields,
       name: fields.text(4),
       repetition: fields.count(3, 0),
-      children,
+      children: isOwn ? children : withoutMarks(children),
     };
   };
   const root = elementAt(0), leaves: Leaf[] = [];

@@ -9,6 +9,8 @@ type Value = boolean | number | Uint8Array | Struct | readonly Value[];
 /** Parquet's own structs have 8 levels. */
 const depthMax = 20;
 
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
 /** The fields by their ids. A getter throws a Misfit if its field is missing or has another type. */
 export class Struct {
   readonly #fields = new Map<number, Value>();
@@ -52,7 +54,7 @@ export class Struct {
 
   text(id: number): string {
     const value = this.#fields.get(id);
-    if (value instanceof Uint8Array) return new TextDecoder().decode(value);
+    if (value instanceof Uint8Array) return decoder.decode(value);
     throw invalid();
   }
 

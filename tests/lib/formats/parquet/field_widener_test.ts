@@ -1,5 +1,7 @@
 /** A file that is widened field by field must have the rows and the schema of one that is read and written again. */
 import { assertEquals, assertRejects } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { writerName } from "../../../../lib/formats/parquet/codes.ts";
 import { BlockBuilder } from "../../../../lib/data/block.ts";
 import { BlockBatch } from "../../../../lib/data/block_batch.ts";
 import {
@@ -102,4 +104,23 @@ Deno.test("widenedGroups() names the whole type that a long integer needs", asyn
     await neededBy(widenedGroups(input, old.type, type, zstd)),
     await neededBy(widenedFiles(input, type, zstd)),
   );
+});
+
+Deno.test("widenedGroups() keeps the values of a name that begins with U+FEFF", async () => {
+  const old = await fileOf(['{"\uFEFFa":1,"a":2,"\uFEFFb":3}']);
+  const { type, bytes } = await fileOf([
+    '{"\uFEFFa":1.5,"a":2.5,"\uFEFFb":3.5}',
+  ], old.type);
+  const groups = widenedGroups(inputOf(old.bytes), old.type, type, zstd);
+  const [first] = await contentOf(groups, bytes);
+  assertEquals(JSON.parse(`${first}`), { "\uFEFFa": 1, a: 2, "\uFEFFb": 3 });
+});
+
+Deno.test("a name from another writer keeps U+FEFF only beside its twin", async () => {
+  const file = Buffer.from(
+    (await fileOf(['{"\uFEFFa":1,"a":2,"\uFEFFb":3}'])).bytes,
+  );
+  file.write("?", file.lastIndexOf(writerName));
+  const [first] = (await binaryRowsOf("parquet", new Uint8Array(file))).flat();
+  assertEquals(JSON.parse(`${first}`), { "\uFEFFa": 1, a: 2, b: 3 });
 });
