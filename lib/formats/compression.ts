@@ -33,10 +33,12 @@ export async function compressed(
 }
 
 async function zstdFrames(bytes: Uint8Array): Promise<Uint8Array> {
-  const { zstdFrame } = await import("./zstd.ts");
+  const { freeFrame, zstdFrame } = await import("./zstd.ts");
   const out = new ByteWriter();
   for (let at = 0;; await nextTurn()) {
-    out.raw(zstdFrame(bytes.subarray(at, at += zstdFrameBytes)));
+    const frame = zstdFrame(bytes.subarray(at, at += zstdFrameBytes));
+    out.raw(frame);
+    freeFrame(frame);
     if (at >= bytes.length) return out.written;
   }
 }

@@ -1,19 +1,26 @@
 /** Reads and writes the Zstandard of files and messages. */
+import { Buffer } from "node:buffer";
 import { constants, zstdCompressSync } from "node:zlib";
 import { ZstdDecoder } from "../base/zstd_decoder.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { DamagedFile } from "./format.ts";
-import { readChunkBytes, zstdLevel } from "./limits.ts";
+import { parquetPagesBytes, readChunkBytes, zstdLevel } from "./limits.ts";
 
-/** One frame. */
+/** One frame. `freeFrame` can follow. */
 export function zstdFrame(bytes: Uint8Array, hasChecksum = true): Uint8Array {
   return zstdCompressSync(bytes, {
-    chunkSize: readChunkBytes,
+    // Several chunks would be joined, and become garbage.
+    chunkSize: readChunkBytes + Math.min(bytes.length, parquetPagesBytes),
     params: {
       [constants.ZSTD_c_compressionLevel]: zstdLevel,
       [constants.ZSTD_c_checksumFlag]: Number(hasChecksum),
     },
   });
+}
+
+/** A small frame can share its memory. */
+export function freeFrame({ buffer }: Uint8Array): void {
+  if (buffer.byteLength > Buffer.poolSize) (buffer as ArrayBuffer).transfer(0);
 }
 
 /** Throws DamagedFile, or the RangeError of zlib if the result is larger than `bytesMax`. */

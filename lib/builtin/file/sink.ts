@@ -212,6 +212,8 @@ function wholeFiles(
       const whole = await writing(options, () => blockFile?.(batch));
       if (whole) {
         await queue.run(call, () => writing(options, () => write(whole, "")));
+        // The collector would let many such files wait.
+        (whole.buffer as ArrayBuffer).transfer(0);
         return [];
       }
       return await writeRows(

@@ -4,7 +4,7 @@ import { ByteWriter } from "../../data/byte_writer.ts";
 import type { PageCompression } from "../format.ts";
 import { parquetPagesBytes, parquetSpareBytesMax } from "../limits.ts";
 import { snappy } from "../snappy.ts";
-import { zstdFrame } from "../zstd.ts";
+import { freeFrame, zstdFrame } from "../zstd.ts";
 import { codecNames, Encoding, PageType, Physical } from "./codes.ts";
 import type { LeafType } from "./leaf_types.ts";
 import { type Fields, writeStruct } from "./thrift.ts";
@@ -132,6 +132,7 @@ export class ColumnWriter {
     });
     this.#unpackedBytes += this.#pages.length - start + page.length;
     this.#pages.raw(packed);
+    if (this.#compression === "zstd") freeFrame(packed);
     if (page.length > 2 * parquetPagesBytes) page.free();
     this.#count += this.#inPage;
     this.#inPage = this.values.length = 0;
