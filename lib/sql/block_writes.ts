@@ -21,6 +21,7 @@ import {
   blockPauseRowsMax,
   blockStepBytesMax,
   blockStepBytesMin,
+  declaringRowsMax,
 } from "./limits.ts";
 import type { Column, StoredColumn, Table } from "./table.ts";
 import type { TableKeeper } from "./table_keeper.ts";
@@ -38,6 +39,8 @@ export interface LinesCall extends Omit<SessionCall, "written" | "refuse"> {
 }
 
 export interface LineWriter<C extends StoredColumn> {
+  /** True if the source declares the type of each column, so that no row has a say in it. */
+  readonly knowsTypes?: boolean;
   /** The type whose values a column stores unchanged. */
   typeOf(column: C): DataType;
   /** False if the database would not read these lines as it reads their records. */
@@ -129,7 +132,10 @@ export class BlockWrites<C extends StoredColumn> {
       ? types.findLastIndex((it, n) => types.indexOf(it) === n) + 1
       : step.findIndex((block, n) => n > 0 && this.#linesOf(block));
     const isWorth = end > 0 && bytesIn(step.slice(end)) >= this.#bytesMin;
-    return isWorth ? step.slice(0, end) : step;
+    if (!isWorth) return step;
+    return types && end === 1 && this.lineWriter.knowsTypes
+      ? [step[0]!.slice(0, declaringRowsMax)]
+      : step.slice(0, end);
   }
 }
 

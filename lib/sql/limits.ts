@@ -16,5 +16,7 @@ export const indexEntryCharsMax = 640;
 export const blockStepBytesMax = 8 * 1024 * 1024;
 /** Bytes of lines from which a sink begins to write blocks as they are. Fewer go as records, which need fewer round trips. */
 export const blockStepBytesMin = 256 * 1024;
+/** Rows that go as records to create a table whose types are declared. The others go as lines. */
+export const declaringRowsMax = 100;
 /** Rows that go as records after a database has refused lines. The number doubles with each refusal, up to this. */
 export const blockPauseRowsMax = 1_000_000;

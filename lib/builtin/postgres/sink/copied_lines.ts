@@ -26,7 +26,12 @@ import {
 import { namesOf } from "../../../sql/clauses.ts";
 import type { TableOptions } from "../../../sql/options.ts";
 import { TableChanged } from "../../../sql/table_keeper.ts";
-import { isRefusal, type Queries, type Sql } from "../database.ts";
+import {
+  isRefusal,
+  postgresFamily,
+  type Queries,
+  type Sql,
+} from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import {
   postgresAloneSteps,
@@ -56,6 +61,13 @@ export class LineCopy implements LineWriter<PostgresColumn> {
     private readonly pool: Connections<PooledClient>,
     private readonly options: SinkOptions & TableOptions,
   ) {}
+
+  /** The target may refuse a type that a user has defined. */
+  get knowsTypes(): boolean {
+    const source = this.options.copied?.definition;
+    return source?.family === postgresFamily &&
+      source.columns.every(({ own, types }) => own && !types?.length);
+  }
 
   readonly typeOf = ({ baseType }: PostgresColumn): DataType =>
     typeNamed(baseType);
