@@ -3,11 +3,15 @@
  * The ids of the records in a view, stored in columns, so that no object is created per record. If
  * an id is repeated, both are merged, as protobuf prescribes. A missing id is empty.
  */
+import { constantTexts, constantWords } from "../lib/base/constant_column.ts";
 import { viewRecordsMax } from "./limits.ts";
 import type { FieldReader } from "./field_reader.ts";
 import type { RecordId } from "./messages/common.ts";
 import { RepeatedText } from "./text_cache.ts";
 import { WireError } from "./wire.ts";
+
+const sourceColumn = constantTexts();
+const partitionColumn = constantWords(), highColumn = constantWords();
 
 /** Ids from conveyor.common.RecordId messages, by index. Entries from `count` on are outdated. */
 export class RecordIds {
@@ -39,20 +43,21 @@ export class RecordIds {
     this.#sourceId.reset();
   }
 
-  /** Replaces all ids with `count` ids that have consecutive numbers. */
+  /** Replaces all ids with `count` ids that have consecutive numbers. They share columns, so `add` must not follow. */
   fill(
     first: Pick<RecordId, "sourceId" | "partition" | "sequenceNumber">,
     count: number,
   ): void {
     this.count = count;
-    this.sourceIds = new Array(count).fill(first.sourceId);
-    this.partitions = new Uint32Array(count).fill(first.partition);
+    this.sourceIds = sourceColumn(first.sourceId, count);
+    this.partitions = partitionColumn(first.partition, count);
     const lows = this.sequenceLows = new Uint32Array(count);
     const low = Number(first.sequenceNumber & 0xffff_ffffn);
     const high = Number(first.sequenceNumber >> 32n);
     for (let i = 0; i < count; i++) lows[i] = low + i;
-    this.sequenceHighs = new Uint32Array(count).fill(high)
-      .fill(high + 1, 2 ** 32 - low);
+    this.sequenceHighs = low + count <= 2 ** 32
+      ? highColumn(high, count)
+      : new Uint32Array(count).fill(high).fill(high + 1, 2 ** 32 - low);
   }
 
   /** Adds an empty id for the record at `offset`. Returns its index. */

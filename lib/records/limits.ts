@@ -78,6 +78,9 @@ export const pullLookMs = 20;
 export const pullLeaveMs = 10_000;
 /** Bytes of records in a pulled batch, which every router accepts. A larger record goes alone. */
 export const pullBatchBytes = 1024 * 1024;
+/** A message with a block is up to this many times as large as one with records, if the window has room for `windowBlocksMin`. */
+export const blockScaleMax = 2;
+export const windowBlocksMin = 10;
 
 /** Stages of a pipeline, and edges. More are refused. */
 export const pipelineStagesMax = 1_000;
@@ -209,6 +212,8 @@ export const sourceRecordsMax = 100_000;
 export const sourceBytesMax = 128 * 1024 * 1024;
 /** The share of those bytes that a connector uses. A connector has no network delay, so it needs less in flight. */
 export const localBytesShare = 0.25;
+/** The same while it sends blocks. The rows for the next Parquet file then fit beside those that are being written. */
+export const blockBytesShare = 0.32;
 /** A connector reads on while a batch up to this size waits. After a larger record, it waits for room in the flow. */
 export const readAheadBytesMax = 8 * 1024 * 1024;
 /** Together, the readers of durable buffers may exceed the limits for all sources by this share. */
@@ -252,7 +257,7 @@ export const windowEntriesKept = 1_024;
 /** Ranges of refused records that a partition stores. With one more, the last two are joined. */
 export const refusedRangesMax = 256;
 export const slotsAtFirst = 1_024;
-/** Records of a lane for which memory is kept between batches. */
+/** Records of a lane for which memory is kept after a small batch. */
 export const laneRecordsKept = 4_096;
 /** Views of each kind that are kept for reuse. */
 export const viewsKeptMax = 64;

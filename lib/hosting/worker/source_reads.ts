@@ -253,12 +253,14 @@ export class SourceReads {
     block: Block,
     number: bigint,
   ): Promise<void> {
-    const { read, sourceId, partition, batchBytes } = request;
+    const { read, sourceId, partition, blockScale = 1 } = request;
+    const batchRecords = blockScale * request.batchRecords;
+    const batchBytes = blockScale * request.batchBytes;
     const { borders, shape } = block, extra = extraBytesOf(shape);
     const bytesOf = (from: number, to: number) =>
       borders[to]! - borders[from]! + (to - from) * extra;
     for (let from = 0, to; from < block.count; from = to) {
-      to = partEnd(block.count, from, request, bytesOf);
+      to = partEnd(block.count, from, { batchRecords, batchBytes }, bytesOf);
       const rows = block.slice(from, to), blockBytes = bytesOf(from, to);
       const sequenceNumber = number + BigInt(from);
       if (blockBytes > batchBytes) {
@@ -287,7 +289,7 @@ function cursorsIn(event: SourceEvent): number {
 function partEnd(
   end: number,
   from: number,
-  { batchRecords, batchBytes }: Request,
+  { batchRecords, batchBytes }: Pick<Request, "batchRecords" | "batchBytes">,
   bytesOf: (from: number, to: number) => number,
 ): number {
   const left = end - from;

@@ -4,6 +4,7 @@
  * know blocks. Whatever reads the content of a row gets its record, which is made then.
  */
 import { RecordView } from "../../../proto/record_view.ts";
+import { constantTexts } from "../../base/constant_column.ts";
 import { hasPayloads } from "../../data/block.ts";
 import { recordBorders } from "../../data/block_records.ts";
 import {
@@ -14,6 +15,7 @@ import {
 } from "../../data/block_wire.ts";
 
 const none = new Uint8Array(0);
+const typeColumn = constantTexts();
 
 export class BlockView extends RecordView {
   /** The buffer of the block. `bytes` is empty, and `starts` and `ends` give only the size of each record. */
@@ -31,7 +33,7 @@ export class BlockView extends RecordView {
     this.starts = sizes.subarray(0, count);
     this.ends = sizes.subarray(1);
     this.ids.fill(first, count);
-    this.recordTypes = new Array(count).fill(shape.recordType ?? "");
+    this.recordTypes = typeColumn(shape.recordType ?? "", count);
   }
 
   get hasColumns(): boolean {

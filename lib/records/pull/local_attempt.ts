@@ -17,9 +17,12 @@ import type { SourceListener } from "../flow/admission/source_listener.ts";
 import type { SourceSession } from "../flow/admission/source_session.ts";
 import {
   batchRecordsWaiting,
+  blockBytesShare,
+  blockScaleMax,
   localBytesShare,
   pullBatchBytes,
   readAheadBytesMax,
+  windowBlocksMin,
 } from "../limits.ts";
 import type {
   LocalRead,
@@ -56,6 +59,7 @@ export class LocalAttempt implements Attempt, SourceListener {
   #failure: ConveyorError | undefined;
   /** Acks that wait at the fence. */
   #held = 0;
+  #sendsBlocks = false;
   #wakeBatch: () => void = () => {};
   #wakeEnd: () => void = () => {};
 
@@ -70,13 +74,13 @@ export class LocalAttempt implements Attempt, SourceListener {
     this.#intake = intake;
     this.#signals = signals;
     const { sourceId, inFlightMax: records } = target;
-    const bytesMax = local.bounds.sourceBytesMax * localBytesShare;
+    const windowBytes = (): number => this.#windowBytes;
     const window = {
       get records(): number {
         return Math.max(records, local.source.usefulRecords ?? 0);
       },
       get bytes(): number {
-        return Math.min(bytesMax, local.source.usefulBytes);
+        return windowBytes();
       },
     };
     this.#session = intake.openSource(this, {
@@ -150,6 +154,7 @@ export class LocalAttempt implements Attempt, SourceListener {
     this.hasReachedEnd ||= isEnd && !signal.aborted;
     if (count === 0) return;
     const { blockBytes } = batch, length = blockBytes ?? bytes.length;
+    this.#sendsBlocks = blockBytes !== undefined;
     this.#session.expect(count, length);
     while (this.#lacksRoom) await this.#woken();
     if (signal.aborted) return;
@@ -167,6 +172,23 @@ export class LocalAttempt implements Attempt, SourceListener {
     this.#session.expect(1, 0);
     while (this.#lacksRoom) await this.#woken();
   };
+
+  get #windowBytes(): number {
+    const { bounds, source } = this.#local;
+    const share = this.#sendsBlocks ? blockBytesShare : localBytesShare;
+    return Math.min(bounds.sourceBytesMax * share, source.usefulBytes);
+  }
+
+  /** Each message costs both threads a turn, so a wide window gets fewer and larger ones. */
+  get #blockScale(): number {
+    const { bounds, source: { usefulRecords = 0 } } = this.#local;
+    const records = Math.min(usefulRecords, bounds.sourceRecordsMax);
+    const batches = Math.min(
+      records / batchRecordsWaiting,
+      this.#windowBytes / pullBatchBytes,
+    );
+    return batches >= blockScaleMax * windowBlocksMin ? blockScaleMax : 1;
+  }
 
   get #lacksRoom(): boolean {
     return !this.#reading.signal.aborted && !this.#session.mayRead;
@@ -218,6 +240,7 @@ export class LocalAttempt implements Attempt, SourceListener {
         ),
       ),
       batchBytes: Math.min(pullBatchBytes, bounds.bytesMax / 4),
+      blockScale: this.#blockScale,
       heldBytesMax: bounds.bytesMax,
       recordBytesMax: Math.min(messageBytesMax, bounds.bytesMax),
     };

@@ -42,6 +42,8 @@ export interface ReadRequest {
   readonly position: bigint;
   /** The limits of a batch. A larger record comes alone. */
   readonly batchRecords: number;
+  /** A message with a block may have this many times the records and the bytes of a batch. @default 1 */
+  readonly blockScale?: number;
   readonly batchBytes: number;
   /** A source with a port refuses a larger record. */
   readonly recordBytesMax: number;

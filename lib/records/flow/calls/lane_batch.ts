@@ -330,6 +330,8 @@ export class LaneBatch {
 
   /** Removes all records and releases their buffers. */
   clear(): void {
+    // A large batch is mostly followed by another. The small one at the end of a burst frees the columns.
+    const keptMax = Math.max(laneRecordsKept, 4 * this.count);
     // An array that is cut to no length loses its memory, and `clear` gives a map a new one.
     while (this.buffers.length > 0) this.buffers.pop()!.release();
     if (this.#outputs.length > 0) this.#clearOutputs();
@@ -339,7 +341,7 @@ export class LaneBatch {
     this.refused = 0;
     this.wasUnclear = false;
     if (this.firstFailureMs.size > 0) this.firstFailureMs.clear();
-    if (this.slots.length <= laneRecordsKept) return;
+    if (this.slots.length <= keptMax) return;
     this.bufferOf = this.indexes = this.slots = none;
     this.#outputsOf = this.#starts = this.#ends = none;
     this.attempts = new Uint16Array(0);
