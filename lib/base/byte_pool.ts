@@ -10,6 +10,7 @@ import {
   pooledBytesMax,
   pooledBytesMin,
   pooledSlackShare,
+  spareSlackShare,
 } from "./limits.ts";
 
 /** Bytes that gRPC puts before a message: a flag for compression, and four with the length. */
@@ -28,10 +29,36 @@ const uses: WeakMap<ArrayBufferLike, Use> = new WeakMap();
 /** Free buffers. The last one is the most likely to be in the processor's cache. */
 const free: ArrayBuffer[] = [];
 let freeBytes = 0;
+/** One buffer that is too large for the pool. */
+let spare: ArrayBuffer | undefined;
 
 /** Returns bytes with any content. The caller must overwrite all of them. */
 export function takeBytes(length: number): Uint8Array {
   return take(0, length);
+}
+
+/** As `takeBytes`, for a message that may be too large for the pool, and that no code of users sees. */
+export function takeSpare(length: number): Uint8Array {
+  if (length <= pooledBytesMax) return takeBytes(length);
+  if (spare && spare.byteLength < length) freeSpare();
+  // The next message may be a little larger.
+  const buffer = spare ??
+    new ArrayBuffer(Math.ceil(length * (1 + spareSlackShare)));
+  spare = undefined;
+  uses.set(buffer, { start: 0, end: length, loans: 0 });
+  return new Uint8Array(buffer, 0, length);
+}
+
+/** As `keepBuffer`, but a large buffer waits for `takeSpare`. The caller must see to `freeSpare`. */
+export function keepSpare(buffer: ArrayBuffer): void {
+  if (buffer.byteLength <= pooledBytesMax) return keepBuffer(buffer);
+  freeSpare();
+  spare = buffer.transfer();
+}
+
+export function freeSpare(): void {
+  spare?.transfer(0);
+  spare = undefined;
 }
 
 /** As `takeBytes`, for a message to send. A large one has room for gRPC's prefix before it. */

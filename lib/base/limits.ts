@@ -29,6 +29,9 @@ export const pooledBuffersMax = 64;
 export const pooledBytesMax = 4 * 1024 * 1024;
 /** A reused buffer is larger than its message by at most this share. */
 export const pooledSlackShare = 0.25;
+/** A buffer that is too large for the pool has this share of room for the next message, and is freed after this time without one. */
+export const spareSlackShare = 1 / 16;
+export const spareKeptMs = 400;
 /** Bytes that the decoder of Zstandard yields at a time. */
 export const zstdChunkBytes = 64 * 1024;
 
@@ -39,7 +42,9 @@ export const heapTrimMs = 60_000;
 export const heapSlackBytes = 12 * 1024 * 1024;
 /** A server that has grown by this much returns the free memory of glibc. */
 export const mallocSlackBytes = 2 * 1024 * 1024;
-/** When `once` or `copy` has so much memory, it trims its heap sooner, and buffers of `mallocDirectBytes` return to the system as they are freed. */
+/** `once` and `copy` trim nothing until they first have so much memory. */
+export const onceUntrimmedBytes = 270 * 1024 * 1024;
+/** After that, a run with so much memory trims its heap sooner, and buffers of `mallocDirectBytes` return to the system as they are freed. */
 export const onceFrugalBytes = 232 * 1024 * 1024;
 export const mallocDirectBytes = 900_000;
 /** After a trim that has freed less than this, the next one waits until memory is this much above `onceFrugalBytes`. */

@@ -12,6 +12,8 @@ import {
   heapSlackBytes,
   heapTrimBytesMax,
   heapTrimMs,
+  onceFrugalBytes,
+  onceUntrimmedBytes,
   tightMemoryShare,
 } from "../base/limits.ts";
 import { memoryBounds } from "../base/memory_limit.ts";
@@ -50,10 +52,16 @@ export function keepHeapTrimmed(hasAllCode = false): Disposable {
   return trimWhenGrown(Infinity, hasAllCode ? performance.now() : -Infinity);
 }
 
-/** Costs nothing in the first second, so a short command can use it too. From `frugalRss` on, memory counts as tight. */
-export function trimWhenGrown(
-  frugalRss = Infinity,
-  trimmedAtMs = -Infinity,
+/** For a run with an end. A trim stops the flow, and the pages that it returns are soon needed again. */
+export function trimWhenLarge(): Disposable {
+  return trimWhenGrown(onceFrugalBytes, -Infinity, onceUntrimmedBytes);
+}
+
+/** Begins when the process first has `firstRss` bytes. From `frugalRss` on, memory counts as tight. */
+function trimWhenGrown(
+  frugalRss: number,
+  trimmedAtMs: number,
+  firstRss = 0,
 ): Disposable {
   let last = { ...heapNow(), atMs: trimmedAtMs };
   const malloc = openMallocTrim(frugalRss);
@@ -78,7 +86,11 @@ export function trimWhenGrown(
     if (malloc?.look(memory.rss)) quickLooks = heapLookMs / beatMs;
     cancel = onBeat().after(quickLooks-- > 0 ? beatMs : heapLookMs, look);
   };
-  let cancel = onBeat().after(heapLookMs, look);
+  const wait = (): void => {
+    if (Deno.memoryUsage().rss >= Math.min(limitRss, firstRss)) look();
+    else cancel = onBeat().after(beatMs, wait);
+  };
+  let cancel = onBeat().after(heapLookMs, wait);
   return {
     [Symbol.dispose]: () => {
       cancel();

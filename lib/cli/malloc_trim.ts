@@ -44,3 +44,8 @@ export function openMallocTrim(frugalRss = Infinity): MallocTrim | undefined {
     return undefined;
   }
 }
+
+export function returnFreePages(): void {
+  using malloc = openMallocTrim();
+  malloc?.look(Deno.memoryUsage().rss);
+}

@@ -7,7 +7,7 @@
  *
  * Each section starts at a multiple of 8. A part of records has only the last one, with a serialized RecordBatch.
  */
-import { takeBytes } from "../base/byte_pool.ts";
+import { takeSpare } from "../base/byte_pool.ts";
 import type { FirstId } from "./batch_builder.ts";
 import { Block, type BlockShape } from "./block.ts";
 import { recordsOf } from "./block_records.ts";
@@ -40,7 +40,7 @@ export function writeParts(parts: readonly WirePart[]): Uint8Array {
   const all = parts.map(sectionsOf);
   const size = all.flat()
     .reduce((sum, each) => sum + padded(each.length), headBytes * all.length);
-  const out = takeBytes(size);
+  const out = takeSpare(size);
   let at = 0;
   for (const sections of all) {
     new Uint32Array(out.buffer, at, 6)

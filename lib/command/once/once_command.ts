@@ -1,7 +1,7 @@
 /** Runs the job that the flags of `once` describe, and prints its outcome. Only Deno can import this file. */
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
-import { onceFrugalBytes } from "../../base/limits.ts";
-import { trimWhenGrown } from "../../cli/heap_trim.ts";
+import { trimWhenLarge } from "../../cli/heap_trim.ts";
+import { returnFreePages } from "../../cli/malloc_trim.ts";
 import type { Call } from "../command.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { limitNote } from "./limit_note.ts";
@@ -20,7 +20,7 @@ export async function onceCommand(
   const replay = flags.text("replay"), fromSource = flags.isSet("from-source");
   const waitMs = waitOf(flags);
   await using stack = new AsyncDisposableStack();
-  stack.use(trimWhenGrown(onceFrugalBytes));
+  stack.use(trimWhenLarge());
   const prints = pipeline.plan.stages.some(({ facts }) => facts.prints);
   const isWatched = Deno.stderr.isTerminal();
   // A program that reads the report may have joined both outputs.
@@ -47,6 +47,8 @@ export async function onceCommand(
       noteLimit?.(now);
       line.show(now);
     },
+    // A sink that joins files needs memory, and cannot use what the threads of the sources have freed.
+    onSettled: returnFreePages,
     onWarning: (warning) => {
       clearLine();
       note(`Warning: ${warning}`);

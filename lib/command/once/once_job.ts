@@ -43,6 +43,8 @@ export interface Job
   /** For the call that stores the pipeline. */
   readonly storing: CallOptions;
   readonly onWarning: (warning: string) => void;
+  /** Called when no record is in flight any longer, before the sinks finish their targets. */
+  readonly onSettled?: () => void;
   /** Gets the names of all that a killed process would leave behind. */
   readonly borrowed?: string[];
 }
@@ -158,6 +160,7 @@ export async function runJob(
   const admin = new AdminClient(router.transport);
   const gaps = async () => (await admin.getPipeline(config.id))!.status.gaps;
   const failure = await working
+    .then(options.onSettled)
     .then(() => run.watch(router.records.finishSinks(waitMs)))
     .then(async () => {
       requireNoWaits(run.waits);

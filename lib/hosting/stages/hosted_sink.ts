@@ -1,12 +1,15 @@
 /** A hosted connector as the sink or the lookup of a stage. */
 import { WriteStatus } from "../../../proto/messages/sink.ts";
-import { keepBuffer } from "../../base/byte_pool.ts";
+import { freeSpare, keepBuffer, keepSpare } from "../../base/byte_pool.ts";
 import {
   asConveyorError,
   Code,
   ConveyorError,
   UnansweredError,
 } from "../../base/errors.ts";
+import { spareKeptMs } from "../../base/limits.ts";
+import { onBeat } from "../../base/scheduler.ts";
+import { hasBlocks } from "../../data/block_wire.ts";
 import type { Draft } from "../../connector/contract.ts";
 import type { CallLimits } from "../../records/flow/ports.ts";
 import { attemptTimeoutMs } from "../../records/limits.ts";
@@ -30,6 +33,7 @@ export class HostedSink {
   readonly #connector: HostedConnector;
   readonly #isLookup: boolean;
   #requests = 0;
+  #cancelFree: (() => void) | undefined;
 
   constructor(stage: ConnectorStage, host: ConnectorHost) {
     this.#connector = new HostedConnector(stage, host);
@@ -59,7 +63,7 @@ export class HostedSink {
         signal,
         write: { id: request.id, lostAnswer, progressed },
       });
-      if (answer.bytes) keepBuffer(answer.bytes.buffer as ArrayBuffer);
+      if (answer.bytes) this.#reuse(answer.bytes);
       return answer.response ?? written;
     } catch (thrown) {
       const { code, message, retryDelayMs } = asConveyorError(thrown);
@@ -81,6 +85,7 @@ export class HostedSink {
   }
 
   finish(waitMs: number): Promise<void> {
+    this.#freeSpare();
     return this.#connector.call("finish", waitMs, unlimited);
   }
 
@@ -93,6 +98,20 @@ export class HostedSink {
   }
 
   close(): Promise<void> {
+    this.#freeSpare();
     return this.#connector.close();
+  }
+
+  #reuse(request: Uint8Array): void {
+    const buffer = request.buffer as ArrayBuffer;
+    if (!hasBlocks(request)) return keepBuffer(buffer);
+    keepSpare(buffer);
+    this.#cancelFree?.();
+    this.#cancelFree = onBeat().after(spareKeptMs, freeSpare);
+  }
+
+  #freeSpare(): void {
+    this.#cancelFree?.();
+    freeSpare();
   }
 }

@@ -1,11 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
 import {
   endLoan,
+  freeSpare,
   keepBuffer,
+  keepSpare,
   lendWithPrefix,
   returnBytes,
   takeBytes,
   takeMessage,
+  takeSpare,
 } from "../../../lib/base/byte_pool.ts";
 import {
   pooledBuffersMax,
@@ -89,4 +92,20 @@ Deno.test("keepBuffer() frees a buffer that is larger than the pool, and keeps t
   keepBuffer(large);
   assertEquals(large.byteLength, 0);
   assertEquals(takeBytes(690_000).buffer.byteLength, 700_000);
+});
+
+Deno.test("takeSpare() gives a large buffer to one next message, if it fits and was not freed", () => {
+  const size = 2 * pooledBytesMax;
+  const keep = (): void => {
+    const bytes = takeSpare(size).fill(1, 0, 1);
+    keepSpare(bytes.buffer as ArrayBuffer);
+    assertEquals(bytes.length, 0);
+  };
+  keep();
+  assertEquals([takeSpare(size + 9)[0], takeSpare(size)[0]], [1, 0]);
+  keep();
+  assertEquals(takeSpare(2 * size).length, 2 * size);
+  keep();
+  freeSpare();
+  assertEquals(takeSpare(size)[0], 0);
 });
