@@ -1,4 +1,6 @@
 # A tag such as v0.1.0 makes a release. Nothing is uploaded until the checks and all trials have passed.
+# npm comes first, because its upload may need a person. GitHub's release comes last, so it exists only if
+# all parts do.
 name: release
 
 on:
@@ -25,6 +27,7 @@ jobs:
         system: [ubuntu-latest]
         part: [jsr, npm, image, chart, binary]
         include:
+          - { system: ubuntu-24.04-arm, part: image }
           - { system: ubuntu-24.04-arm, part: binary }
           - { system: macos-latest, part: binary }
           - { system: windows-latest, part: binary }
@@ -35,6 +38,9 @@ jobs:
         with:
           persist-credentials: false
       - run: npm install -g deno@2.9.6
+      # npm accepts the upload only if the package names the repository of this workflow.
+      - if: matrix.part == 'npm'
+        run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: .ci/release make ${{ matrix.part }}
       # JSR takes the sources.
       - if: matrix.part != 'jsr'
@@ -44,8 +50,31 @@ jobs:
           path: release/
           if-no-files-found: error
 
-  jsr:
+  npm:
     needs: [checks, trials]
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      contents: read
+      id-token: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: npm-*
+          path: release
+          merge-multiple: true
+      # Trusted publishing needs npm 11.5.1 or later, which the newest Node.js 24 has.
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          check-latest: true
+      - run: .ci/release upload npm
+
+  jsr:
+    needs: npm
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
@@ -58,25 +87,8 @@ jobs:
       - run: npm install -g deno@2.9.6
       - run: .ci/release upload jsr
 
-  npm:
-    needs: [checks, trials]
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - uses: actions/download-artifact@v5
-        with:
-          pattern: npm-*
-          path: release
-          merge-multiple: true
-      - run: .ci/release upload npm
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-
   registry:
-    needs: [checks, trials]
+    needs: npm
     strategy:
       fail-fast: false
       matrix:
@@ -102,7 +114,7 @@ jobs:
           REGISTRY_TOKEN: ${{ github.token }}
 
   binaries:
-    needs: [checks, trials]
+    needs: [jsr, registry]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
