@@ -6,15 +6,17 @@
  * - folders below `tests/`
  * - files, which `deno test` gets as they are
  *
- * Except in the last form, the files run in their jobs, whose servers are installed first.
+ * Except in the last form, the files run in their jobs, whose servers are installed first. A run in which
+ * no test has run fails.
  */
 import { statSync } from "node:fs";
 import { join } from "node:path/posix";
-import { thisSystem } from "../lib/base/platform.ts";
+import { print, thisSystem } from "../lib/base/platform.ts";
 import { withSlashes } from "../lib/base/systems.ts";
 import { testSeed } from "./fixtures/test_seed.ts";
 import { readJobs } from "./runner/job_list.ts";
 import { inQueueOrder, runQueue } from "./runner/queue.ts";
+import { noTestRan } from "./runner/report.ts";
 import { runDeno } from "./runner/run_deno.ts";
 import {
   allTestFiles,
@@ -45,6 +47,25 @@ function runAll(chosen: readonly Runnable[]): Promise<number> {
   return runQueue(inQueueOrder(chosen), { seedOf: () => testSeed });
 }
 
+/** `deno test` keeps the terminal, so a report in a file tells what has run. */
+async function runFiles(args: readonly string[]): Promise<number> {
+  const path = await Deno.makeTempFile({ prefix: "conveyor-report-" });
+  const code = await runDeno([
+    ...denoTest,
+    "--doc",
+    `--junit-path=${path}`,
+    ...args,
+  ]);
+  const report = await Deno.readTextFile(path);
+  await Deno.remove(path);
+  // With a flag such as --help, Deno writes no report.
+  if (code !== 0 || report === "") return code;
+  const tests = report.split("<testcase ").slice(1);
+  if (tests.some((test) => !test.includes("<skipped"))) return 0;
+  print("stderr", `${noTestRan}\n`);
+  return 1;
+}
+
 function run(args: readonly string[]): Promise<number> {
   if (args.length === 0) {
     return runAll(withCommands(jobs).filter(({ tier }) => tier === "quick"));
@@ -57,7 +78,7 @@ function run(args: readonly string[]): Promise<number> {
     ? runAll(
       jobsFor(jobs, [...new Set(groups.flat())], args.slice(groups.length)),
     )
-    : runDeno([...denoTest, "--doc", ...args]);
+    : runFiles(args);
 }
 
 Deno.exit(await run(Deno.args));

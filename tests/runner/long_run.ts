@@ -23,7 +23,7 @@ import {
   statusLine,
 } from "./journal.ts";
 import { inQueueOrder, runQueue } from "./queue.ts";
-import type { Result } from "./report.ts";
+import { isSkipped, type Result } from "./report.ts";
 import { withCommands } from "./test_files.ts";
 
 const folder = `${
@@ -77,6 +77,7 @@ export async function runSlice(
     seedOf: (job) =>
       openFailure(entries, job)?.seed ?? seed ?? randomInt(1, 1e9),
     onResult: (result) => {
+      if (isSkipped(result)) return;
       const { output: _, ...rest } = result;
       appendEntry(journal, { ...rest, commit, time: new Date().toISOString() });
       onResult(result);

@@ -6,7 +6,7 @@
 import { delimiter, dirname } from "node:path";
 import { serversFolder } from "../connectors/servers/server_program.ts";
 import { laneCount } from "./limits.ts";
-import { type Result, resultLine, summaryOf } from "./report.ts";
+import { isSkipped, type Result, resultLine, summaryOf } from "./report.ts";
 import {
   hasBash,
   runFolderVariable,
@@ -73,6 +73,8 @@ export async function runQueue(
   await Promise.all(running.values());
   await Deno.remove(folder, { recursive: true });
   console.log(summaryOf(results, elapsed()));
+  // Beside others, a job may skip all: a shallow clone has no releases, and a filter fits few files.
+  if (results.length > 0 && results.every(isSkipped)) return 1;
   return results.every(({ passed }) => passed) ? 0 : 1;
 }
 

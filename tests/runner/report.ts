@@ -6,11 +6,19 @@ export interface Result extends Outcome {
   readonly seed: number;
 }
 
+export const noTestRan = "No test has run: each was skipped or filtered out";
+
+/** True if the job has ended well without running a test. */
+export function isSkipped(outcome: Outcome): boolean {
+  return outcome.passed && testsOf(outcome).passed === 0;
+}
+
 export function resultLine(result: Result): string {
   const { name, passed, seconds, cpuSeconds } = result;
   const { ignored } = testsOf(result);
   const column = (value: number) => value.toFixed().padStart(4);
-  return `${passed ? "ok    " : "FAILED"}${column(seconds)} s ${
+  const verdict = isSkipped(result) ? "NONE" : passed ? "ok" : "FAILED";
+  return `${verdict.padEnd(6)}${column(seconds)} s ${
     column(cpuSeconds)
   } s CPU  ${name}${ignored > 0 ? ` (${ignored} skipped)` : ""}`;
 }
@@ -33,6 +41,7 @@ export function summaryOf(results: readonly Result[], seconds: number): string {
       ...errorsIn(result.output),
       `To repeat it: ${repeatCommand(result)}`,
     ]),
+    ...results.filter(isSkipped).map(({ name }) => `${name}: ${noTestRan}`),
     `\n${results.length} jobs took ${Math.round(seconds)} s`,
     `${sum("passed")} passed, ${sum("failed")} failed`,
   ].join("\n");

@@ -1,6 +1,7 @@
 /** Runs the program of `.ci/run` in a repository with a few small jobs. */
 import { existsSync } from "node:fs";
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { Shell } from "../fixtures/process/shell.ts";
 import { until } from "../fixtures/time/until.ts";
 import { git } from "./git.ts";
 import type { Tier } from "./job_list.ts";
@@ -173,6 +174,39 @@ Deno.test("the gate ends with each error and the totals, and records the cost of
     /Failed: sums\n.*rounds.*Got 3.*\n2 passed, 1 failed\n$/s,
   );
   assertMatch(repo.read("tests/jobs.txt"), / 500 sums:.* \d\d? other:/s);
+});
+
+const skippedTest = 'Deno.test.ignore("needs a server", () => {});';
+
+Deno.test("a run of jobs fails if no test has run, and a job without a test has not passed", async () => {
+  using repo = new Repository({
+    none: [1, "deno test none.js"],
+    other: [1, "true"],
+  });
+  repo.write("none.js", skippedTest);
+  assertStringIncludes(await repo.run("none", 1), "none: No test has run");
+  assertMatch(await repo.run("all"), /none: No test has run.*1 of 2 jobs/s);
+});
+
+Deno.test("a run of files fails if no test has run", async () => {
+  using repo = new Repository({ other: [1, "true"] });
+  repo.write("none.js", skippedTest);
+  repo.write("some.js", 'Deno.test("adds", () => {});');
+  const program = import.meta.resolve("../run_tests.ts");
+  for (
+    const [args, expected] of [["none.js", 1], ["some.js --filter rounds", 1], [
+      "none.js some.js",
+      0,
+    ]] as const
+  ) {
+    const { code, stderr } = await new Shell(repo.path).run(
+      `deno run -A ${program} ${args}`,
+    );
+    assertEquals([code, stderr.includes("No test has run")], [
+      expected,
+      expected === 1,
+    ], stderr);
+  }
 });
 
 Deno.test("a wrong argument is refused", async () => {
