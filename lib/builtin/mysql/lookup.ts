@@ -146,9 +146,8 @@ class LookupSession {
       kind === "number" &&
       /^(-?\d+(\.\d+)?(e[+-]?\d\d?)?|true|false)$/i.test(text)
     ) return text;
-    if (kind === "time" && /^[\d:. T-]+Z?$/.test(text)) {
-      return `'${text.replace("Z", "")}'`;
-    }
+    const time = kind === "time" ? inUtc(text) : "";
+    if (/^[\d:. T-]+Z?$/.test(time)) return `'${time.replace("Z", "")}'`;
     this.warnOnce(
       "Key does not fit the type of its parameter, so it counts as a miss",
       { type: kind },
@@ -194,5 +193,15 @@ class LookupSession {
       );
     }
     return kinds;
+  }
+}
+
+/** MariaDB reads no offset, so a time that has one is sent in the zone of the session. */
+function inUtc(time: string): string {
+  if (!/:[\d.]+[+-][\d:]+$/.test(time)) return time;
+  try {
+    return Temporal.Instant.from(time).toString();
+  } catch {
+    return time;
   }
 }

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
+import { integerKeys, none, resultsAt, timeKeys } from "./spellings.ts";
 import { type Database, needed } from "./subject.ts";
 import type { Trial } from "./trial.ts";
 
@@ -28,6 +29,24 @@ export const lookupSituations = {
       zoe,
       {},
     ]);
+  },
+
+  async spellings(trial, database): Promise<void> {
+    const rows = [10, 12, 14].map((n) => `(${n}, '2026-01-31 ${n}:00:00')`);
+    await database.run(
+      `create table hours (id int, began timestamp); insert into hours values ${rows}`,
+    );
+    const query = "select id from hours where id = $1 or began = $2";
+    await start(trial, database, query, { key_fields: ["json.id", "json.at"] });
+    const found: { id?: string }[] = await find(
+      trial,
+      ...integerKeys.map(([id]) => `{"id":${id},"at":"2000-01-01 00:00:00"}`),
+      ...timeKeys.map(([at]) => `{"id":0,"at":${at}}`),
+    );
+    assertEquals(
+      found.map(({ id }) => id ?? none),
+      resultsAt(trial.connector, [...integerKeys, ...timeKeys]),
+    );
   },
 
   /** The stage has two keys and a prefix, and drops a miss. */

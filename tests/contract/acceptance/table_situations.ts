@@ -1,6 +1,7 @@
 /** The situations for a sink that puts fields into the columns of a table. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { bytesOf, textOf } from "../../fixtures/drivers/direct_stage.ts";
+import { integerValues, none, resultsAt } from "./spellings.ts";
 import type { TableTarget } from "./subject.ts";
 import type { Trial } from "./trial.ts";
 
@@ -47,6 +48,18 @@ export const tableSituations = {
     await push(trial, '{"n":1,"price":1.250}', '{"n":2,"price":1.251}');
     assertEquals(await read(), ["1 1.25", "2 1.25"]);
     await assertWarned(trial, "rounded", 1, /less precision.*price/);
+  },
+
+  /** A value arrives with its meaning, or becomes a dead letter. */
+  async spellings(trial, { options, read }): Promise<void> {
+    await trial.apply(options, out);
+    await push(trial, ...integerValues.map(([json]) => `{"n":${json}}`));
+    const stored = (await read()).map((row) => row.replace(/ null$/, ""));
+    const refused = (await trial.takeDeadLetters()).map(() => none);
+    assertEquals(
+      [...stored, ...refused].sort(),
+      resultsAt(trial.connector, integerValues).sort(),
+    );
   },
 
   /** The columns take the new row of a change, so a delete would be a row without values. */
