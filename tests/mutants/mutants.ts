@@ -4,6 +4,7 @@
  */
 import { alertMutants } from "./alerts.ts";
 import { connectorMutants } from "./connectors.ts";
+import { cornerMutants } from "./corners.ts";
 import { diskMutants } from "./disks.ts";
 import { earlierTargetMutants } from "./earlier_targets.ts";
 import { editMutants } from "./edits.ts";
@@ -48,6 +49,7 @@ export const mutants: readonly Mutant[] = [
   ...problemMutants,
   ...connectorMutants,
   ...mirrorMutants,
+  ...cornerMutants,
   ...counterMutants,
   ...resumeMutants,
   ...wholeMutants,

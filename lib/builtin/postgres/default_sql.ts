@@ -1,4 +1,4 @@
-/** Writes the default of a planned column, for a copy and for a cutover. */
+/** Reads and writes the default of a column, for a copy and for a cutover. */
 import type { DefinedColumn } from "../../connector/table_definition.ts";
 import { nameOfType, withSize } from "../../table/postgres_types.ts";
 import { literal } from "./mirror/sql_names.ts";
@@ -26,6 +26,22 @@ export function nowSql(
   // Half a step earlier, the time rounds to its cut value. As a text, the step has one spelling in each session.
   const half = `'0.${"0".repeat(digits)}5 s'::text::interval`;
   return `(now() - ${half})::${instantName(digits)}`;
+}
+
+/** Reads the server's text of a default. Undefined for an expression. */
+export function defaultIn(
+  sql: string,
+  isDate: boolean,
+): DefinedColumn["default"] {
+  if (sql === "CURRENT_DATE" && isDate) return "now";
+  if (/^(now\(\)|CURRENT_TIMESTAMP(\(\d\))?)$/.test(sql)) return "now";
+  if (nowDigitsIn(sql, isDate) !== undefined) return "now";
+  if (sql === "gen_random_uuid()") return "uuid";
+  const [, plain, quoted] =
+    /^(?:\(?(\d+(?:\.\d+)?|true|false)\)?|'((?:[^']|'')*)')(?:::(?:[\w .]|"[^"]*"|\([\d,]+\)|\[\])+)?$/
+      .exec(sql) ?? [];
+  const text = plain ?? quoted?.replaceAll("''", "'");
+  return text === undefined ? undefined : { text };
 }
 
 /** The digits in the server's text of a cut `nowSql`. Undefined for any other default. */

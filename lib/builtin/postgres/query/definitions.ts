@@ -6,7 +6,7 @@ import type {
 import { isUserComment } from "../../../sql/definitions/comments.ts";
 import { CatalogTypes, type TypeUse } from "../backfill/catalog_types.ts";
 import { postgresFamily, type Sql, textParameter } from "../database.ts";
-import { nowDigitsIn } from "../default_sql.ts";
+import { defaultIn, nowDigitsIn } from "../default_sql.ts";
 import { namesSql } from "../replace/catalog.ts";
 
 interface Entry extends Omit<TableDefinition, "family" | "columns"> {
@@ -150,16 +150,6 @@ function nowDigitsOf(column: CatalogColumn): number | undefined {
   return nowDigitsIn(column.default ?? "", column.type === dateType);
 }
 
-/** Undefined for an expression. */
 function plainDefault(column: CatalogColumn): DefinedColumn["default"] {
-  const sql = column.default ?? "";
-  if (sql === "CURRENT_DATE" && column.type === dateType) return "now";
-  if (/^(now\(\)|CURRENT_TIMESTAMP(\(\d\))?)$/.test(sql)) return "now";
-  if (nowDigitsOf(column) !== undefined) return "now";
-  if (sql === "gen_random_uuid()") return "uuid";
-  const [, plain, quoted] =
-    /^(?:\(?(\d+(?:\.\d+)?|true|false)\)?|'((?:[^']|'')*)')(?:::(?:[\w .]|"[^"]*"|\([\d,]+\)|\[\])+)?$/
-      .exec(sql) ?? [];
-  const text = plain ?? quoted?.replaceAll("''", "'");
-  return text === undefined ? undefined : { text };
+  return defaultIn(column.default ?? "", column.type === dateType);
 }

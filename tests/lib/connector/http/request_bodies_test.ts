@@ -3,6 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import {
   openRequestBytesMax,
   requestBodyMs,
+  smallBodyBytesMax,
 } from "../../../../lib/connector/http/limits.ts";
 import { RequestBodies } from "../../../../lib/connector/http/request_bodies.ts";
 import { ManualTime } from "../../../fixtures/time/manual_time.ts";
@@ -78,4 +79,31 @@ Deno.test("RequestBodies counts a body at its size after decompression", async (
   const again = await bodies.decompress(read[results.indexOf(429)]!, "gzip");
   assertEquals(again.length, size);
   bodies.close();
+});
+
+Deno.test("RequestBodies answers 413 above both limits, because a retry cannot help, and gives all room back", async () => {
+  const cases = [
+    { excess: 0, held: 0, expected: 200 },
+    { excess: 1, held: 0, expected: 413 },
+    { excess: 0, held: openRequestBytesMax, expected: 429 },
+    { excess: 1, held: openRequestBytesMax, expected: 413 },
+  ];
+  for (const bytesMax of [1, smallBodyBytesMax, smallBodyBytesMax + 1]) {
+    for (const { excess, held, expected } of cases) {
+      const bodies = new RequestBodies(bytesMax, new ManualTime());
+      bodies.backlog.add(held);
+      const size = bytesMax + excess;
+      const request = requestOf(new Uint8Array(size), {
+        "content-length": `${size}`,
+      });
+      const status = await bodies.read(request)
+        .then((body) => bodies.release(body))
+        .then(() => 200, ({ status }) => status);
+      assertEquals(
+        [status, bodies.backlog.bytes],
+        [expected, held],
+        `${size} of ${bytesMax} bytes`,
+      );
+    }
+  }
 });
