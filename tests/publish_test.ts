@@ -94,6 +94,18 @@ Deno.test("publish: the library and the server each have every driver and Worker
   }
 });
 
+Deno.test("publish: an export that loads commands has each command, driver and Worker in its module graph", () => {
+  const programs = Object.entries(manifest.exports).filter(([, path]) =>
+    reachedFrom([path]).has("lib/command/load.ts")
+  );
+  assertEquals(programs.map(([name]) => name), ["./conveyor", "./ctl"]);
+  const needed = ["lib/command/parts.ts", ...lateModules()];
+  for (const [name, entry] of programs) {
+    const reached = reachedFrom([entry], true);
+    assertEquals(needed.filter((path) => !reached.has(path)), [], name);
+  }
+});
+
 Deno.test("publish: the export of the clients reaches no router, no driver and no library of a connector", () => {
   const reached = reachedFrom(["clients/mod.ts"], true);
   const libraries = builtins.flatMap(({ libraries = [] }) => libraries);

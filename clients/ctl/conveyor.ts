@@ -1,16 +1,6 @@
 /**
- * The program `conveyor`: the commands of `ctl`, `serve` for a router, `sidecar`, and completion for
- * shells. Importing this module runs it.
- *
- * ```sh
- * deno install -g -A --unstable-kv --unstable-worker-options jsr:@conveyor/grpc/conveyor
- * conveyor serve --listen-addr 127.0.0.1:50051
- * ```
- *
- * Each command loads its own code when it runs. In a checkout, that needs the permission to read
- * `clients`, `lib` and `proto`.
- *
- * @module
+ * Runs the program `conveyor`. Each command loads its own code when it runs. In a checkout, that needs
+ * the permission to read `clients`, `lib` and `proto`. For a binary, compile `clients/conveyor.ts`.
  */
 import { notAccepted } from "../../lib/base/errors.ts";
 import {

@@ -14,7 +14,8 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import { processPermits } from "../base/permissions.ts";
-import { ownDeno, systemCodeOf } from "../base/platform.ts";
+import { ownDeno, systemCodeOf, thisSystem } from "../base/platform.ts";
+import { denoAdvice } from "../base/systems.ts";
 import { unreadableType } from "../base/unreadable_type.ts";
 import { type Span, withLines } from "../function/bundle_lines.ts";
 import {
@@ -179,7 +180,7 @@ async function runDeno(args: readonly string[], cwd: string): Promise<string> {
   ]).catch((error) => {
     if (systemCodeOf(error) !== "ENOENT") throw error;
     throw new Error(
-      'imports need Deno, which is not on the PATH; "npm install -g deno" installs it',
+      `imports need Deno, which is not on the PATH; ${denoAdvice(thisSystem)}`,
     );
   });
   if (child.exitCode === 0) return printed;

@@ -60,3 +60,11 @@ export function childVariables(
 export function unusableFolder(system: System, programFile: string): string {
   return system === "windows" ? programFile : "/dev/null";
 }
+
+/** How a user without root gets the command `deno`. On Windows, npm's own folder is the user's, and is on the PATH. */
+export function denoAdvice(system: System): string {
+  const command = system === "windows"
+    ? "npm install -g deno@2.9.6"
+    : 'npm install -g --prefix ~/.local deno@2.9.6 && export PATH="$HOME/.local/bin:$PATH"';
+  return `to install it, run: ${command}`;
+}

@@ -9,7 +9,8 @@ import { constants } from "node:os";
 import process from "node:process";
 import manifest from "../../deno.json" with { type: "json" };
 import { exitCodes } from "../base/exit_codes.ts";
-import { print, systemCodeOf } from "../base/platform.ts";
+import { print, systemCodeOf, thisSystem } from "../base/platform.ts";
+import { denoAdvice } from "../base/systems.ts";
 import { launcherVariable } from "./launcher_watch.ts";
 import { packagedDeno } from "../apply/packaged_deno.ts";
 
@@ -57,7 +58,9 @@ export async function runInDeno(
     if (systemCodeOf(error) !== "ENOENT") throw error;
     print(
       "stderr",
-      'Cannot start: this command needs Deno, which is not on the PATH; "npm install -g deno" installs it\n',
+      `Cannot start: this command needs Deno, which is not on the PATH; ${
+        denoAdvice(thisSystem)
+      }\n`,
     );
     return exitCodes.configuration;
   }

@@ -9,7 +9,7 @@ import { permittedVariable, processPermits } from "../base/permissions.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { secretHider } from "../base/secret_hider.ts";
 import { thisSystem } from "../base/platform.ts";
-import { childVariables, unusableFolder } from "../base/systems.ts";
+import { childVariables, denoAdvice, unusableFolder } from "../base/systems.ts";
 import { functionMemoryMib } from "../records/limits.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
 import { functionSilenceMsMax } from "./limits.ts";
@@ -209,7 +209,7 @@ export class FunctionProcess {
 }
 
 function denoCommand(): string {
-  // A compiled binary can run no other program than its own.
+  // A binary runs only its own program, with the permissions and V8 flags of its build, so it is no sandbox.
   if (Deno.build.standalone) return "deno";
   // Linux adds this word if Deno was updated while the router runs.
   const file = Deno.execPath().replace(/ \(deleted\)$/, "");
@@ -272,11 +272,17 @@ function spawn(
       stderr: "piped",
     }).spawn();
   } catch (cause) {
+    const isMissing = Deno.build.standalone &&
+      cause instanceof Deno.errors.NotFound;
     throw new ConveyorError(
       Code.FailedPrecondition,
-      `a function needs Deno, which must be installed as "${command}": ${
-        messageOf(cause)
-      }`,
+      isMissing
+        ? `a function needs Deno, which is not on the PATH of this binary; ${
+          denoAdvice(thisSystem)
+        }`
+        : `a function needs Deno, which must be installed as "${command}": ${
+          messageOf(cause)
+        }`,
       { cause },
     );
   }

@@ -8,7 +8,6 @@ import { basename, posix, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import manifest from "../../deno.json" with { type: "json" };
-import { lateList } from "./late_modules.ts";
 import {
   checkout,
   copyFiles,
@@ -39,11 +38,8 @@ function argumentsFor(stage: string): readonly string[] {
         "--allow-all",
         "--no-check",
         "--exclude-unused-npm",
-        // The command has these outside of its module graph, so that it starts sooner.
-        `--include=${lateList}`,
-        "--include=lib/command/parts.ts",
         ...flags,
-        program,
+        manifest.exports["./conveyor"],
       ];
     case "cache":
       return [...flags, ...Object.values(manifest.exports)];

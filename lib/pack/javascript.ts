@@ -88,10 +88,11 @@ function importsOf(parts: readonly string[]): string {
   return parts.map((part) => `import "core-js/${part}.js";\n`).join("");
 }
 
-/** The first lines of an export. package.json says what the names with "#" are under each runtime. */
+/** The first lines of an export or a program. package.json says what the names with "#" are under each runtime. */
 function headOf(path: string): string {
   const source = path.replace(/\.(js|d\.ts)$/, ".ts");
-  if (!entries.includes(source)) return "";
+  const isEntry = entries.includes(source) || source.startsWith("clients/ctl/");
+  if (!isEntry) return "";
   if (path.endsWith(".d.ts")) {
     return '/// <reference lib="esnext.disposable" />\n';
   }

@@ -10,7 +10,7 @@ export function lateListText(): string {
   ).map((path) => `  import("${path}"),\n`);
   return `/**
  * The modules that the package imports by a URL. \`deno cache\`, \`deno compile\` and JSR follow only literal
- * imports, so \`mod.ts\` and \`server.ts\` name this file. Nothing runs it. \`deno task options\` writes it.
+ * imports, so the exports with connectors name this file. Nothing runs it. \`deno task options\` writes it.
  */
 // deno-fmt-ignore
 void (() => [

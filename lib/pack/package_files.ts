@@ -5,8 +5,8 @@ import manifest from "../../deno.json" with { type: "json" };
 /** The root folder of the checkout. */
 export const checkout: string = resolve(import.meta.dirname!, "../..");
 
-/** The module of the program `conveyor`. */
-export const program: string = posix.normalize(manifest.exports["./conveyor"]);
+/** The installed command starts from this module, whose graph is much smaller than that of the export. */
+export const program = "clients/ctl/conveyor.ts";
 
 /** The source files that users get. Stand-ins for JSR packages are not among them. */
 export function sourceFiles(): string[] {

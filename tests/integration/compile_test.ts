@@ -1,9 +1,13 @@
 /**
  * The contents of the binary. Its real base would have to be downloaded, so Deno itself takes that
- * place, and the result cannot be run.
+ * place, and the result cannot be run. The tests that run a program use the stand-in of binary_files.ts.
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import manifest from "../../deno.json" with { type: "json" };
+import packageJson from "../../package.json" with { type: "json" };
 import { checkout } from "../../lib/pack/package_files.ts";
+import { copyBinaryFiles } from "../fixtures/process/binary_files.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
 
@@ -41,4 +45,64 @@ Deno.test("the binary has the router and the connectors, and nothing of the test
     for (const name of ["RunningRouter", "RunningSidecar", "DriverHost"]) {
       await shell.output(`grep -q "class ${name} " ${folder}/conveyor`);
     }
+  }));
+
+/** The command that starts the stand-in for a plain `deno compile` of this export. */
+async function binaryOf(
+  name: keyof typeof manifest.exports,
+  folder: string,
+): Promise<string> {
+  const entry = manifest.exports[name];
+  return `${await copyBinaryFiles(entry, folder)} ${entry}`;
+}
+
+for (const name of ["./conveyor", "./ctl"] as const) {
+  Deno.test(`a binary of ${name} copies a file without Deno on the PATH`, () =>
+    inFolder(async (folder) => {
+      const binary = await binaryOf(name, folder);
+      Deno.writeTextFileSync(`${folder}/in.csv`, "name\nAda\n");
+      await new Shell(folder).output(
+        `PATH=${folder} ${binary} copy in.csv out.jsonl`,
+      );
+      assertEquals(
+        Deno.readTextFileSync(`${folder}/out.jsonl`),
+        '{"name":"Ada"}\n',
+      );
+    }));
+}
+
+const shouting = `
+id: shouting
+stages:
+  - { id: in, connector: { generate: { template: tick, count: 1 } } }
+  - { id: shout, function: "export default (r) => ({ text: r.text.toUpperCase() })" }
+  - { id: out, connector: stdout }
+edges: [in -> shout -> out]`;
+
+Deno.test("a binary without Deno refuses a function at apply, and runs it after the advised install", () =>
+  inFolder(async (folder) => {
+    const binary = await binaryOf("./conveyor", folder);
+    const shell = new Shell(folder), address = `127.0.0.1:${freePort()}`;
+    Deno.writeTextFileSync(`${folder}/p.yaml`, shouting);
+    await using _router = await shell.start(
+      `env PATH=${folder} ${binary} serve --listen-addr ${address} --http-addr off`,
+      address,
+    );
+    const { stderr } = await shell.run(
+      `${binary} apply -f p.yaml --router http://${address}`,
+    );
+    assertMatch(
+      stderr,
+      /function cannot work: .*not on the PATH of this binary/,
+    );
+    const [, advice] = /to install it, run: (.*)/.exec(stderr)!;
+    assertStringIncludes(
+      advice!,
+      `deno@${packageJson.optionalDependencies.deno} `,
+    );
+    // Only the folder that the advice has added stays on the PATH.
+    const rows = await shell.output(`
+      { ${advice!.replace(/~|\$HOME/g, folder)}; } >&2
+      PATH=\${PATH%%:*} ${binary} once p.yaml`);
+    assertEquals(rows, "TICK\n");
   }));

@@ -4,7 +4,8 @@ import {
   Code,
   type FieldViolation,
 } from "../../base/errors.ts";
-import { denoVersion } from "../../base/platform.ts";
+import { denoVersion, thisSystem } from "../../base/platform.ts";
+import { denoAdvice } from "../../base/systems.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import { functionSettings } from "../../records/pipeline/function_settings.ts";
@@ -39,7 +40,7 @@ export async function dryRun(
 
 async function load(name: string, written: FunctionConfig): Promise<void> {
   if (denoVersion === undefined) {
-    throw new Error('A function needs Deno: "npm install -g deno" installs it');
+    throw new Error(`A function needs Deno; ${denoAdvice(thisSystem)}`);
   }
   const { HostedFunction } = await import(
     "../../function/hosted_function.ts"
