@@ -10,17 +10,17 @@ type Spelling = readonly [
 /** A miss of a lookup, or a dead letter of a sink. */
 export const none = "none";
 
-/** Values for a column of integers. */
+/** Values for a column of integers. ClickHouse reads only a sign and digits. */
 export const integerValues: readonly Spelling[] = [
-  ["1.0", "1"],
-  ["2e0", "2"],
+  ["1.0", "1", { clickhouse: none }],
+  ["2e0", "2", { clickhouse: none }],
   ['"3"', "3"],
   ['"+4"', "4"],
   ['"005"', "5"],
   // PostgreSQL reads no text with a point as an integer.
-  ['"6.0"', "6", { postgres: none }],
+  ['"6.0"', "6", { clickhouse: none, postgres: none }],
   // For MySQL, a text with a space is no number.
-  ['" 7"', "7", { mysql: none }],
+  ['" 7"', "7", { clickhouse: none, mysql: none }],
   // A column of SQLite keeps a value of any type.
   ['"8x"', none, { sqlite: "8x" }],
   ["9.5", none, { sqlite: "9.5" }],
