@@ -301,11 +301,13 @@ Deno.test("a planned stop finishes records that another stage has got, also afte
     for (const each of pipelines) await admin.createPipeline(each);
     const { url, sidecar, stored } = await podOf(setup, { callMs: 200 });
     await using source = await protocols.SidecarDataPlane(url);
-    const pushed = source.push(numbers(700));
-    await until(() => stored.length > 0);
-    await sidecar.close();
-    assertEquals(stored.length, 700 * pipelines.length);
-    assertEquals((await pushed).length, 700);
+    const stop = async () => {
+      await until(() => stored.length > 0);
+      await sidecar.close();
+      assertEquals(stored.length, 700 * pipelines.length);
+    };
+    const [outcomes] = await Promise.all([source.push(numbers(700)), stop()]);
+    assertEquals(outcomes.length, 700);
   };
   await Promise.all([
     stopWith([lineOf(true)]),

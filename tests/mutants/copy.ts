@@ -25,6 +25,7 @@ const copies = `${homedir()}/.cache/conveyor-mutants`;
 export class Copy implements Disposable {
   readonly #folder: string;
   readonly #lock: Deno.FsFile;
+  readonly #soundRuns = new Map<string, Outcome>();
 
   private constructor(folder: string, lock: Deno.FsFile) {
     this.#folder = folder;
@@ -52,6 +53,14 @@ export class Copy implements Disposable {
       if (lock.tryLockSync(true)) return new Copy(`${copies}/${n}`, lock);
       lock.close();
     }
+  }
+
+  /** Runs `deno` without a bug. Many bugs share a test, so each command runs only once. */
+  async runSound(args: readonly string[]): Promise<Outcome> {
+    const key = JSON.stringify(args);
+    const outcome = this.#soundRuns.get(key) ?? await this.run(args, []);
+    this.#soundRuns.set(key, outcome);
+    return outcome;
   }
 
   /** Runs `deno` with these edits in place, and then undoes them. */

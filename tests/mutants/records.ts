@@ -272,8 +272,9 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "after its stream's end",
   edits: [{
     file: "lib/records/flow/admission/source_session.ts",
-    from: "if (this.closed) context.ports.release(bytes);",
-    to: "",
+    from:
+      "if (this.closed) context.ports.release(bytes);\n    return !this.closed;",
+    to: "return true;",
   }],
 }, {
   name: "flow gives differing results to records with equal ids in order",

@@ -23,7 +23,7 @@ export async function checkByTest(
     text: `by ${file}: ${why}`,
   });
 
-  const sound = await copy.run(command, []);
+  const sound = await copy.runSound(command);
   if (!sound.passed) return missed(`it fails without the bug\n${sound.output}`);
   if (/^ok \| 0 passed/m.test(sound.output)) {
     return missed(`no test has run\n${sound.output}`);
