@@ -40,6 +40,8 @@ test("a fixed member joins two restored ones, and its lost pipeline is a gap wit
   await assertKnows(survivor, "later");
   const fourth = cluster.newcomer(4);
   await fourth.start().line("Node has its vote");
+  await fourth.ready();
+  await assertKnows(fourth, "later");
   await killAll(nodes);
   for (const { dataDir } of [one, two]) copy(`${dataDir}-old`, dataDir);
   await cluster.restart([one, two], {});
