@@ -10,6 +10,6 @@ export const jobSecondsMax = 600;
  */
 export const quickSecondsMax = 80;
 export const gateSecondsMax = 1_080;
-export const longSecondsMax = 160 * 60;
+export const longSecondsMax = 170 * 60;
 /** The groups of jobs that take turns in the gate. */
 export const turnCount = 8;
