@@ -42,7 +42,7 @@ export const heapTrimMs = 60_000;
 export const heapSlackBytes = 12 * 1024 * 1024;
 /** A server that has grown by this much returns the free memory of glibc. */
 export const mallocSlackBytes = 2 * 1024 * 1024;
-/** `once` and `copy` trim nothing until they first have so much memory. */
+/** `once` and `copy` trim nothing until they first have so much memory, unless their memory limit is near. */
 export const onceUntrimmedBytes = 270 * 1024 * 1024;
 /** After that, a run with so much memory trims its heap sooner, and buffers of `mallocDirectBytes` return to the system as they are freed. */
 export const onceFrugalBytes = 232 * 1024 * 1024;

@@ -45,6 +45,13 @@ export function swingAfter(before: Held, after: Held): number {
   return freed < frugalSwingBytes ? frugalSwingBytes : 0;
 }
 
+/** The memory at which a run with an end begins to trim. Under a low limit it has no room to wait. */
+export function untrimmedBytes(limitBytes: number): number {
+  const hasRoom =
+    limitBytes * tightMemoryShare >= onceUntrimmedBytes + heapSlackBytes;
+  return hasRoom ? onceUntrimmedBytes : 0;
+}
+
 /** Trims the heap now, and whenever it has grown. Only a server that loads more code gains by an early second trim. */
 export function keepHeapTrimmed(hasAllCode = false): Disposable {
   // Loading the modules has made the young generation grow.
@@ -54,7 +61,8 @@ export function keepHeapTrimmed(hasAllCode = false): Disposable {
 
 /** For a run with an end. A trim stops the flow, and the pages that it returns are soon needed again. */
 export function trimWhenLarge(): Disposable {
-  return trimWhenGrown(onceFrugalBytes, -Infinity, onceUntrimmedBytes);
+  const firstRss = untrimmedBytes(memoryBounds().limitBytes);
+  return trimWhenGrown(onceFrugalBytes, -Infinity, firstRss);
 }
 
 /** Begins when the process first has `firstRss` bytes. From `frugalRss` on, memory counts as tight. */
@@ -87,7 +95,7 @@ function trimWhenGrown(
     cancel = onBeat().after(quickLooks-- > 0 ? beatMs : heapLookMs, look);
   };
   const wait = (): void => {
-    if (Deno.memoryUsage().rss >= Math.min(limitRss, firstRss)) look();
+    if (Deno.memoryUsage().rss >= firstRss) look();
     else cancel = onBeat().after(beatMs, wait);
   };
   let cancel = onBeat().after(heapLookMs, wait);

@@ -1,6 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
-import { heapTrimMs } from "../../../lib/base/limits.ts";
-import { needsTrim, swingAfter } from "../../../lib/cli/heap_trim.ts";
+import { heapTrimMs, onceUntrimmedBytes } from "../../../lib/base/limits.ts";
+import {
+  needsTrim,
+  swingAfter,
+  untrimmedBytes,
+} from "../../../lib/cli/heap_trim.ts";
 
 const mib = 2 ** 20;
 
@@ -40,4 +44,11 @@ Deno.test("swingAfter() gives room only after a trim that has freed little", () 
   assert(swingAfter({ ...after, heapTotal: 35 * mib }, after) > 0);
   assertEquals(swingAfter({ ...after, heapTotal: 70 * mib }, after), 0);
   assertEquals(swingAfter({ ...after, external: 70 * mib }, after), 0);
+});
+
+Deno.test("untrimmedBytes() lets a run grow only if its memory limit is far away", () => {
+  assertEquals(
+    [256, 400, 512, Infinity].map((limit) => untrimmedBytes(limit * mib)),
+    [0, 0, onceUntrimmedBytes, onceUntrimmedBytes],
+  );
 });
