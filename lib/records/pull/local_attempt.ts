@@ -179,15 +179,10 @@ export class LocalAttempt implements Attempt, SourceListener {
     return Math.min(bounds.sourceBytesMax * share, source.usefulBytes);
   }
 
-  /** Each message costs both threads a turn, so a wide window gets fewer and larger ones. */
   get #blockScale(): number {
     const { bounds, source: { usefulRecords = 0 } } = this.#local;
     const records = Math.min(usefulRecords, bounds.sourceRecordsMax);
-    const batches = Math.min(
-      records / batchRecordsWaiting,
-      this.#windowBytes / pullBatchBytes,
-    );
-    return batches >= blockScaleMax * windowBlocksMin ? blockScaleMax : 1;
+    return blockScaleFor(records, this.#windowBytes);
   }
 
   get #lacksRoom(): boolean {
@@ -245,4 +240,13 @@ export class LocalAttempt implements Attempt, SourceListener {
       recordBytesMax: Math.min(messageBytesMax, bounds.bytesMax),
     };
   }
+}
+
+/** Each message costs both threads a turn, so a wide window gets fewer and larger ones. */
+export function blockScaleFor(records: number, bytes: number): number {
+  const batches = Math.min(
+    records / batchRecordsWaiting,
+    bytes / pullBatchBytes,
+  );
+  return batches >= blockScaleMax * windowBlocksMin ? blockScaleMax : 1;
 }

@@ -1,8 +1,9 @@
 import { Buffer } from "node:buffer";
+import { randomBytes } from "node:crypto";
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { DamagedFile } from "../../../lib/formats/format.ts";
-import { unzstd, zstdFrame } from "../../../lib/formats/zstd.ts";
+import { freeFrame, unzstd, zstdFrame } from "../../../lib/formats/zstd.ts";
 
 const text = Array.from({ length: 60 }, (_, n) => `line ${n * n}\n`).join("");
 const frame = zstdFrame(Buffer.from(text));
@@ -41,4 +42,10 @@ Deno.test("unzstd() refuses a large result and a large window", () => {
   assertThrows(() => unzstd(frame, text.length - 1), RangeError);
   const window = Buffer.from("28b52ffd00906b0200c5", "hex");
   assertThrows(() => read(window), DamagedFile, "too much memory");
+});
+
+Deno.test("freeFrame() frees no other frame, and no memory that small buffers share", () => {
+  const small = Buffer.from("kept"), large = zstdFrame(randomBytes(200_000));
+  for (const each of [small, zstdFrame(small), large]) freeFrame(each);
+  assertEquals([`${small}`, read(frame), large.length], ["kept", text, 0]);
 });

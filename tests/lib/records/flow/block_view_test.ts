@@ -96,3 +96,20 @@ Deno.test("each row of payloads has exactly the size of its record", () => {
     assertEquals(sizesOf(view), sizesOf(view.serialized()));
   }
 });
+
+Deno.test("a block keeps its ids and its type when blocks of other sources follow", () => {
+  const views = [0, 0, 1].map((n) => {
+    const { block } = orderRows(0, 2, { ...orderShape, recordType: `t${n}` });
+    const sequenceNumber = BigInt(n) << 32n;
+    const first = { sourceId: `s${n}`, partition: n, sequenceNumber };
+    return new BlockView(writeParts([{ block, first }]));
+  });
+  assertEquals(
+    views.map(({ ids, recordTypes }) =>
+      `${recordTypes[1]} ${ids.sourceIds[1]} ${ids.partitions[1]} ${
+        ids.sequence(1)
+      }`
+    ),
+    ["t0 s0 0 1", "t0 s0 0 1", "t1 s1 1 4294967297"],
+  );
+});

@@ -1,7 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { nextTurn } from "../../../../lib/base/pause.ts";
 import { readAheadBytesMax } from "../../../../lib/records/limits.ts";
-import { LocalAttempt } from "../../../../lib/records/pull/local_attempt.ts";
+import {
+  blockScaleFor,
+  LocalAttempt,
+} from "../../../../lib/records/pull/local_attempt.ts";
 import type { LocalSource } from "../../../../lib/records/pull/local_source.ts";
 import { straight } from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
@@ -61,4 +64,11 @@ Deno.test("LocalAttempt lets a source read on after a large record only when the
   assertEquals(await eventsOf(large, large), ["ack", "read on"]);
   assertEquals(await eventsOf(large, 2 * large), ["read on", "ack"]);
   assertEquals(await eventsOf(1_000, 1_000), ["read on", "ack"]);
+});
+
+Deno.test("blockScaleFor() doubles a message only if ten of them fit both limits of the window", () => {
+  const records = 40_000, bytes = 20 * 2 ** 20;
+  assertEquals(blockScaleFor(records, bytes), 2);
+  assertEquals(blockScaleFor(records - 1, Infinity), 1);
+  assertEquals(blockScaleFor(Infinity, bytes - 1), 1);
 });

@@ -9,6 +9,7 @@ import type {
   RecordBuffer,
   Records,
 } from "../../../../../lib/records/flow/record_buffer.ts";
+import { laneRecordsKept } from "../../../../../lib/records/limits.ts";
 import { RecordJoin } from "../../../../../proto/record_join.ts";
 import { RecordView } from "../../../../../proto/record_view.ts";
 import {
@@ -304,4 +305,15 @@ Deno.test("LaneBatch.failOpen() fails the records without a result", () => {
     RecordStatus.Open,
   ]);
   assertEquals(batch.refused, 1);
+});
+
+Deno.test("LaneBatch.clear() keeps large columns only until a small batch has passed", () => {
+  const batch = new LaneBatch(), large = 2 * laneRecordsKept;
+  const kept = [large, large / 2, 1].map((count) => {
+    batch.addBuffer(bufferOf(recordsOf(1)));
+    batch.addRange(new Uint32Array(count), 0, count);
+    batch.clear();
+    return batch.slots.length;
+  });
+  assertEquals(kept, [large, large, 0]);
 });
