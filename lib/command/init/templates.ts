@@ -123,7 +123,7 @@ export const templates: readonly Template[] = [
   {
     "name": "counts",
     "title": "Count each minute and alert",
-    "steps": "export DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve pipelines --listen-addr 127.0.0.1:50051 &",
+    "steps": "# The table \"requests\" must exist. The manual's recipe has its statement.\nexport DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve pipelines --listen-addr 127.0.0.1:50051 &",
     "files": {
       "pipelines/counts.test.yaml": "cases:\n  - name: alerts from two errors on\n    input:\n      - json: { errors: 1 }\n      - json: { errors: 2 }\n    sinks:\n      store:\n        - json.errors: 1\n        - json.errors: 2\n      alert:\n        - json.errors: 2\n",
       "pipelines/counts.yaml": "id: counts\nenabled: true\nstages:\n  - id: count\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        query: |\n          select minute, count(*) as requests, count(*) filter (where status >= 500) as errors\n          from requests where minute < now() - interval '1 minute' group by minute\n        cursor: minute\n        key: [minute]\n        overlap: 1h\n        every: 10s\n  - id: store\n    connector:\n      postgres:\n        url: \"${env:DATABASE_URL}\"\n        table: counts\n        create: true\n        key: [minute]\n        on_conflict: update\n  - { id: alert, connector: { http: { url: \"https://alerts.example.com\" } } }\nedges:\n  - count -> store\n  - from_stage: count\n    to_stage: alert\n    condition: { expression: \"record.json.errors >= 2\" }\n",
