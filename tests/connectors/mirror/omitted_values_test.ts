@@ -1,5 +1,5 @@
 /** A function on the way to a mirror computes columns from a large value, which PostgreSQL omits from updates. */
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
@@ -67,12 +67,16 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
   await apply();
   await arrival();
 
-  await t.step("of more rows than one answer holds", async () => {
+  // A failed step can leave a lock or a dead proxy, for which the next would wait.
+  const step = async (name: string, run: () => Promise<void>) =>
+    assert(await t.step(name, run), name);
+
+  await step("of more rows than one answer holds", async () => {
     await source`update posts set views = 1`;
     await arrival();
   });
 
-  await t.step("of rows that have changed, moved or gone since", async () => {
+  await step("of rows that have changed, moved or gone since", async () => {
     await source.unsafe(`update posts set views = 2;
       update posts set body = repeat('b', 9000), initial = 'b' where id = 1;
       update posts set body = null where id = 2;
@@ -82,7 +86,7 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
     await arrival();
   });
 
-  await t.step("of a table that was altered since", async () => {
+  await step("of a table that was altered since", async () => {
     await source.unsafe(
       "update posts set views = 3 where id < 9; alter table posts rename initial to letter",
     );
@@ -98,14 +102,14 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
     await arrival();
   };
 
-  await t.step("right after an edit has added it", async () => {
+  await step("right after an edit has added it", async () => {
     await startWithoutFunction();
     await apply();
     await source`update posts set views = 10 where id < 9`;
     await arrival();
   });
 
-  await t.step("of updates that were read before that edit", async () => {
+  await step("of updates that were read before that edit", async () => {
     const statusOf = (stage: string) => router.stage("omitted", stage);
     const isHeld = async () => !!(await statusOf("copy"))?.recordsBuffered;
     const computed = async () =>
@@ -122,7 +126,7 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
     await arrival();
   });
 
-  await t.step("after a long lock", async () => {
+  await step("after a long lock", async () => {
     await source.unsafe("begin; update posts set views = 4 where id < 9");
     // The commit grants the waiting lock, before the source can read.
     const locked = moving.sourceAdmin.unsafe("begin; lock posts").execute();
@@ -136,7 +140,7 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
     await arrival();
   });
 
-  await t.step("beside another sink, after the advised statement", async () => {
+  await step("beside another sink, after the advised statement", async () => {
     const log = { url: moving.targetUrl, table: "log", create: true };
     await apply([{ id: "log", connector: { postgres: log } }], [
       computing,
