@@ -40,8 +40,6 @@ export class CopyTrial implements AsyncDisposable {
   readonly seen: Seen[] = [];
   readonly gaps: ReadGap[] = [];
   cursor: string | undefined;
-  /** The events without records. */
-  pauses = 0;
   readonly #server: PostgresServer;
   readonly #reader: Reader;
   /** The rows of each table by their key, with the position of their last write. */
@@ -73,7 +71,6 @@ export class CopyTrial implements AsyncDisposable {
       [Symbol.asyncIterator]();
     const event: SourceEvent = (await this.#events.next()).value;
     if (event.kind === "gap") return void this.gaps.push(event);
-    if (event.kind !== "records") this.pauses++;
     for (const record of recordsOf(event)) {
       this.cursor = record.cursor;
       if (!record.skip) this.#apply(record);

@@ -1,6 +1,7 @@
 /** Each rule that keeps a copy exact while changes flow. A step fails if its rule is removed. */
 import { assert, assertEquals } from "@std/assert";
 import { ChunkReader } from "../../../lib/builtin/postgres/backfill/chunk_reader.ts";
+import { PostgresCopier } from "../../../lib/builtin/postgres/backfill/copier.ts";
 import { stateOf } from "../../../lib/builtin/postgres/backfill/copy_state.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
@@ -20,6 +21,19 @@ function afterChunk(work: () => Promise<unknown>, nth = 1): void {
     await work();
     return rows;
   };
+}
+
+/** Reads until the copy has waited twice for a transaction, or has ended without waiting. */
+async function waitsOrEnds(copy: CopyTrial): Promise<void> {
+  const { prototype } = PostgresCopier, unseen = prototype["unseen"];
+  let waits = 0;
+  prototype["unseen"] = async function () {
+    const pause = await unseen.call(this);
+    if (pause) waits++;
+    return pause;
+  };
+  await copy.until(() => waits > 1 || copy.notices("items").includes("copied"))
+    .finally(() => prototype["unseen"] = unseen);
 }
 
 testOrSkip(postgresMissing, "postgres copy rules", async (t) => {
@@ -63,11 +77,6 @@ testOrSkip(postgresMissing, "postgres copy rules", async (t) => {
     await copy.until(() => hasUpdate(copy) && hasChunk(copy));
     return show;
   }
-  /** Gives the source the time to read the other chunks, if it does not wait. */
-  const waitsOrEnds = (copy: CopyTrial, pauses = copy.pauses) =>
-    copy.until(() =>
-      copy.pauses > pauses + 2 || copy.notices("items").includes("copied")
-    );
 
   await t.step(
     "visible: a chunk waits for a commit that has passed",
@@ -86,7 +95,7 @@ testOrSkip(postgresMissing, "postgres copy rules", async (t) => {
       await using copy = await trial();
       const show = await passHiddenCommit(copy);
       await copy.stop();
-      await waitsOrEnds(copy, copy.pauses + 1);
+      await waitsOrEnds(copy);
       await show();
       await copy.equals("items");
       // The second read went on behind the last chunk.
