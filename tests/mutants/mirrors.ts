@@ -138,6 +138,10 @@ export const mirrorMutants: readonly Mutant[] = [{
     file: "lib/mirror/versions/store_driver.ts",
     from: "this.#reached = position;",
     to: "if (position > this.#reached) this.#reached = position;",
+  }, {
+    file: "lib/mirror/whole/sorting.ts",
+    from: 'order !== "repeat" && ',
+    to: "",
   }],
 }, {
   name:
