@@ -212,7 +212,7 @@ export const sourceRecordsMax = 100_000;
 export const sourceBytesMax = 128 * 1024 * 1024;
 /** The share of those bytes that a connector uses. A connector has no network delay, so it needs less in flight. */
 export const localBytesShare = 0.25;
-/** The same while it sends blocks. The rows for the next Parquet file then fit beside those that are being written. */
+/** A connector uses this share while it sends blocks, so it can read ahead while a sink writes a Parquet file. */
 export const blockBytesShare = 0.32;
 /** A connector reads on while a batch up to this size waits. After a larger record, it waits for room in the flow. */
 export const readAheadBytesMax = 8 * 1024 * 1024;

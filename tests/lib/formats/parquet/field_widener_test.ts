@@ -1,4 +1,4 @@
-/** A file that is widened field by field must have the rows and the schema of one that is read and written again. */
+/** The field widener must give a file the same rows and schema as a full rewrite does. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { writerName } from "../../../../lib/formats/parquet/codes.ts";
