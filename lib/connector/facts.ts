@@ -84,6 +84,8 @@ interface SourceFacts {
   readonly keepsBatches?: boolean;
   /** True if its records have what a mirror needs. The option for that is `existing_rows`. */
   readonly feedsMirror?: boolean;
+  /** True if its updates can lack large values, unless its sinks `needWholeRows`. */
+  readonly omitsValues?: boolean;
   /** Why it cannot read its records again, and the way out. `ctl offsets reset` is then refused. */
   readonly cannotGoBack?: string | undefined;
   /** True if its server can lose the records up to a stored cursor at once, so that an earlier cursor is of no use. */

@@ -37,6 +37,12 @@ export const editMutants: readonly Mutant[] = [
     "lasts && startsLater",
     "false",
   ),
+  inPlan(
+    "an edit hides that buffered updates lack large values",
+    "effects",
+    "facts.omitsValues &&",
+    "false &&",
+  ),
   {
     name: "an edit is stored before its gap",
     job: "lib/router/handlers/edit_gaps",

@@ -289,6 +289,7 @@ export const postgresSource: Spec<SourceOptions> = {
         ifUnused: unusedSlotAdvice(slotOf(options, stage)),
         input: changesInput(options, stage),
         holdsLog: true,
+        omitsValues: true,
         forgetsSettled: true,
         reads: {
           servers: databasesOf(options.url),

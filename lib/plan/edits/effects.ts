@@ -3,7 +3,10 @@
  * `apply`, its previews, `rollback`, `delete` and served files all get their lines here.
  */
 import { quote } from "../../base/errors.ts";
+import { recopyWayOut } from "../../mirror/options.ts";
+import { needsEmptyBuffer } from "../buffer_checks.ts";
 import { lackWarnings } from "../cursor_checks.ts";
+import { needsWholeRows } from "../mirror_paths.ts";
 import type { Plan } from "../plan.ts";
 import { shownId } from "../shown_ids.ts";
 import { isTwin } from "./edit.ts";
@@ -52,10 +55,35 @@ export function effectsOf(change: Change, known: Known): readonly Effect[] {
     ...lateWasEffects(before.config, plan.config),
     ...sourceEffects(before, plan, earlier, known),
     ...stageEffects(before, plan, known),
+    ...bufferEffects(before, plan, known),
     ...unusedEffects(before, plan),
     ...lackWarnings(before, plan, new Set(resumed.map(({ id }) => id)))
       .map((text) => ({ text })),
   ];
+}
+
+/**
+ * A source cannot read again what it has put into the buffer. It adds changes until the edit takes effect, so a buffer
+ * that is empty now proves nothing.
+ */
+function bufferEffects(
+  before: Plan,
+  plan: Plan,
+  known: Known,
+): readonly Effect[] {
+  if (!before.config.buffer || needsEmptyBuffer(before, plan)) return [];
+  const mayLackValues = sourcesIn(before).some((old) => {
+    const { id, facts } = old.stage;
+    return facts.omitsValues && hasStarted(old, known) &&
+      needsWholeRows(plan, id) && !needsWholeRows(before, id);
+  });
+  if (!mayLackValues) return [];
+  return [{
+    text:
+      "Any update that the buffer holds from before this edit can lack its unchanged large values. " +
+      "So a column that the new stage computes from such a value can be wrong in the mirror",
+    advice: recopyWayOut(shownId(plan.config)),
+  }];
 }
 
 /** A pipeline that has state of its own cannot take that of a deleted one. */

@@ -5,6 +5,7 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { Moving } from "../cutover/moving.ts";
+import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 
 const compute = `export default (record) => {
@@ -17,8 +18,11 @@ const table =
   `create table posts (id int primary key, views int, body text, initial text, tags jsonb, size int,
   check (initial = left(body, 1)))`;
 
-testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
+const missing = postgresMissing ?? natsMissing;
+
+testOrSkip(missing, "a function gets omitted values", async (t) => {
   await using server = await PostgresServer.start();
+  await using nats = await NatsServer.start();
   await using router = await HostedRouter.start();
   await using moving = await Moving.create("omitted", router, server);
   const { source, target } = moving;
@@ -35,10 +39,12 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
     tables: ["posts"],
     existing_rows: true,
   };
+  let buffer: object | undefined;
   const apply = (stages: object[] = [], edges = [computing], enabled = true) =>
     router.apply(JSON.stringify({
       id: "omitted",
       enabled,
+      buffer,
       stages: [
         { id: "read", connector: { postgres: read } },
         ...edges.includes(computing)
@@ -109,9 +115,11 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
     await arrival();
   });
 
-  await step("of updates that were read before that edit", async () => {
-    const statusOf = (stage: string) => router.stage("omitted", stage);
-    const isHeld = async () => !!(await statusOf("copy"))?.recordsBuffered;
+  const statusOf = (stage: string) => router.stage("omitted", stage);
+  const isHeld = async () => !!(await statusOf("copy"))?.recordsBuffered;
+
+  /** The function gets an update that has waited for the target. Returns what `apply` has printed. */
+  const addFunctionLate = async () => {
     const computed = async () =>
       (await statusOf("compute"))?.recordsProcessed ?? 0n;
     const before = await computed();
@@ -120,8 +128,14 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
     proxy.kill();
     await source`update posts set views = 20, size = length(body) + 20 where id = 1`;
     await until(isHeld);
-    await apply();
+    const printed = await apply();
     await until(async () => await computed() > before);
+    return printed;
+  };
+
+  await step("of updates that were read before that edit", async () => {
+    const printed = await addFunctionLate();
+    assert(!printed.includes("recopy"), printed);
     proxy.restart();
     await arrival();
   });
@@ -137,6 +151,18 @@ testOrSkip(postgresMissing, "a function gets omitted values", async (t) => {
     await locked;
     await until(() => warnings().length === 1);
     await moving.sourceAdmin`commit`;
+    await arrival();
+  });
+
+  await step("of buffered updates, after the advised command", async () => {
+    const servers = [nats.address];
+    buffer = { jetstream: { servers, stream: "omitted", partitions: 1 } };
+    const printed = await addFunctionLate();
+    const [, command] = /large values.* run: conveyor (.*)/.exec(printed)!;
+    assertEquals((await router.ctl(...command!.split(" "))).code, 0);
+    proxy.restart();
+    await arrival();
+    await source`update posts set views = 30 where id < 9`;
     await arrival();
   });
 

@@ -6,7 +6,7 @@ import {
   linesOf,
   planWith,
 } from "../../../fixtures/flow/edits.ts";
-import { planFrom, postgres } from "../../../fixtures/flow/plans.ts";
+import { buffer, planFrom, postgres } from "../../../fixtures/flow/plans.ts";
 
 Deno.test("an id that comes back meets its old position, if it reads the same", () => {
   const back = (source: string) =>
@@ -63,4 +63,31 @@ Deno.test("a new pipeline is taken for a rename if it brings the same data to th
   assertMatch(lines(query(1), sink("x", "headers: { a: b }")), /read again/);
   assertEquals(lines(query(1), sink("y")), "");
   assertEquals(lines(query(2), sink("x")), "");
+});
+
+Deno.test("the first function of a mirror warns only if buffered updates can lack values", () => {
+  const tables = "tables: [a], existing_rows: true";
+  const mirror = (edges: string, more = buffer, source = postgres(tables)) => {
+    const [first, ...rest] = edges.split(" -> ");
+    const stages = Object.fromEntries(
+      rest.map((id) => [id, 'function: "export default (it) => it"']),
+    );
+    const out = postgres("mirror: true");
+    return planFrom({ [first!]: source, ...stages, out }, edges, more);
+  };
+  const added = (more = buffer, source?: string, id = "in") => ({
+    before: mirror(`${id} -> out`, more, source),
+    plan: mirror(`${id} -> f -> out`, buffer, source),
+  });
+  assertMatch(linesOf(added()), /large values.*run: conveyor recopy p$/);
+  const { before, plan } = added();
+  const harmless = [
+    { before, plan: before },
+    { before: plan, plan: mirror("in -> f -> g -> out") },
+    added(""),
+    added(buffer.replace("kept", "old, drain: true")),
+    added(buffer, by("mysql", `url: "mysql://u@127.0.0.1/a", ${tables}`)),
+    added(buffer, undefined, "unstarted"),
+  ];
+  assertEquals(harmless.filter((it) => /recopy/.test(linesOf(it))), []);
 });
