@@ -45,6 +45,8 @@ export interface SinksBehind {
   readonly needWholeRows?: boolean;
   /** True if the source should send blocks. */
   readonly takeBlocks?: boolean;
+  /** True if each stage right behind the source `writesText`. */
+  readonly writeText?: boolean;
   /** True if a sink of the pipeline has `replace`. */
   readonly replaceRows?: boolean;
 }
@@ -153,6 +155,8 @@ interface SinkFacts {
   readonly batch?: MessageInit<BatchPolicy>;
   /** Set if it gains from blocks. A policy replaces `batch` if the sink's source sends them. */
   readonly takesBlocks?: boolean | MessageInit<BatchPolicy>;
+  /** True if its columns have no types, so that the borders of its batches change no value. */
+  readonly writesText?: boolean;
   /** Names the place in which its records must have different idempotency keys: `the index "orders"`. */
   readonly keyScope?: string | undefined;
   /** What harm an old record can do there. The text follows the name of the stage. */

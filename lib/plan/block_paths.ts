@@ -23,6 +23,13 @@ export function sendsBlocks({ config, stages }: Plan, id: string): boolean {
     });
 }
 
+export function feedsOnlyText({ config, stages }: Plan, id: string): boolean {
+  return config.edges.every(({ fromStage, toStage }) =>
+    fromStage !== id ||
+    stages.some((it) => it.id === toStage && it.facts.writesText)
+  );
+}
+
 /** The default batches of a sink that has its own for blocks, if all stages before it send blocks. */
 export function blockBatch(
   plan: Plan,

@@ -590,6 +590,24 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "!plain[n]",
   }],
 }, {
+  name: "borders of SQLite: blocks move them while values choose a type",
+  job: "connectors/query/sqlite",
+  filter: "borders",
+  edits: [{
+    file: "lib/sql/query/snapshot_reader.ts",
+    from: "sinks?.writeText ?? false",
+    to: "true",
+  }],
+}, {
+  name: "borders of SQLite: estimated sizes choose the sample",
+  job: "connectors/query/sqlite",
+  filter: "borders",
+  edits: [{
+    file: "lib/builtin/sqlite/query/pages.ts",
+    from: "from < queryEventRows",
+    to: "false",
+  }],
+}, {
   name: "two tables of a snapshot share a target",
   job: "lib/sql/table_driver",
   edits: [{

@@ -270,7 +270,7 @@ export function columnFacts(
 ): Facts {
   const takesBlocks = /^[ct]sv$/.test(format) && !options.partition_by;
   return {
-    ...takesBlocks && { takesBlocks },
+    ...takesBlocks && { takesBlocks, writesText: true },
     ...findsColumns(format, options) &&
       { level: 5, batch: bulkBatch(firstColumnsLingerMs) },
   };

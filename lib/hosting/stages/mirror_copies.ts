@@ -9,7 +9,7 @@ import type {
 import type { SinksBehind } from "../../connector/facts.ts";
 import { saveFloor } from "../../mirror/backfill/floor.ts";
 import { mirrorFeeds } from "../../plan/hosted_stages.ts";
-import { sendsBlocks } from "../../plan/block_paths.ts";
+import { feedsOnlyText, sendsBlocks } from "../../plan/block_paths.ts";
 import {
   isDirect,
   mirrorSource,
@@ -85,6 +85,7 @@ export function storedSinksBehind(
   return {
     ...sinksBehind(plan, stageId),
     takeBlocks,
+    writeText: feedsOnlyText(plan, stageId),
     replaceRows,
     needWholeRows: needsWholeRows(plan, stageId),
   };

@@ -41,7 +41,8 @@ export class SnapshotReader implements Reader {
   /** Set if a read has ended after the sinks got its tables. */
   #broken: Error | undefined;
   #results: readonly TypedResult[] = [];
-  #wantsBlocks = false;
+  /** True if records are turned into blocks. */
+  #makesBlocks = false;
   #mayBeLines: readonly boolean[] = [];
 
   constructor(dialect: Dialect, options: SnapshotOptions, stage: StageContext) {
@@ -95,7 +96,9 @@ export class SnapshotReader implements Reader {
     checkNamedColumns(results, this.#options, this.#stage);
     this.#results = results
       .map((each) => new TypedResult(each, this.#options, this.#stage));
-    const isWanted = this.#wantsBlocks = await wanted;
+    const isWanted = await wanted;
+    this.#makesBlocks = isWanted && !session.lines &&
+      await this.#mayMoveBorders();
     this.#mayBeLines = this.#results.map((it) => isWanted && !it.readsRows);
     await session.startTables?.(this.#mayBeLines);
     const tables = chosen.map(({ schema, name, key, kind }, n) => (
@@ -123,6 +126,16 @@ export class SnapshotReader implements Reader {
     if (tables.length === 1) await types?.announce(tables[0]!.type);
     await memory?.save(snapshotName, JSON.stringify(tables));
     return tables;
+  }
+
+  /**
+   * With blocks, the batches of a sink end at other rows, also in later tables. If a column of times then becomes
+   * text, other rows keep their spelling.
+   */
+  async #mayMoveBorders(): Promise<boolean> {
+    if (!this.#results.some((it) => it.hasOpenTypes)) return true;
+    const sinks = await this.#stage.sinksBehind?.().catch(() => {});
+    return sinks?.writeText ?? false;
   }
 
   #reportMissed(
@@ -202,7 +215,7 @@ export class SnapshotReader implements Reader {
       if (readsRows && out.batch.count > 0) yield take();
       await session.selectTable(n);
       const firstRow = sent + out.batch.count;
-      const maker = this.#wantsBlocks && !session.lines
+      const maker = this.#makesBlocks
         ? new RecordLines(result.certainFields, { keyStart, metadata }, builder)
         : undefined;
       const offer = () => this.#mayBeLines[n] ? session.lines?.() : undefined;

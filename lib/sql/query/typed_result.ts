@@ -62,7 +62,7 @@ export class TypedResult {
     const all = types ?? log.unaskedTypes, others = all.get(otherColumns);
     const rules = new Map<string, ColumnRule>();
     const fields = fieldsOf(type).map(([name, own]) => {
-      const isOpen = /^(mixed|null)$/.test(own.kind) && !key.includes(name);
+      const isOpen = isOpenType(own) && !key.includes(name);
       const isJudged = others && isAuto(others) && isOpen && !keep_values;
       const rule = all.get(name) ??
         (isJudged || others?.type || others?.nulls ? others : undefined);
@@ -92,6 +92,11 @@ export class TypedResult {
           : nothingEarlier,
     });
     this.#typing.judgeValues();
+  }
+
+  /** True if a sink may have to find the type of a column in its values. */
+  get hasOpenTypes(): boolean {
+    return this.certainFields.some(([, type]) => isOpenType(type));
   }
 
   /** False if `typed` returns its batch. */
@@ -146,6 +151,10 @@ export function checkNamedColumns(
   const typing = new RowTyping(types);
   for (const { type } of results) typing.typeOver(type);
   warnOfMissingColumns(typing, log, {});
+}
+
+function isOpenType({ kind }: DataType): boolean {
+  return kind === "mixed" || kind === "null";
 }
 
 function fieldsOf(type: DataType): readonly (readonly [string, DataType])[] {

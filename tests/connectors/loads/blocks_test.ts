@@ -208,15 +208,20 @@ async function compareWays(
 
   const sqlite = `${sides[0].folder.path}/source.db`;
   drawSqliteFile(seededRandom(seed), sqlite, rows);
-  for (const file of ["s.csv", "s.parquet", "s.db"]) {
+  const parts = {
+    "s.csv": "t",
+    "s.parquet": "typed",
+    "s.db": "typed --into t",
+  };
+  for (const [file, table] of Object.entries(parts)) {
     await compare(
       file,
-      `conveyor copy ${sqlite} ${into(file)} --table t --append`,
+      `conveyor copy ${sqlite} ${into(file)} --table ${table} --append`,
     );
   }
   await compare("b", `conveyor copy ${sqlite} "$TO" --tables a,b`);
   const fromSqlite =
-    `conveyor copy ${sqlite} "$TO" --table t --into s --append`;
+    `conveyor copy ${sqlite} "$TO" --table typed --into s --append`;
   await compare("s", fromSqlite);
   await both(({ sql }) =>
     sql`truncate s; alter table s add check (id <> 7000)`.simple()

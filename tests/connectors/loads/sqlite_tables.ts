@@ -26,7 +26,10 @@ const odd = [
   "flag = 2",
 ];
 
-/** The table `t` has its odd values in one stretch of rows, so the others can be blocks. `a` and `b` are a small and a large part of it. */
+/**
+ * The table `t` has its odd values in one stretch of rows, so the others can be blocks. `a` and `b` are a small and a
+ * large part of it. Their columns and those of `typed` have one type each, so each sink gets blocks.
+ */
 export function drawSqliteFile(
   random: Random,
   path: string,
@@ -48,7 +51,9 @@ export function drawSqliteFile(
     database.exec(`update t set ${pick(random, odd)} where id = ${id}`);
   }
   database.exec(
-    `create table b as select iif(id = 6000, 99999, id % 9999) as id, named from t;
+    `create table b as select iif(id = 6000, 99999, id % 9999) as id, cast(named as text) as named from t;
+    create table typed (id integer, flag boolean, counted, named text, unused integer, bytes blob, float real, words text);
+    insert into typed select id, flag, counted, named, unused, bytes, cast(c_float_ as real), cast(c_words_ as text) from t;
     create table a as select * from b limit 9; commit`,
   );
 }

@@ -36,8 +36,8 @@ export class Runs implements AsyncDisposable {
   }
 
   /** The source then has a sink that takes blocks. */
-  withBlocks(): this {
-    const sinksBehind = () => Promise.resolve({ takeBlocks: true });
+  withBlocks(writeText = false): this {
+    const sinksBehind = () => Promise.resolve({ takeBlocks: true, writeText });
     Object.assign(this.stage, { sinksBehind });
     return this;
   }

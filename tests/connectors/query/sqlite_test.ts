@@ -12,7 +12,7 @@ import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { SqliteFile } from "../sqlite/file.ts";
-import { numbers, type Place, Runs } from "./runs.ts";
+import { numbers, type Place, range, Runs } from "./runs.ts";
 import { runSituations } from "./situations.ts";
 
 function placeOf(file: SqliteFile): Place {
@@ -210,4 +210,35 @@ Deno.test("once reads and writes one SQLite file without WAL", async () => {
     ),
     [[45_000n, 0n]],
   );
+});
+
+Deno.test("a snapshot of SQLite keeps the borders of batches if a sink finds a type in the values", async () => {
+  using file = new SqliteFile();
+  file.exec(`create table a as select n from ${numbers(1, 2_500)};
+    create table times (at datetime); insert into times select '2024-01-31 10:00' from a`);
+  const hasBlocks = async (snapshot: readonly string[], isText: boolean) => {
+    await using runs = new Runs(placeOf(file), { snapshot }).withBlocks(isText);
+    await runs.run();
+    return runs.lines !== "";
+  };
+  assertEquals([
+    await hasBlocks(["a"], false),
+    await hasBlocks(["a", "times"], false),
+    await hasBlocks(["times"], true),
+  ], [true, false, true]);
+});
+
+Deno.test("the sample of a wide table of SQLite has the borders of release 6", async () => {
+  using file = new SqliteFile();
+  const longs = range(1, 80).map((n) => `1 << 62 as c${n}`);
+  file.exec(
+    `create table t as select iif(n > 625, '01/31/2024', '31/01/2024') as day, ${longs} from ${
+      numbers(1, 700)
+    }`,
+  );
+  await using runs = new Runs(placeOf(file), {
+    snapshot: ["t"],
+    types: "auto",
+  });
+  assertEquals(JSON.parse((await runs.run(1))[0]!).day, "2024-01-31");
 });

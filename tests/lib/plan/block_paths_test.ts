@@ -1,6 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
-import { blockBatch, sendsBlocks } from "../../../lib/plan/block_paths.ts";
+import {
+  blockBatch,
+  feedsOnlyText,
+  sendsBlocks,
+} from "../../../lib/plan/block_paths.ts";
 
 function sends(edges: string, more = "", top = ""): boolean {
   const { plan } = readPipelines(
@@ -41,6 +45,23 @@ Deno.test("the source of a mirror sends blocks only to mirrors that take them", 
     sendsTo(`postgres: { ${url}, table: b }`),
     sendsTo("sqlite: { path: a.db, mirror: true }"),
   ], [true, false, false]);
+});
+
+Deno.test("a source feeds only text if none of its sinks has types", () => {
+  const isText = (sink: string): boolean => {
+    const { plan } = readPipelines(
+      "a.yaml",
+      `{ id: a, edges: [in -> csv, in -> out], stages: [
+        { id: in, connector: { file: { path: a.csv } } },
+        { id: csv, connector: { file: { path: b.csv } } },
+        { id: out, connector: { ${sink} } }] }`,
+    )[0]!;
+    return feedsOnlyText(plan, "in");
+  };
+  assertEquals([
+    isText("file: { path: c.tsv }"),
+    isText("sqlite: { path: a.db, table: a }"),
+  ], [true, false]);
 });
 
 Deno.test("a sink of JSON keeps the batches that it has for records", () => {

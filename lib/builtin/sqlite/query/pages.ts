@@ -19,7 +19,8 @@ export interface PageOptions extends Pick<QueryOptions, "key" | "cursor"> {
 export class Pages {
   readonly #database: Database;
   /** The statements that measure and read the rows after one row id, up to another. */
-  readonly #size: string;
+  readonly #exactSize: string;
+  readonly #roughSize: string;
   readonly #lines: string;
   #fetched = 0;
   #mayReadAhead = false;
@@ -47,7 +48,8 @@ export class Pages {
     const form = encoding === "UTF-8" ? "blob" : "text";
     const rows = `from ${table} where rowid > ? and rowid <= ?`;
     this.#database = database;
-    this.#size = `select total(${sizeOf(columns)}) as v ${rows}`;
+    this.#exactSize = `select total(${sizeOf(columns, true)}) as v ${rows}`;
+    this.#roughSize = `select total(${sizeOf(columns, false)}) as v ${rows}`;
     this.#lines =
       `select cast(group_concat(${line}, '') as ${form}) as v ${rows}`;
   }
@@ -72,8 +74,10 @@ export class Pages {
     const from = this.#fetched;
     const resultOf = <T>(statement: string, count: number): T =>
       this.#database.all<{ v: T }>(statement, from, from + count)[0]!.v;
+    // The first pages are the sample of `types`. With other rows, it could read a column in another way.
+    const size = from < queryEventRows ? this.#exactSize : this.#roughSize;
     let count = queryEventRows;
-    while (count > 1 && resultOf<number>(this.#size, count) > queryEventBytes) {
+    while (count > 1 && resultOf<number>(size, count) > queryEventBytes) {
       count >>= 1;
     }
     const text =

@@ -87,14 +87,18 @@ export function concatOf(parts: readonly string[]): string {
   })`;
 }
 
-/** About the bytes of a row. SQLite limits the depth of an expression, so the sum is a balanced tree. */
-export function sizeOf(columns: readonly CopiedColumn[]): string {
+/** The bytes of a row. SQLite limits the depth of an expression, so the sum is a balanced tree. */
+export function sizeOf(
+  columns: readonly CopiedColumn[],
+  isExact: boolean,
+): string {
   if (columns.length > 1) {
-    return `(${halvesOf(columns).map(sizeOf).join(" + ")})`;
+    const sizes = halvesOf(columns).map((half) => sizeOf(half, isExact));
+    return `(${sizes.join(" + ")})`;
   }
   const column = columns[0]!;
-  // To measure a number, SQLite would make its text.
-  return hasOnly(column, "integer", "real")
+  // To measure a number, SQLite has to make its text.
+  return !isExact && hasOnly(column, "integer", "real")
     ? "4"
     : `ifnull(octet_length(${column.copy}), 0)`;
 }
