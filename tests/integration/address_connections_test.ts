@@ -48,8 +48,8 @@ async function balancer(
   setup: RouterSetup,
   pods: PlainServer[],
 ): Promise<TcpProxy> {
-  for (const pod of pods) setup.own(await pod.listen());
-  const proxy = setup.own(new TcpProxy(0));
+  for (const pod of pods) setup.ownDialed(await pod.listen());
+  const proxy = setup.ownDialed(new TcpProxy(0));
   let turn = 0;
   proxy.route = () => pods[turn++ % pods.length]!.port;
   return proxy;
@@ -241,11 +241,12 @@ Deno.test("a replica whose check fails gets records only when the healthy one ha
   using names = new NameServer("127.0.0.1");
   names.others = ["127.0.0.2"];
   await using setup = await RouterSetup.start();
-  const healthy = setup.own(await slowStore().listen()), { port } = healthy;
+  const healthy = setup.ownDialed(await slowStore().listen()),
+    { port } = healthy;
   const sick = slowStore().add(healthService, {
     check: () => refuse(Code.PermissionDenied),
   });
-  setup.own(await sick.listen(`127.0.0.2:${port}`));
+  setup.ownDialed(await sick.listen(`127.0.0.2:${port}`));
   const push = await pipelineTo(setup, { url: `http://service.test:${port}` });
   await push();
   assertEquals(healthy.texts.toSorted(), texts);
@@ -261,7 +262,7 @@ Deno.test("a calm name is not resolved with each check, and a pod that moves is 
   const old = slowStore().add(healthService, {
     check: () => (checks++, refuse(Code.Unimplemented)),
   });
-  const { port } = setup.own(await old.listen());
+  const { port } = setup.ownDialed(await old.listen());
   const push = await pipelineTo(setup, {
     url: `http://service.test:${port}`,
     load_balance: "consistent_hash",
@@ -270,7 +271,7 @@ Deno.test("a calm name is not resolved with each check, and a pod that moves is 
   checks = names.lookups = 0;
   await until(() => checks >= 2);
   assertEquals(names.lookups, 0);
-  const moved = setup.own(await slowStore().listen(`127.0.0.2:${port}`));
+  const moved = setup.ownDialed(await slowStore().listen(`127.0.0.2:${port}`));
   names.address = "127.0.0.2";
   await old[Symbol.asyncDispose]();
   await push();

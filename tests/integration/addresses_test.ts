@@ -113,7 +113,7 @@ Deno.test("a source, a lookup, a transform and a sink work at their addresses, a
       ),
     );
   for (const each of [source.server, names, shout, store]) {
-    setup.own(await each.listen());
+    setup.ownDialed(await each.listen());
   }
   await (await setup.admin()).apply(chain(
     { source: { url: source.server.url } },
@@ -137,14 +137,14 @@ Deno.test("a source, a lookup, a transform and a sink work at their addresses, a
 Deno.test("each address of a name is a replica, while it is healthy", async () => {
   using names = new NameServer("127.0.0.1");
   await using setup = await RouterSetup.start();
-  const store = setup.own(await new PlainServer().stores().listen());
+  const store = setup.ownDialed(await new PlainServer().stores().listen());
   const replicas = [
-      setup.own(await new PlainServer().shouts().withHealth().listen()),
+      setup.ownDialed(await new PlainServer().shouts().withHealth().listen()),
     ],
     { port } = replicas[0]!;
   for (const n of [2, 3]) {
     replicas.push(
-      setup.own(
+      setup.ownDialed(
         await new PlainServer().shouts().withHealth().listen(
           `127.0.0.${n}:${port}`,
         ),
@@ -204,7 +204,9 @@ testOrSkip(
       key: read(own.keyFile),
       clientCa: read(authority.caFile),
     };
-    const store = setup.own(await new PlainServer({ tls }).stores().listen());
+    const store = setup.ownDialed(
+      await new PlainServer({ tls }).stores().listen(),
+    );
     store.before = (_, { authorization }) => {
       if (`${authorization}` !== "Bearer right") {
         throw new ConveyorError(
@@ -436,12 +438,12 @@ Deno.test("once stops at a source with two ids or without numbers, and at a serv
 
 Deno.test("a source that replaces another at its stage is read whole after the advised reset", async () => {
   await using setup = await RouterSetup.start();
-  const store = setup.own(await new PlainServer().stores().listen());
+  const store = setup.ownDialed(await new PlainServer().stores().listen());
   const [old, next] = [new Rows(texts(3)), new Rows(texts(2, 3))],
     warnings: string[] = [];
   const apply = async ({ server }: Rows) =>
     (await setup.admin()).apply(
-      chain({ source: { url: setup.own(await server.listen()).url } }, {
+      chain({ source: { url: setup.ownDialed(await server.listen()).url } }, {
         sink: { url: store.url },
       }),
       { onWarning: (text) => warnings.push(text) },

@@ -20,7 +20,7 @@ for (const method of ["BatchLookup", "Lookup"]) {
     await using setup = await RouterSetup.start();
     const stored = await setup.store();
     let isMended = false, asked = 0;
-    let { url } = setup.own(
+    let { url } = setup.ownDialed(
       await serveLookup((record) => {
         asked++;
         if (isMended || numberOf(record) > 80) return { city: "Ulm" };
@@ -32,7 +32,7 @@ for (const method of ["BatchLookup", "Lookup"]) {
       const single = new PlainServer().add(lookupService, {
         lookup: ({ inputRecord }) => client.lookup(inputRecord!),
       });
-      url = `http://127.0.0.1:${setup.own(await single.listen()).port}`;
+      url = `http://127.0.0.1:${setup.ownDialed(await single.listen()).port}`;
     }
     const lookup = {
       key_fields: ["n"],
