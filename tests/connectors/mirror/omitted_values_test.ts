@@ -1,5 +1,5 @@
 /** A function on the way to a mirror computes columns from a large value, which PostgreSQL omits from updates. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { TcpProxy } from "../../fixtures/net/tcp_proxy.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
@@ -109,10 +109,16 @@ testOrSkip(missing, "a function gets omitted values", async (t) => {
   };
 
   await step("right after an edit has added it", async () => {
+    const reader = async () =>
+      (await source`select active_pid from pg_replication_slots`)[0]!
+        .active_pid;
     await startWithoutFunction();
+    const oldReader = await reader();
     await apply();
     await source`update posts set views = 10 where id < 9`;
     await arrival();
+    // The old read would notice the edit within a second, so on a slow machine the rows alone prove nothing.
+    assertNotEquals(await reader(), oldReader);
   });
 
   const statusOf = (stage: string) => router.stage("omitted", stage);
