@@ -53,7 +53,15 @@ async function onLeader<T>(
   cluster: KvCluster,
   call: (channel: Channel) => Promise<T>,
 ): Promise<T> {
-  const channel = await Channel.open(cluster.url(await cluster.leader()));
+  return await onNode(cluster, await cluster.leader(), call);
+}
+
+async function onNode<T>(
+  cluster: KvCluster,
+  id: number,
+  call: (channel: Channel) => Promise<T>,
+): Promise<T> {
+  const channel = await Channel.open(cluster.url(id));
   try {
     return await call(channel);
   } finally {
@@ -222,14 +230,15 @@ processTest(
     await using cluster = await KvCluster.start({ consensus });
     const leader = await cluster.leader();
     const child = cluster.child(leader);
-    const remove = () =>
-      onLeader(
-        cluster,
-        (channel) =>
-          channel.unary(methods.removeNode, { nodeId: BigInt(leader) }),
-      );
-    await rejection(remove(), Code.Unavailable);
-    await remove();
+    const remove = (channel: Channel) =>
+      channel.unary(methods.removeNode, { nodeId: BigInt(leader) });
+    // After an election, `onLeader` would ask another node, which has no reason to refuse.
+    await onNode(
+      cluster,
+      leader,
+      (it) => rejection(remove(it), Code.Unavailable),
+    );
+    await onLeader(cluster, remove);
     const words = await child.line();
     assert(words.startsWith("ended ") && words.includes("was removed"), words);
     assertEquals((await child.ended).code, 78);
