@@ -20,21 +20,12 @@ import {
   requiredObject,
   requiredString,
 } from "../base/options.ts";
-import { markAfter } from "../data/cell_marks.ts";
 import type { EventDate } from "../data/event_date.ts";
-import {
-  type Output,
-  outputsOf,
-  type PayloadViews,
-} from "../data/payload_views.ts";
+import type { PayloadViews } from "../data/payload_views.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
 import { encodableResults } from "./encodable_results.ts";
-import {
-  asStageInput,
-  type PlainRecord,
-  withoutViews,
-} from "../data/plain_views.ts";
+import { asStageInput, type PlainRecord } from "../data/plain_views.ts";
 import {
   blamesRecord,
   heldBack,
@@ -52,6 +43,7 @@ import {
   type RunningService,
   serveHandlers,
 } from "./serve.ts";
+import { resultOfOutput } from "./transform_output.ts";
 
 const service: Service<TransformServiceMethods> = encodableResults(
   transformService,
@@ -320,14 +312,7 @@ function resultOf(
   batch?: readonly PlainRecord[],
 ): Result {
   try {
-    const outputs = outputsOf(output);
-    return {
-      originalId: record.id,
-      status: statusOf(outputs.length),
-      outputRecords: outputs.map((each) =>
-        withOrigin(withoutViews(each, viewed, batch), record)
-      ),
-    };
+    return resultOfOutput(record, output, viewed, batch);
   } catch (error) {
     return errorOf(record, error);
   }
@@ -344,24 +329,4 @@ function errorOf(record: ConveyorRecord, error: unknown): Result {
     errorMessage: messageOf(error),
     recordAtFault: blamesRecord(error),
   };
-}
-
-/** The codec checks the fields of the result. */
-function withOrigin(
-  made: Output,
-  origin: ConveyorRecord,
-): MessageInit<ConveyorRecord> {
-  const { payload } = made;
-  const cells = origin.cells && payload instanceof Uint8Array
-    ? markAfter(origin.cells, origin.payload, payload)
-    : origin.cells;
-  const record = (cells ? { cells, ...made } : made) as MessageInit<
-    ConveyorRecord
-  >;
-  return record.id?.sourceId ? record : { ...record, id: origin.id };
-}
-
-function statusOf(outputs: number): TransformStatus {
-  if (outputs === 0) return TransformStatus.Filtered;
-  return outputs === 1 ? TransformStatus.Success : TransformStatus.Split;
 }
