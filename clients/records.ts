@@ -13,7 +13,11 @@ import {
   settled,
 } from "../lib/data/plain_views.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type { Record, RecordBatch } from "../proto/messages/common.ts";
+import type {
+  Record,
+  RecordBatch,
+  RecordId,
+} from "../proto/messages/common.ts";
 
 /** One unit of data on the way from a source to sinks. The same as `Record`, whose name hides a type of TypeScript. */
 export type ConveyorRecord = Record;
@@ -28,8 +32,19 @@ export interface RecordInit extends MessageInit<ConveyorRecord> {
   readonly eventTime?: MessageInit<ConveyorRecord>["eventTime"] | EventDate;
 }
 
-/** A record as clients and sources take it: a `RecordInit` whose key can also be a string. */
-export interface RecordInput extends Omit<RecordInit, "key"> {
+/**
+ * A record as clients and sources take it: a `RecordInit` whose key can also be a string. In a
+ * `RecordInput<string>`, so can the idempotency key.
+ */
+export interface RecordInput<Text extends string = never>
+  extends Omit<RecordInit, "id" | "key"> {
+  /** Identity of the record. */
+  readonly id?:
+    | Omit<MessageInit<RecordId>, "idempotencyKey"> & {
+      /** The same for each repeat of one event. A string is sent as UTF-8. */
+      readonly idempotencyKey?: Uint8Array | Text | undefined;
+    }
+    | undefined;
   /** The key. A string is sent as UTF-8. */
   readonly key?: Uint8Array | string | undefined;
 }
@@ -44,12 +59,14 @@ export interface RecordBatchInit<R = RecordInit>
 /** A record that a client returns. It always has the views; they are optional so that a `ConveyorRecord` fits too. */
 export interface ReceivedRecord extends ConveyorRecord, Partial<PayloadViews> {}
 
+type Input = RecordInput<string>;
+
 const encoder = new TextEncoder();
 /** A program makes the same mistake for each record. */
 const warned = new Set<string>();
 
 /** The record with the payload that its `json` or `text` stands for, and with its key and time as on the wire. Later checks report what is no record. */
-export function withPayload(record: RecordInput): RecordInit {
+export function withPayload(record: Input): RecordInit {
   if (typeof record !== "object" || record === null) return record;
   return unwatched(() =>
     withWireFields(
@@ -60,12 +77,14 @@ export function withPayload(record: RecordInput): RecordInit {
   );
 }
 
-function withWireFields(record: RecordInput): RecordInit {
-  if (typeof record.key !== "string" && !(record.eventTime instanceof Date)) {
-    return record as RecordInit;
-  }
+function withWireFields(record: Input): RecordInit {
+  const isAsOnWire = typeof record.key !== "string" &&
+    typeof record.id?.idempotencyKey !== "string" &&
+    !(record.eventTime instanceof Date);
+  if (isAsOnWire) return record as RecordInit;
+  const id = wireId(record.id);
   // A spread alone would lose the fields that are inherited, or are getters of a class.
-  const { id, recordType, payload, metadata, ingestionTime } = record;
+  const { recordType, payload, metadata, ingestionTime } = record;
   const kept = { id, recordType, payload, metadata, ingestionTime };
   const key = typeof record.key === "string"
     ? utf8Of("record.key", record.key)
@@ -82,7 +101,14 @@ function withWireFields(record: RecordInput): RecordInit {
   }
 }
 
-function fromView(record: RecordInput): RecordInput {
+function wireId(id: Input["id"]): RecordInit["id"] {
+  if (typeof id?.idempotencyKey !== "string") return id as RecordInit["id"];
+  const { sourceId, partition, sequenceNumber } = id;
+  const idempotencyKey = utf8Of("record.id.idempotencyKey", id.idempotencyKey);
+  return { sourceId, partition, sequenceNumber, idempotencyKey };
+}
+
+function fromView(record: Input): Input {
   const { json, text, ...rest } = record;
   if (text === undefined) {
     const payload = json === undefined ? bytesOf(record) : jsonBytes(json);
@@ -104,7 +130,7 @@ function utf8Of(field: string, text: unknown): Uint8Array {
 
 /** `withPayload` for each record. Later checks report what is no array. */
 export function withPayloads(
-  records: readonly RecordInput[],
+  records: readonly Input[],
 ): readonly RecordInit[] {
   return Array.isArray(records)
     ? records.map(withPayload)
@@ -113,7 +139,7 @@ export function withPayloads(
 
 /** `withPayload` for each record of a batch. */
 export function batchWithPayloads(
-  batch: RecordBatchInit<RecordInput>,
+  batch: RecordBatchInit<Input>,
 ): RecordBatchInit {
   const { batchId, records, watermark } = batch;
   return records
@@ -122,7 +148,7 @@ export function batchWithPayloads(
 }
 
 /** Released programs may send other fields beside a payload. So the payload wins, unless a program has changed a view of it. */
-function withChange(given: RecordInput): RecordInput {
+function withChange(given: Input): Input {
   let record;
   try {
     record = settled(given);
@@ -138,7 +164,7 @@ function withChange(given: RecordInput): RecordInput {
   return record;
 }
 
-function warningFor(record: RecordInput): string | undefined {
+function warningFor(record: Input): string | undefined {
   const ignored = ignoredView(record);
   if (ignored) {
     return `Ignoring "${ignored}" of a record that has a payload. To send it, set "payload" to undefined`;
@@ -151,14 +177,14 @@ function warningFor(record: RecordInput): string | undefined {
   }
 }
 
-function ignoredView(record: RecordInput): string | undefined {
+function ignoredView(record: Input): string | undefined {
   if ((bytesOf(record) ?? record.payload) !== record.payload) return "bytes";
   if (!("json" in record || "text" in record)) return;
   return Object.keys(record).find((name) => name === "json" || name === "text");
 }
 
 /** A function can return `bytes`, so programs give it to clients too. A field of another type has another purpose. */
-function bytesOf(record: RecordInput): Uint8Array | undefined {
+function bytesOf(record: Input): Uint8Array | undefined {
   const { bytes } = record as Partial<PayloadViews>;
   return bytes instanceof Uint8Array ? bytes : undefined;
 }

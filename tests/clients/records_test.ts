@@ -16,6 +16,7 @@ import {
   LookupClient,
   type OnceStage,
   type RecordInit,
+  type RecordInput,
   type ReturnedRecord,
   RouterServer,
   runOnce,
@@ -215,3 +216,15 @@ export function partsOf(
 ): [Uint8Array | undefined, bigint | undefined, number | undefined] {
   return [sent.key, sent.eventTime?.seconds, returned.eventTime?.nanos];
 }
+
+Deno.test("a string as the idempotency key is sent as UTF-8", () => {
+  const sent: RecordInput = withPayload({ id: { ...id, idempotencyKey: "é" } });
+  const bytes: Uint8Array | undefined = sent.id?.idempotencyKey;
+  assertEquals(bytes, Uint8Array.of(0xc3, 0xa9));
+  assertEquals(sent.id?.sequenceNumber, 1n);
+  assertThrows(
+    () => withPayload({ id: { idempotencyKey: "\ud800" } }),
+    ConveyorError,
+    "record.id.idempotencyKey",
+  );
+});
