@@ -24,6 +24,15 @@ export type {
   ConnectorOptions,
   RunningService,
 } from "../kit/serve.ts";
+export { Code, ConveyorError } from "../base/errors.ts";
+export type { CallHeaders } from "../kit/call_headers.ts";
+export type {
+  SchemaIssue,
+  SchemaOption,
+  SchemaResult,
+  StandardSchema,
+} from "../kit/standard_schema.ts";
+export { testRecord } from "../kit/test_record.ts";
 export { notTried } from "../kit/record_order.ts";
 export type { RecordOrder } from "../kit/record_order.ts";
 export type { RegisterOptions } from "../kit/register_options.ts";
@@ -56,6 +65,7 @@ export type {
   FunctionRecord,
   RecordFunction,
   ReturnedRecord,
+  ServedTransform,
   TransformContext,
   TransformFunction,
   TransformHandlers,
@@ -64,6 +74,8 @@ export type {
 } from "../kit/serve_transform.ts";
 export { serveSink } from "../kit/serve_sink.ts";
 export type {
+  ServedSink,
+  SinkBatchOutput,
   SinkContext,
   SinkFunction,
   SinkHandlers,
@@ -73,6 +85,7 @@ export type {
   LookupFunction,
   LookupOptions,
   LookupOutput,
+  ServedLookup,
 } from "../kit/serve_lookup.ts";
 export { serveSource } from "../kit/serve_source.ts";
 export type {

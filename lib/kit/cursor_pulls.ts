@@ -4,19 +4,26 @@ import { invalidArgument } from "../base/errors.ts";
 import { requiredString } from "../base/options.ts";
 import type { RecordInput } from "../../clients/records.ts";
 import type { Yielded } from "./batched_records.ts";
+import type { CallHeaders } from "./call_headers.ts";
 import type {
   CursorRecord,
   CursorSource,
+  CursorStart,
 } from "../connector/cursor/cursor_record.ts";
 import type { PullStart } from "./serve_source.ts";
 import type { NumberedSource } from "./source_service.ts";
 import { CursorRead } from "../connector/cursor/cursor_read.ts";
 import type { CursorStore } from "../connector/cursor/cursor_store.ts";
 
+export type ServedCursorSource = CursorSource<
+  RecordInput,
+  CursorStart & CallHeaders
+>;
+
 export class CursorPulls implements NumberedSource {
   readonly waitsAtLargeRecord = true;
   readonly #parts: {
-    readonly source: CursorSource<RecordInput>;
+    readonly source: ServedCursorSource;
     readonly store: CursorStore;
     readonly report: (error: unknown) => void;
   };
@@ -25,7 +32,7 @@ export class CursorPulls implements NumberedSource {
 
   /** `report` gets the errors of saving a cursor. */
   constructor(
-    source: CursorSource<RecordInput>,
+    source: ServedCursorSource,
     store: CursorStore,
     report: (error: unknown) => void,
   ) {
@@ -33,7 +40,7 @@ export class CursorPulls implements NumberedSource {
   }
 
   async *pull(
-    { sourceId, partitions, positions, signal }: PullStart,
+    { sourceId, partitions, positions, signal, headers = {} }: PullStart,
   ): AsyncGenerator<Yielded<RecordInput>> {
     const { source } = this.#parts;
     if ((partitions.size || source.partitions || 1) > 1) {
@@ -56,7 +63,11 @@ export class CursorPulls implements NumberedSource {
     void this.#reads.get(partition)?.close();
     this.#reads.set(partition, read);
     const numbered = numbering(read, sourceId, partition);
-    const items = read.items(source, (item) => recordsIn(item).length, signal);
+    const items = read.items(
+      { read: (start) => source.read({ ...start, headers }) },
+      (item) => recordsIn(item).length,
+      signal,
+    );
     for await (const item of items) yield numbered(recordsIn(item));
   }
 

@@ -6,3 +6,5 @@ export const recordsAtOnceMax = 10_000;
 export const closeGraceMs = 500;
 /** Further time in which `finished` waits for functions that ignore their signal. Then it logs a warning. */
 export const finishGraceMs = 5_000;
+/** Broken rules of a schema that a dead letter names. It only counts the others. */
+export const schemaIssuesMax = 10;

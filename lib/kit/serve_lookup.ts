@@ -15,7 +15,9 @@ import { invalidArgument, messageOf, quote } from "../base/errors.ts";
 import { booleanOption, requiredFunction } from "../base/options.ts";
 import { withViews } from "../data/plain_views.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
+import { type CallHeaders, headersOf } from "./call_headers.ts";
 import { blamesRecord, isOutage, workInOrder } from "./record_order.ts";
+import { RecordSchema, SchemaMismatch } from "./record_schema.ts";
 import { requireId } from "./require_id.ts";
 import {
   type ConnectorOptions,
@@ -25,6 +27,7 @@ import {
   serveHandlers,
 } from "./serve.ts";
 import type { FunctionRecord } from "./serve_transform.ts";
+import type { SchemaOption } from "./standard_schema.ts";
 
 /** The data found, by name. `null` or `undefined` if nothing was found. */
 export type LookupOutput =
@@ -42,6 +45,14 @@ export type LookupFunction<R extends ConveyorRecord = ConveyorRecord> = (
   signal: AbortSignal,
 ) => LookupOutput | Promise<LookupOutput>;
 
+/** A `LookupFunction` that can also read the headers of its call. */
+export type ServedLookup<Json> = (
+  record: FunctionRecord<Json>,
+  keyFields: readonly string[],
+  signal: AbortSignal,
+  context: CallHeaders,
+) => LookupOutput | Promise<LookupOutput>;
+
 /** The options of `serveLookup`. */
 export interface LookupOptions extends ConnectorOptions {
   /**
@@ -52,8 +63,14 @@ export interface LookupOptions extends ConnectorOptions {
   readonly blamesRecords?: boolean | undefined;
 }
 
-interface ServedLookup {
-  readonly find: LookupFunction<FunctionRecord>;
+type LookupCall = [
+  keyFields: readonly string[],
+  signal: AbortSignal,
+  context: CallHeaders,
+];
+
+interface Lookup {
+  readonly find: (record: FunctionRecord, ...call: LookupCall) => unknown;
   readonly blamesRecords: boolean;
 }
 
@@ -77,8 +94,8 @@ interface ServedLookup {
  */
 // deno-lint-ignore no-explicit-any
 export async function serveLookup<Json = any>(
-  lookup: LookupFunction<FunctionRecord<Json>>,
-  options: LookupOptions = {},
+  lookup: ServedLookup<Json>,
+  options: LookupOptions & SchemaOption<Json> = {},
 ): Promise<RunningService> {
   requiredFunction("lookup", lookup);
   const resolved = resolveConnectorOptions({
@@ -92,35 +109,47 @@ export async function serveLookup<Json = any>(
     options.blamesRecords,
     false,
   );
+  const find = options.schema === undefined
+    ? lookup
+    : new RecordSchema(options.schema, { passNotice: () => ({}) }).guard(
+      lookup,
+    );
   return await serveHandlers(
     lookupService,
-    handlersOf({ find: lookup, blamesRecords }, resolved),
+    handlersOf({ find, blamesRecords }, resolved),
     options,
   );
 }
 
 function handlersOf(
-  lookup: ServedLookup,
+  lookup: Lookup,
   { id, concurrency, order }: ResolvedConnectorOptions,
 ): Handlers<LookupServiceMethods> {
   return {
-    lookup: ({ inputRecord, keyFields }, { signal }) => {
+    lookup: ({ inputRecord, keyFields }, call) => {
       if (!inputRecord) {
         throw invalidArgument("inputRecord", "must be set", inputRecord);
       }
       requireId(inputRecord, "inputRecord");
-      return answerOf(lookup, inputRecord, keyFields, signal);
+      const context = { headers: headersOf(call) };
+      return answerOf(lookup, inputRecord, [keyFields, call.signal, context]);
     },
     batchLookup: async (
       { records, keyFields, acceptsNotTried },
       call,
     ) => {
       records.forEach((record, i) => requireId(record, `records[${i}]`));
+      const context = { headers: headersOf(call) };
       const answers = await workInOrder(
         records,
         { concurrency, order, acceptsNotTried, call },
         (record) =>
-          answerOf(lookup, record, keyFields, call.signal, acceptsNotTried),
+          answerOf(
+            lookup,
+            record,
+            [keyFields, call.signal, context],
+            acceptsNotTried,
+          ),
         ({ status }) => status === LookupStatus.Error,
       );
       return {
@@ -148,10 +177,9 @@ type Answered = MessageInit<LookupResponse> & {
  * (`throwsOutage`).
  */
 async function answerOf(
-  { find, blamesRecords }: ServedLookup,
+  { find, blamesRecords }: Lookup,
   record: ConveyorRecord,
-  keyFields: readonly string[],
-  signal: AbortSignal,
+  call: LookupCall,
   throwsOutage = false,
 ): Promise<Answered> {
   const startMs = systemClock.monotonicMs();
@@ -167,7 +195,7 @@ async function answerOf(
     ),
   });
   try {
-    const found = await find(withViews(record), keyFields, signal);
+    const found = await find(withViews(record), ...call);
     if (found === null || found === undefined) {
       return answered(LookupStatus.NotFound, {});
     }
@@ -182,10 +210,11 @@ async function answerOf(
     return answered(LookupStatus.Found, { lookupData });
   } catch (error) {
     if (throwsOutage && isOutage(error)) throw error;
+    const mayBlame = blamesRecords || error instanceof SchemaMismatch;
     const errorMessage = messageOf(error);
     return answered(LookupStatus.Error, {
       errorMessage,
-      ...blamesRecords && blamesRecord(error) && { recordAtFault: true },
+      ...mayBlame && blamesRecord(error) && { recordAtFault: true },
     });
   }
 }

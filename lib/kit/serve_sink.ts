@@ -8,7 +8,9 @@ import type {
 import { sinkService } from "../../proto/services.ts";
 import { invalidArgument } from "../base/errors.ts";
 import { optionalFunctions, requiredObject } from "../base/options.ts";
+import type { CallHeaders } from "./call_headers.ts";
 import type { notTried } from "./record_order.ts";
+import { RecordSchema } from "./record_schema.ts";
 import {
   type ConnectorOptions,
   resolveConnectorOptions,
@@ -17,20 +19,25 @@ import {
 } from "./serve.ts";
 import type { FunctionRecord } from "./serve_transform.ts";
 import { flushesOf, sinkHandlers } from "./sink_service.ts";
+import type { SchemaOption } from "./standard_schema.ts";
 
 /** What a sink function gets besides its records. */
-export interface SinkContext {
+export interface SinkContext extends Partial<CallHeaders> {
   /** Options of the router: guarantee and timeout. */
   readonly options: WriteOptions | undefined;
   /** Aborts when the caller no longer waits for the result. */
   readonly signal: AbortSignal;
 }
 
-/** Stores one record. When it resolves, the record counts as written. With `FunctionRecord` as `R`, it can read `json` and `text`. */
-export type SinkFunction<R extends ConveyorRecord = ConveyorRecord> = (
+/** Stores one record. When it resolves, the record counts as written. Its value is ignored. With `FunctionRecord` as `R`, it can read `json` and `text`. */
+export type SinkFunction<
+  R extends ConveyorRecord = ConveyorRecord,
+  Context = SinkContext,
+> = (
   record: R,
-  context: SinkContext,
-) => void | Promise<void>;
+  context: Context,
+  // deno-lint-ignore no-explicit-any
+) => any;
 
 /** A sink with more than one function. It has either `write` or `writeBatch`. */
 export interface SinkHandlers<R extends ConveyorRecord = ConveyorRecord> {
@@ -64,6 +71,34 @@ export interface SinkHandlers<R extends ConveyorRecord = ConveyorRecord> {
     | Promise<MessageInit<CapacityResponse>>;
 }
 
+/** The handlers that `serveSink` takes: `SinkHandlers` whose functions may return more kinds of values. */
+export interface ServedSink<Json = unknown>
+  extends Pick<SinkHandlers, "capacity"> {
+  /** See {@link SinkHandlers.write}. */
+  readonly write?: SinkFunction<
+    FunctionRecord<Json>,
+    SinkContext & CallHeaders
+  >;
+  /** See {@link SinkHandlers.writeBatch}. */
+  readonly writeBatch?: (
+    records: readonly FunctionRecord<Json>[],
+    context: SinkContext & CallHeaders,
+  ) => SinkBatchOutput | PromiseLike<SinkBatchOutput>;
+  /** See {@link SinkHandlers.flush}. A value that is no count of records is ignored. */
+  readonly flush?: () => unknown;
+}
+
+/** An array has one result for each record, and an `Error` fails them all. Any other value is ignored. */
+export type SinkBatchOutput =
+  | readonly (Error | typeof notTried | void)[]
+  | object & { readonly length?: never; readonly then?: never }
+  | string
+  | number
+  | bigint
+  | boolean
+  | null
+  | void;
+
 /**
  * Serves `sink` as a sink service with health checks and reflection, until it is closed or the
  * process gets a signal. If the function throws, the record is sent again, unless a `ConveyorError`
@@ -84,8 +119,10 @@ export interface SinkHandlers<R extends ConveyorRecord = ConveyorRecord> {
  */
 // deno-lint-ignore no-explicit-any
 export async function serveSink<Json = any>(
-  sink: SinkFunction<FunctionRecord<Json>> | SinkHandlers<FunctionRecord<Json>>,
-  options: ConnectorOptions = {},
+  sink:
+    | SinkFunction<FunctionRecord<Json>, SinkContext & CallHeaders>
+    | ServedSink<Json>,
+  options: ConnectorOptions & SchemaOption<Json> = {},
 ): Promise<RunningService> {
   const resolved = resolveConnectorOptions(options);
   const handlers = typeof sink === "function"
@@ -109,10 +146,13 @@ export async function serveSink<Json = any>(
   // Tells sidecars that discover the sink what routers learn from its registration.
   const { capabilities = [] } = options.register?.service ?? {};
   const exactlyOnce = capabilities.includes("exactly_once");
+  const schema = options.schema === undefined
+    ? undefined
+    : new RecordSchema(options.schema, { passNotice: () => undefined });
   const flushes = flushesOf(handlers, resolved.report);
   return await serveHandlers(
     sinkService,
-    sinkHandlers(handlers, resolved, exactlyOnce, flushes),
+    sinkHandlers(handlers, { ...resolved, schema }, exactlyOnce, flushes),
     options,
     { finish: () => flushes.close() },
   );

@@ -19,8 +19,12 @@ import {
   sourceIdLabel,
 } from "../metadata/state/pull_shares.ts";
 import { messageBytesMax } from "../net/limits.ts";
-import { CursorPulls } from "./cursor_pulls.ts";
-import type { CursorSource } from "../connector/cursor/cursor_record.ts";
+import type { CallHeaders } from "./call_headers.ts";
+import { CursorPulls, type ServedCursorSource } from "./cursor_pulls.ts";
+import type {
+  CursorSource,
+  CursorStart,
+} from "../connector/cursor/cursor_record.ts";
 import type { RegisterOptions } from "./register_options.ts";
 import { RouterCursors } from "./router_cursors.ts";
 import { RunningWork } from "./running_work.ts";
@@ -33,7 +37,7 @@ import {
 import { type NumberedSource, sourceHandlers } from "./source_service.ts";
 
 /** A request to start pulling. */
-export interface PullStart {
+export interface PullStart extends Partial<CallHeaders> {
   /** Id of the pulled source. */
   readonly sourceId: string;
   /**
@@ -52,14 +56,14 @@ export interface PullStart {
  * Yields records from the start of the pull, in order within each partition. Each needs its `id`.
  * Without a `payload`, its `json` or its `text` is sent.
  */
-export type SourceFunction<R = RecordInit> = (
-  start: PullStart,
+export type SourceFunction<R = RecordInit, Start = PullStart> = (
+  start: Start,
 ) => AsyncIterable<R>;
 
 /** A source with more than one function. */
-export interface SourceHandlers<R = RecordInit> {
+export interface SourceHandlers<R = RecordInit, Start = PullStart> {
   /** Yields the records. */
-  readonly pull: SourceFunction<R>;
+  readonly pull: SourceFunction<R, Start>;
   /**
    * Called with the results of records. Rejected records are requested again. Records that can
    * never be accepted are skipped, for example if they are too large for a message.
@@ -106,16 +110,15 @@ export interface SourceOptions extends ConnectorOptions {
  */
 export async function serveSource(
   source:
-    | SourceFunction<RecordInput>
-    | SourceHandlers<RecordInput>
-    | CursorSource<RecordInput>,
+    | SourceFunction<RecordInput, PullStart & CallHeaders>
+    | SourceHandlers<RecordInput, PullStart & CallHeaders>
+    | CursorSource<RecordInput, CursorStart & CallHeaders>,
   options: SourceOptions = {},
 ): Promise<RunningService> {
   const resolved = resolveConnectorOptions(options);
-  const handlers: SourceHandlers<RecordInput> | CursorSource<RecordInput> =
-    typeof source === "function"
-      ? { pull: source }
-      : requiredObject("source", source);
+  const handlers: Source = typeof source === "function"
+    ? { pull: source }
+    : requiredObject("source", source);
   const { register, sourceId } = options;
   if (sourceId !== undefined && register === undefined) {
     throw invalidArgument("sourceId", 'requires "register"', sourceId);
@@ -174,9 +177,11 @@ export async function serveSource(
   });
 }
 
-function hasCursors(
-  source: SourceHandlers<RecordInput> | CursorSource<RecordInput>,
-): source is CursorSource<RecordInput> {
+type Source =
+  | SourceHandlers<RecordInput, PullStart & CallHeaders>
+  | ServedCursorSource;
+
+function hasCursors(source: Source): source is ServedCursorSource {
   return "read" in source && !("pull" in source);
 }
 

@@ -15,6 +15,7 @@ import {
 import type { Service } from "../../proto/service.ts";
 import { transformService } from "../../proto/services.ts";
 import { ConveyorError, invalidArgument, messageOf } from "../base/errors.ts";
+import { log } from "../base/log.ts";
 import {
   requiredFunction,
   requiredObject,
@@ -24,6 +25,7 @@ import type { EventDate } from "../data/event_date.ts";
 import type { PayloadViews } from "../data/payload_views.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
+import { type CallHeaders, headersOf } from "./call_headers.ts";
 import { encodableResults } from "./encodable_results.ts";
 import { asStageInput, type PlainRecord } from "../data/plain_views.ts";
 import {
@@ -34,6 +36,7 @@ import {
   notTried,
   workInOrder,
 } from "./record_order.ts";
+import { type BatchFunction, RecordSchema } from "./record_schema.ts";
 import { requireId } from "./require_id.ts";
 import { RunningWork } from "./running_work.ts";
 import {
@@ -43,14 +46,15 @@ import {
   type RunningService,
   serveHandlers,
 } from "./serve.ts";
+import type { SchemaOption, StandardSchema } from "./standard_schema.ts";
 import { resultOfOutput } from "./transform_output.ts";
 
 const service: Service<TransformServiceMethods> = encodableResults(
   transformService,
 );
 
-/** What a transform function gets besides its record. */
-export interface TransformContext {
+/** What a transform function gets besides its record. Only a service has `headers`. */
+export interface TransformContext extends Partial<CallHeaders> {
   /** Settings of the pipeline's stage. */
   readonly config: { readonly [name: string]: string };
   /** The values of the `secrets` of a `function` stage. Absent if it has none, and in a service. */
@@ -94,9 +98,9 @@ export type TransformFunction = (
 
 /** A `TransformFunction` that uses the views of the payload. A `function` stage exports one. `In` and `Out` are the types of `json`. */
 // deno-lint-ignore no-explicit-any
-export type RecordFunction<In = any, Out = In> = (
+export type RecordFunction<In = any, Out = In, Context = TransformContext> = (
   record: FunctionRecord<In>,
-  context: TransformContext,
+  context: Context,
 ) =>
   | TransformOutput<ReturnedRecord<Out>>
   | Promise<TransformOutput<ReturnedRecord<Out>>>;
@@ -107,6 +111,7 @@ export type RecordFunction<In = any, Out = In> = (
 export interface TransformHandlers<
   R extends ConveyorRecord = ConveyorRecord,
   Returned = MessageInit<ConveyorRecord>,
+  Context = TransformContext,
 > {
   /**
    * Returns one output for each record, in order. An `Error` fails its record. `notTried` means
@@ -117,11 +122,20 @@ export interface TransformHandlers<
    */
   readonly transformBatch: (
     records: readonly R[],
-    context: TransformContext,
+    context: Context,
   ) => Promise<
     readonly (TransformOutput<Returned> | Error | typeof notTried)[]
   >;
 }
+
+/** The first argument of `serveTransform`. `In` and `Out` are the types of `json`. */
+export type ServedTransform<In, Out> =
+  | RecordFunction<In, Out, TransformContext & CallHeaders>
+  | TransformHandlers<
+    FunctionRecord<In>,
+    ReturnedRecord<Out>,
+    TransformContext & CallHeaders
+  >;
 
 /** Options of `serveTransform`. */
 export interface TransformOptions extends ConnectorOptions {
@@ -129,6 +143,11 @@ export interface TransformOptions extends ConnectorOptions {
   readonly recordTypes?: readonly string[];
 }
 
+/** Serves a transform with a `schema`, which checks and types the `json` of its input. */
+export function serveTransform<In, Out = unknown>(
+  transform: ServedTransform<NoInfer<In>, NoInfer<Out>>,
+  options: TransformOptions & { readonly schema: StandardSchema<In> },
+): Promise<RunningService>;
 /**
  * Serves `transform` as a transform service with health checks and reflection, until it is closed
  * or the process gets a signal. If the function throws, its record failed. A `ConveyorError` with
@@ -150,14 +169,13 @@ export interface TransformOptions extends ConnectorOptions {
  * ```
  */
 // deno-lint-ignore no-explicit-any
-export async function serveTransform<In = any, Out = In>(
-  transform:
-    | RecordFunction<NoInfer<In>, NoInfer<Out>>
-    | TransformHandlers<
-      FunctionRecord<NoInfer<In>>,
-      ReturnedRecord<NoInfer<Out>>
-    >,
-  options: TransformOptions = {},
+export function serveTransform<In = any, Out = In>(
+  transform: ServedTransform<NoInfer<In>, NoInfer<Out>>,
+  options?: TransformOptions & SchemaOption<In>,
+): Promise<RunningService>;
+export async function serveTransform(
+  transform: ServedTransform<unknown, unknown>,
+  options: TransformOptions & SchemaOption = {},
 ): Promise<RunningService> {
   const resolved = resolveConnectorOptions(options);
   const { recordTypes = [] } = options;
@@ -165,9 +183,7 @@ export async function serveTransform<In = any, Out = In>(
     throw invalidArgument("recordTypes", "must be an array", recordTypes);
   }
   recordTypes.forEach((type, i) => requiredString(`recordTypes[${i}]`, type));
-  const work = typeof transform === "function"
-    ? oneByOne(transform, resolved)
-    : together(requiredObject("transform", transform));
+  const work = workOf(transform, schemaOf(options), resolved);
   // The records of a cancelled stream outlive its handler.
   const running = new RunningWork();
   const tracked: Work = (...call) => running.during(work(...call));
@@ -189,12 +205,52 @@ type Work = (
   acceptsNotTried: boolean,
 ) => Promise<Result[]>;
 
+type Context = TransformContext & CallHeaders;
+
+/** Many schemas remove unknown fields by default. In a transform, the later stages then lack them too. */
+function schemaOf({ schema }: SchemaOption): RecordSchema | undefined {
+  if (schema === undefined) return undefined;
+  let hasWarned = false;
+  const onRemoved = (field: string): void => {
+    if (hasWarned) return;
+    hasWarned = true;
+    log.warn(
+      "The schema of a transform removes a field, so later stages do not get it. To keep it, let the schema allow unknown fields, as z.looseObject does",
+      { field },
+    );
+  };
+  return new RecordSchema(schema, {
+    passNotice: (record) => record,
+    onRemoved,
+  });
+}
+
+function workOf(
+  transform: ServedTransform<unknown, unknown>,
+  schema: RecordSchema | undefined,
+  options: ResolvedConnectorOptions,
+): Work {
+  if (typeof transform === "function") {
+    return oneByOne(schema?.guard(transform) ?? transform, options);
+  }
+  requiredObject("transform", transform);
+  requiredFunction("transform.transformBatch", transform.transformBatch);
+  const counted: BatchFunction<Context> = async (records, context) => {
+    const outputs = await transform.transformBatch(records, context);
+    if (outputs.length === records.length) return outputs;
+    throw new TypeError(
+      `the transform returned ${outputs.length} outputs for ${records.length} records`,
+    );
+  };
+  return together(schema?.guardBatch(counted) ?? counted);
+}
+
 function oneByOne(
-  transform: RecordFunction,
+  transform: (record: FunctionRecord, context: Context) => unknown,
   { concurrency, order }: ResolvedConnectorOptions,
 ): Work {
   return async (records, config, call, acceptsNotTried) => {
-    const context = { config, signal: call.signal };
+    const context = { config, signal: call.signal, headers: headersOf(call) };
     const results = await workInOrder<Result>(
       records,
       { concurrency, order, acceptsNotTried, call },
@@ -218,19 +274,12 @@ function oneByOne(
   };
 }
 
-function together(
-  { transformBatch }: TransformHandlers<FunctionRecord, ReturnedRecord>,
-): Work {
-  requiredFunction("transform.transformBatch", transformBatch);
-  return async (records, config, { signal }, acceptsNotTried) => {
+function together(transformBatch: BatchFunction<Context>): Work {
+  return async (records, config, call, acceptsNotTried) => {
+    const context = { config, signal: call.signal, headers: headersOf(call) };
     try {
       const viewed = records.map(asStageInput);
-      const outputs = await transformBatch(viewed, { config, signal });
-      if (outputs.length !== viewed.length) {
-        throw new TypeError(
-          `the transform returned ${outputs.length} outputs for ${records.length} records`,
-        );
-      }
+      const outputs = await transformBatch(viewed, context);
       return viewed.map((record, i) => {
         const output = outputs[i];
         if (output !== notTried) {

@@ -17,6 +17,7 @@ import { ConveyorError, messageOf } from "../base/errors.ts";
 import { withViews } from "../data/plain_views.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
+import { type CallHeaders, headersOf } from "./call_headers.ts";
 import {
   type BatchWork,
   blamesRecord,
@@ -26,37 +27,49 @@ import {
   notTried,
   workInOrder,
 } from "./record_order.ts";
+import type { BatchFunction, RecordSchema } from "./record_schema.ts";
 import { requireId } from "./require_id.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
-import type { SinkContext, SinkFunction, SinkHandlers } from "./serve_sink.ts";
+import type { ServedSink, SinkContext, SinkFunction } from "./serve_sink.ts";
 import type { FunctionRecord } from "./serve_transform.ts";
 import { SinkFlush } from "./sink_flush.ts";
 
 type Outcome = MessageInit<RecordWriteResult> & { readonly success: boolean };
 
-export function sinkHandlers(
-  sink: SinkHandlers<FunctionRecord>,
-  { id, concurrency, order, report }: Pick<
-    ResolvedConnectorOptions,
-    "id" | "concurrency" | "order" | "report"
-  >,
+type Context = SinkContext & CallHeaders;
+
+interface SinkSettings
+  extends
+    Pick<ResolvedConnectorOptions, "id" | "concurrency" | "order" | "report"> {
+  readonly schema?: RecordSchema | undefined;
+}
+
+export function sinkHandlers<Json>(
+  sink: ServedSink<Json>,
+  { id, concurrency, order, report, schema }: SinkSettings,
   exactlyOnce: boolean,
   flushes: SinkFlush = flushesOf(sink, report),
   viewed: typeof withViews = withViews,
 ): Handlers<SinkServiceMethods> {
+  const storeOne = (record: FunctionRecord, context: Context): unknown =>
+    sink.write!(record, context);
+  const storeAll: BatchFunction<Context> = async (records, context) =>
+    errorsIn(await sink.writeBatch!(records, context), records.length);
+  const writeOne = schema?.guard(storeOne) ?? storeOne;
+  const writeAll = schema?.guardBatch(storeAll) ?? storeAll;
   const write = (
     given: readonly Record[],
     options: WriteOptions | undefined,
     call: CallContext,
   ): Promise<Outcome[]> => {
     const records = given.map(viewed);
-    const context = { options, signal: call.signal };
+    const context = { options, signal: call.signal, headers: headersOf(call) };
     if (sink.writeBatch) {
-      return flushes.during(writeTogether(sink.writeBatch, records, context));
+      return flushes.during(writeTogether(writeAll, records, context));
     }
     const acceptsNotTried = options?.acceptsNotTried ?? false;
     const how = { concurrency, order, acceptsNotTried, call };
-    return flushes.during(writeEach(sink.write!, records, context, how));
+    return flushes.during(writeEach(writeOne, records, context, how));
   };
   return {
     writeBatch: async ({ batch, options }, call) => {
@@ -112,19 +125,37 @@ export function sinkHandlers(
 }
 
 export function flushesOf(
-  sink: Pick<SinkHandlers, "flush">,
+  sink: Pick<ServedSink, "flush">,
   report: ResolvedConnectorOptions["report"],
 ): SinkFlush {
   return new SinkFlush(
-    async () => await sink.flush?.() ?? 0n,
+    async () => countIn(await sink.flush?.()),
     (error) => report(sinkService.methods.flush.path, error),
   );
 }
 
+/** The number of records in the value that `flush` returned. */
+function countIn(returned: unknown): bigint {
+  const isCount = typeof returned === "bigint" ||
+    Number.isSafeInteger(returned);
+  return isCount && Number(returned) > 0 ? BigInt(returned as number) : 0n;
+}
+
+/** The error of each record, from the value that `writeBatch` returned. */
+function errorsIn(returned: unknown, count: number): readonly unknown[] {
+  if (returned instanceof Error) throw returned;
+  if (!Array.isArray(returned)) return Array(count).fill(undefined);
+  if (returned.length === count) return returned;
+  throw new TypeError(
+    `the sink returned ${returned.length} results for ${count} records, so ` +
+      "it is not known which were written",
+  );
+}
+
 async function writeEach(
-  write: SinkFunction<FunctionRecord>,
+  write: SinkFunction<FunctionRecord, Context>,
   records: readonly FunctionRecord[],
-  context: SinkContext,
+  context: Context,
   how: BatchWork,
 ): Promise<Outcome[]> {
   const outcomes = await workInOrder<Outcome>(
@@ -146,20 +177,14 @@ async function writeEach(
 }
 
 async function writeTogether(
-  writeBatch: NonNullable<SinkHandlers<FunctionRecord>["writeBatch"]>,
+  writeBatch: BatchFunction<Context>,
   records: readonly FunctionRecord[],
-  context: SinkContext,
+  context: Context,
 ): Promise<Outcome[]> {
   try {
     const errors = await writeBatch(records, context);
-    if (errors && errors.length !== records.length) {
-      throw new TypeError(
-        `the sink returned ${errors.length} results for ${records.length} records, so ` +
-          "it is not known which were written",
-      );
-    }
     return records.map((record, i) => {
-      const error = errors?.[i] ?? undefined;
+      const error = errors[i] ?? undefined;
       if (error === undefined) return written(record);
       if (error !== notTried) return failed(record, error);
       return context.options?.acceptsNotTried

@@ -28,6 +28,7 @@ import {
   recordsInFlightMax,
 } from "../records/limits.ts";
 import { batchedRecords, type Yielded } from "./batched_records.ts";
+import { type CallHeaders, headersOf } from "./call_headers.ts";
 import type { RunningWork } from "./running_work.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
 import type { PullStart, SourceHandlers } from "./serve_source.ts";
@@ -37,7 +38,9 @@ const { methods } = sourceService;
 /** A source whose records have their numbers. */
 export interface NumberedSource
   extends Pick<SourceHandlers, "acknowledge" | "watermarks"> {
-  readonly pull: (start: PullStart) => AsyncIterable<Yielded<RecordInput>>;
+  readonly pull: (
+    start: PullStart & CallHeaders,
+  ) => AsyncIterable<Yielded<RecordInput>>;
   /** True if a pull fails at a record that is too large, so that the record stays in the source. */
   readonly waitsAtLargeRecord?: boolean;
 }
@@ -127,6 +130,7 @@ async function* pullBatches(
           positions,
           partitions,
           signal,
+          headers: headersOf(call),
           ...request.untilNow && { untilNow: true },
         }),
         partitions,

@@ -32,9 +32,7 @@ export function sinkInstance(
   write: SinkCallback,
 ): ServiceInstance<"sink"> {
   const { writeBatch } = sinkHandlers(
-    {
-      write: async (record, context) => void await write(record, context),
-    },
+    { write },
     { id, concurrency: 1, order: "key", report: () => {} },
     false,
     undefined,

@@ -32,7 +32,7 @@ export const rateMutants: readonly Mutant[] = [{
   job: "lib/kit/serve_lookup",
   edits: [{
     file: "lib/kit/serve_lookup.ts",
-    from: "...blamesRecords && ",
+    from: "...mayBlame && ",
     to: "...",
   }],
 }];

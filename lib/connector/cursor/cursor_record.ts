@@ -14,13 +14,13 @@ export type CursorRecord<R = RecordInit> = R & {
 };
 
 /** A source with cursors. The kit keeps the cursor of the last settled record in the cluster. */
-export interface CursorSource<R = RecordInit> {
+export interface CursorSource<R = RecordInit, Start = CursorStart> {
   /**
    * Yields the records after the cursor, one by one or in arrays. An empty array shows that the
    * source works. If it throws or ends, it is called again after a pause.
    */
   readonly read: (
-    start: CursorStart,
+    start: Start,
   ) => AsyncIterable<CursorRecord<R> | readonly CursorRecord<R>[]>;
   /**
    * The cluster has stored this cursor, so the source may forget the records up to it. After a

@@ -1,0 +1,25 @@
+/** The headers of a call, as a handler reads them. */
+import { Buffer } from "node:buffer";
+import type { CallContext } from "../net/rpc/handler.ts";
+
+/** What the kit adds to the context of a handler. */
+export interface CallHeaders {
+  /**
+   * The headers of the call, such as `traceparent`. Names are in lower case. Repeated values are
+   * joined by ", ". If a name ends in `-bin`, its value is in base64.
+   */
+  readonly headers: { readonly [name: string]: string | undefined };
+}
+
+export function headersOf({ metadata }: CallContext): CallHeaders["headers"] {
+  return Object.fromEntries(
+    Object.entries(metadata).map((
+      [name, values],
+    ) => [name, values.map(textOf).join(", ")]),
+  );
+}
+
+function textOf(value: string | Uint8Array): string {
+  if (typeof value === "string") return value;
+  return Buffer.from(value).toString("base64");
+}
