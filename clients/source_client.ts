@@ -35,7 +35,7 @@ import { type RecordInput, withPayloads } from "./records.ts";
 import { RouterPush } from "./router_push.ts";
 import { SidecarChannel } from "./sidecar_channel.ts";
 import { SidecarPush } from "./sidecar_push.ts";
-import { connected, noticeOf } from "./source_connection.ts";
+import { connected, connectOptionsIn, noticeOf } from "./source_connection.ts";
 import { StallNotice } from "./stall_notice.ts";
 import { neverPasses, StreamQuota } from "./stream_quota.ts";
 import type { RouterNotice } from "./wait_for_router.ts";
@@ -187,7 +187,8 @@ export class SourceClient implements AsyncDisposable {
   ): Promise<SourceClient> {
     requiredString("sourceId", sourceId);
     const replays = replaysOf(options);
-    const transport = await connected(routers, options, "router");
+    const connect = connectOptionsIn(options, ["replays"]);
+    const transport = await connected(routers, connect, "router");
     return new SourceClient(transport, sourceId, undefined, { replays });
   }
 
@@ -203,7 +204,8 @@ export class SourceClient implements AsyncDisposable {
   ): Promise<SourceClient> {
     requiredString("sourceId", sourceId);
     const replays = replaysOf(options);
-    const { pipelineId = "", ...connect } = options;
+    const { pipelineId = "" } = options;
+    const connect = connectOptionsIn(options, ["replays", "pipelineId"]);
     const channel = await connected(sidecars, connect, "sidecar");
     const transport = new SidecarChannel(channel, connect);
     return new SourceClient(transport, sourceId, { pipelineId }, { replays });

@@ -2,15 +2,31 @@
 import { messageOf } from "../lib/base/errors.ts";
 import { log } from "../lib/base/log.ts";
 import { requiredObject } from "../lib/base/options.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import {
+  connectNames,
+  type ConnectOptions,
+} from "../lib/net/channel_options.ts";
 import { RouterChannel } from "./router_channel.ts";
 import { RouterNotice, waitForRouter } from "./wait_for_router.ts";
+import { warnOfUnknownOptions } from "../lib/base/unknown_options.ts";
 
 export function noticeOf(name: "router" | "sidecar"): RouterNotice {
   return new RouterNotice(
     (error) =>
       log.warn(`Waiting for the ${name}`, { reason: messageOf(error) }),
     () => log.info(`The ${name} answers`),
+  );
+}
+
+/** The options that belong to the connection. `own` names the other options of the client. */
+export function connectOptionsIn(
+  options: ConnectOptions,
+  own: readonly string[],
+): ConnectOptions {
+  warnOfUnknownOptions("SourceClient", options, [...connectNames, ...own]);
+  const given = connectNames.filter((name) => name in options);
+  return Object.fromEntries(
+    given.map((name) => [name, Reflect.get(options, name)]),
   );
 }
 

@@ -58,3 +58,6 @@ export const heapTrimBytesMax = 128 * 1024 * 1024;
 export const beatMs = 200;
 /** A timeout of at least twice this time gets a timer of the runtime only after this time. */
 export const lazyTimerMs = 1_000;
+
+/** Unknown options of which a process warns. It ignores further ones in silence. */
+export const unknownOptionsWarnedMax = 100;

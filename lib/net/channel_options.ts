@@ -2,6 +2,7 @@
 import { invalidArgument } from "../base/errors.ts";
 import type { RetryPolicy } from "../base/retry.ts";
 import { keepaliveTimeMs, keepaliveTimeoutMs } from "./limits.ts";
+import { optionNames } from "../base/unknown_options.ts";
 
 /**
  * TLS of a client. Each item is PEM text, or the path of a PEM file in its `…File` form. Files are
@@ -26,6 +27,16 @@ export interface ClientTlsOptions {
    */
   readonly serverName?: string;
 }
+
+export const clientTlsNames: readonly string[] = optionNames<ClientTlsOptions>({
+  ca: true,
+  caFile: true,
+  cert: true,
+  certFile: true,
+  key: true,
+  keyFile: true,
+  serverName: true,
+});
 
 /** Options of a connection. */
 export interface ConnectOptions {
@@ -76,6 +87,22 @@ export interface ConnectOptions {
   /** First pause before a lost server is dialled again, in ms. Pauses grow to 5000. @default 200 */
   readonly reconnectBackoffMs?: number;
 }
+
+export const connectNames: readonly string[] = optionNames<ConnectOptions>({
+  connectTimeoutMs: true,
+  timeoutMs: true,
+  signal: true,
+  retry: true,
+  waitsForLeader: true,
+  tls: true,
+  bearerToken: true,
+  authority: true,
+  metadata: true,
+  messageBytesMax: true,
+  keepaliveTimeMs: true,
+  keepaliveTimeoutMs: true,
+  reconnectBackoffMs: true,
+});
 
 /** Keepalive between processes of this package, which allow frequent pings. */
 export const quickPings: Required<

@@ -38,6 +38,7 @@ import { drainTimeoutMs, messageBytesMax } from "../net/limits.ts";
 import type { Dial } from "../net/rpc/dial.ts";
 import {
   resolveRpcServerOptions,
+  rpcServerNames,
   type RpcServerOptions,
 } from "../net/rpc/server_options.ts";
 import {
@@ -53,7 +54,11 @@ import {
   membersOf,
 } from "./first_members.ts";
 import type { ConnectorWorkers } from "../hosting/stages/connector_workers.ts";
-import { type ConnectorGrants, Grants } from "../hosting/stages/grants.ts";
+import {
+  type ConnectorGrants,
+  grantNames,
+  Grants,
+} from "../hosting/stages/grants.ts";
 import {
   defaultBounds,
   type HostedBounds,
@@ -68,6 +73,7 @@ import {
   onLateWrites,
 } from "../hosting/stages/on_late_write.ts";
 import type { FilesState } from "./router_parts.ts";
+import { optionNames, warnOfUnknownOptions } from "../base/unknown_options.ts";
 
 export type { OnLateWrite };
 
@@ -117,6 +123,19 @@ export interface RouterServerOptions {
   readonly settings?: RouterSettings;
 }
 
+const routerNames = optionNames<RouterServerOptions>({
+  nodeId: true,
+  grpcAddr: true,
+  raftAddr: true,
+  httpAddr: true,
+  peers: true,
+  advertiseAddr: true,
+  join: true,
+  founders: true,
+  dataDir: true,
+  settings: true,
+});
+
 /** Settings of a `RouterServer`. */
 export interface RouterSettings {
   /** Election times and log size of the cluster. @default {} */
@@ -152,6 +171,23 @@ export interface RouterSettings {
   /** What follows a write that may have arrived after newer ones. @default "reread" */
   readonly onLateWrite?: OnLateWrite;
 }
+
+const settingNames = optionNames<RouterSettings>({
+  consensus: true,
+  flow: true,
+  grpc: true,
+  dialTls: true,
+  access: true,
+  connectors: true,
+  hostedStagesMax: true,
+  functionsMax: true,
+  drainTimeoutMs: true,
+  stopDelayMs: true,
+  requireStages: true,
+  leaseMs: true,
+  removeAfterMs: true,
+  onLateWrite: true,
+});
 
 const addressNames = ["grpcAddr", "raftAddr", "httpAddr"] as const;
 type AddressName = typeof addressNames[number];
@@ -205,6 +241,9 @@ export function resolveRouterOptions(
 ): ResolvedRouterOptions {
   requiredObject("options", options);
   const settings = requiredObject("settings", options.settings ?? {});
+  warnOfUnknownOptions("RouterServer", options, routerNames);
+  warnOfUnknownOptions("settings", settings, settingNames);
+  warnOfUnknownOptions("connectors", settings.connectors, grantNames);
   const nodeId = integerOption("nodeId", options.nodeId, 1, 1);
   const founders = founderUrls(options);
   const members = membersOf(options, nodeId);
@@ -289,6 +328,7 @@ function checkedFlow(flow: FlowOptions = {}): FlowOptions {
 
 function checkedGrpc(grpc: RpcServerOptions = {}): RpcServerOptions {
   resolveRpcServerOptions(grpc);
+  warnOfUnknownOptions("grpc", grpc, rpcServerNames);
   integerOption(
     "messageBytesMax",
     grpc.messageBytesMax,

@@ -35,10 +35,12 @@ import type { AccessOptions } from "../net/access/access.ts";
 import { Guard } from "../net/access/guard.ts";
 import {
   resolveRpcServerOptions,
+  rpcServerNames,
   type RpcServerOptions,
 } from "../net/rpc/server_options.ts";
 import type { DiscoveryRange } from "./discovery.ts";
 import type { KnownService } from "./known_service.ts";
+import { optionNames, warnOfUnknownOptions } from "../base/unknown_options.ts";
 
 /** A service in the pod of a sidecar. */
 export interface PodService {
@@ -65,6 +67,16 @@ export interface PodService {
   /** Version of the service, for people to read. @default none */
   readonly version?: string;
 }
+
+const serviceNames = optionNames<PodService>({
+  name: true,
+  type: true,
+  url: true,
+  exactlyOnce: true,
+  labels: true,
+  groupId: true,
+  version: true,
+});
 
 /** Options of a `Sidecar`. */
 export interface SidecarOptions {
@@ -105,6 +117,20 @@ export interface SidecarOptions {
   readonly settings?: SidecarSettings;
 }
 
+const sidecarNames = optionNames<SidecarOptions>({
+  sidecarId: true,
+  podName: true,
+  namespace: true,
+  routers: true,
+  grpcAddr: true,
+  httpAddr: true,
+  advertiseHost: true,
+  services: true,
+  serviceLabels: true,
+  discovery: true,
+  settings: true,
+});
+
 /** Settings of a `Sidecar`. */
 export interface SidecarSettings {
   /** Time between heartbeats, in ms. The lease lasts three of them. @default 5000 */
@@ -137,6 +163,17 @@ export interface SidecarSettings {
   readonly access?: AccessOptions;
 }
 
+const settingNames = optionNames<SidecarSettings>({
+  heartbeatIntervalMs: true,
+  drainTimeoutMs: true,
+  producerWaitMs: true,
+  flow: true,
+  grpc: true,
+  connect: true,
+  dialTls: true,
+  access: true,
+});
+
 /** Options with defaults filled in. */
 export interface ResolvedSidecarOptions {
   readonly sidecarId: string;
@@ -166,6 +203,8 @@ export function resolveSidecarOptions(
 ): ResolvedSidecarOptions {
   requiredObject("options", options);
   const settings = requiredObject("settings", options.settings ?? {});
+  warnOfUnknownOptions("Sidecar", options, sidecarNames);
+  warnOfUnknownOptions("settings", settings, settingNames);
   const sidecarId = requiredString("sidecarId", options.sidecarId);
   const grpcAddr = formOption(
     "grpcAddr",
@@ -233,6 +272,7 @@ function httpAddrOf(httpAddr = ""): string {
 
 function grpcOf(grpc: RpcServerOptions = {}): RpcServerOptions {
   resolveRpcServerOptions(grpc);
+  warnOfUnknownOptions("grpc", grpc, rpcServerNames);
   return grpc;
 }
 
@@ -278,6 +318,7 @@ function podServices(services: readonly PodService[]): KnownService[] {
   return services.map((service, at) => {
     const { name, type = "any", url, exactlyOnce, groupId, version } = service;
     const field = `services[${at}]`;
+    warnOfUnknownOptions(field, service, serviceNames);
     if (!Object.hasOwn(types, type)) {
       throw invalidArgument(
         `${field}.type`,

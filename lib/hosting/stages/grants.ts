@@ -25,6 +25,7 @@ import {
 import { shellWord } from "../../base/option_words.ts";
 import { isInside } from "../../connector/files/granted_path.ts";
 import type { Reference } from "../../connector/references/secret_references.ts";
+import { optionNames } from "../../base/unknown_options.ts";
 
 /**
  * What the connectors of pipelines may use. `"*"` grants everything of its kind. The default of each
@@ -41,6 +42,12 @@ export interface ConnectorGrants {
    */
   readonly hosts?: readonly string[];
 }
+
+export const grantNames: readonly string[] = optionNames<ConnectorGrants>({
+  env: true,
+  dirs: true,
+  hosts: true,
+});
 
 /** Values for `${env:NAME}` that only one run has. Other code of the process, and its children, do not see them. */
 export type Variables = ReadonlyMap<string, string>;

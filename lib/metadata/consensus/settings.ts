@@ -10,6 +10,10 @@ import {
 } from "../limits.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { integerOption, timeOption } from "../../base/options.ts";
+import {
+  optionNames,
+  warnOfUnknownOptions,
+} from "../../base/unknown_options.ts";
 
 /** Options of a node in a cluster. */
 export interface ConsensusOptions {
@@ -33,6 +37,13 @@ export interface ConsensusOptions {
   readonly logTailEntries?: number;
 }
 
+const consensusNames = optionNames<ConsensusOptions>({
+  heartbeatIntervalMs: true,
+  electionTimeoutMs: true,
+  snapshotLogBytes: true,
+  logTailEntries: true,
+});
+
 /** The options with their defaults. Raft counts these times in ticks. */
 export interface ConsensusSettings {
   readonly tickMs: number;
@@ -49,6 +60,7 @@ const ticksPerHeartbeat = 5;
 export function resolveConsensusOptions(
   options: ConsensusOptions = {},
 ): ConsensusSettings {
+  warnOfUnknownOptions("consensus", options, consensusNames);
   const heartbeatMs = timeOption(
     "heartbeatIntervalMs",
     options.heartbeatIntervalMs,

@@ -9,6 +9,7 @@ import {
   parseTokensFile,
   tokenKey,
 } from "./tokens_file.ts";
+import { optionNames } from "../../base/unknown_options.ts";
 
 /** Who may call a router or a sidecar, and its own token. */
 export interface AccessOptions {
@@ -24,6 +25,13 @@ export interface AccessOptions {
   /** A token with the role `node`, sent to routers and sidecars, never to services. @default none */
   readonly nodeToken?: string;
 }
+
+export const accessNames: readonly string[] = optionNames<AccessOptions>({
+  tokens: true,
+  required: true,
+  requiredForMetrics: true,
+  nodeToken: true,
+});
 
 /** The credentials of a caller. */
 export interface Credentials {

@@ -7,7 +7,11 @@ import { notAccepted } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { requiredObject } from "../../base/options.ts";
 import { type Metric, single } from "../../monitor/sample.ts";
-import { type ClientTlsOptions, requireToken } from "../channel_options.ts";
+import {
+  clientTlsNames,
+  type ClientTlsOptions,
+  requireToken,
+} from "../channel_options.ts";
 import { expiryReminderMs } from "../limits.ts";
 import { type Dial, dialOf } from "../rpc/dial.ts";
 import type { RpcServer } from "../rpc/server.ts";
@@ -22,9 +26,10 @@ import {
   expiryMetric,
   warnOfExpiries,
 } from "../tls/expiry.ts";
-import { Access, type AccessOptions } from "./access.ts";
+import { Access, accessNames, type AccessOptions } from "./access.ts";
 import { CallGate } from "./call_gate.ts";
 import { exposureWarning, type Listened } from "./exposure.ts";
+import { warnOfUnknownOptions } from "../../base/unknown_options.ts";
 
 /** New certificates and tokens for a running router or sidecar. An absent item stays as it is. */
 export interface Renewal {
@@ -59,6 +64,8 @@ export class Guard {
 
   /** Checks the settings. InvalidArgument names the invalid one. */
   constructor({ grpc = {}, dialTls, access }: GuardSettings) {
+    warnOfUnknownOptions("access", access, accessNames);
+    warnOfUnknownOptions("dialTls", dialTls, clientTlsNames);
     this.access = new Access(access);
     if (this.access.hasTokens) this.#gate = new CallGate(this.access);
     if (grpc.tls !== undefined) requireServerTls(grpc.tls);

@@ -16,6 +16,10 @@ import {
 import { ownConnection } from "../runtime/own_connections.ts";
 import type { grpc } from "../runtime/grpc.ts";
 import { requireCertificates, requireKeyPair } from "../runtime/pem.ts";
+import {
+  optionNames,
+  warnOfUnknownOptions,
+} from "../../base/unknown_options.ts";
 
 /** TLS of a server, as PEM text. */
 export interface ServerTlsOptions {
@@ -26,6 +30,12 @@ export interface ServerTlsOptions {
   /** Authorities of client certificates. If set, clients need a certificate. @default none */
   readonly clientCa?: string;
 }
+
+const tlsNames = optionNames<ServerTlsOptions>({
+  cert: true,
+  key: true,
+  clientCa: true,
+});
 
 /** Options of a gRPC server. */
 export interface RpcServerOptions {
@@ -43,6 +53,15 @@ export interface RpcServerOptions {
   readonly keepaliveTimeoutMs?: number;
 }
 
+export const rpcServerNames: readonly string[] = optionNames<RpcServerOptions>({
+  tls: true,
+  messageBytesMax: true,
+  concurrentStreamsMax: true,
+  connectionIdleMs: true,
+  keepaliveTimeMs: true,
+  keepaliveTimeoutMs: true,
+});
+
 /** Checks `options`, and returns its limits with their defaults in the form of grpc-js. */
 export function resolveRpcServerOptions(
   options: RpcServerOptions = {},
@@ -55,6 +74,7 @@ export function resolveRpcServerOptions(
     2 ** 31 - 1,
   );
   if (options.tls !== undefined) requireServerTls(options.tls);
+  warnOfUnknownOptions("tls", options.tls, tlsNames);
   return {
     ...ownConnection,
     "grpc.max_receive_message_length": bytesMax,

@@ -16,6 +16,10 @@ import { invalidArgument } from "../../base/errors.ts";
 import { memoryBounds } from "../../base/memory_limit.ts";
 import type { MemoryBounds } from "../../base/memory_bounds.ts";
 import { integerOption, timeOption } from "../../base/options.ts";
+import {
+  optionNames,
+  warnOfUnknownOptions,
+} from "../../base/unknown_options.ts";
 
 /** Limits of records in flight, credit and offsets. */
 export interface FlowOptions {
@@ -43,6 +47,19 @@ export interface FlowOptions {
   readonly offsetCommitRecords?: number;
 }
 
+const flowNames = optionNames<FlowOptions>({
+  bufferRecordsMax: true,
+  bufferBytesMax: true,
+  sourceRecordsMax: true,
+  sourceBytesMax: true,
+  creditWindowRecords: true,
+  creditTtlMs: true,
+  refusedHoldMs: true,
+  partitionsTrackedMax: true,
+  offsetCommitMs: true,
+  offsetCommitRecords: true,
+});
+
 /** All options, with defaults filled in. */
 export interface ResolvedFlowOptions {
   readonly bounds: BudgetLimits;
@@ -65,6 +82,7 @@ export function resolveFlowOptions(
   options: FlowOptions = {},
   memory: MemoryBounds = memoryBounds(),
 ): ResolvedFlowOptions {
+  warnOfUnknownOptions("flow", options, flowNames);
   const count = (
     name: keyof FlowOptions,
     fallback: number,
