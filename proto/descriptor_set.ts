@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "3f8b10516b5f417a0f28a15d74ad3bb3e7082712b26541b96bf038ec63821fe0";
+  "c02bfcfff2e691e6ba5e89534baf05a54a34e1df7d40bd5729678a9e85284ef8";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

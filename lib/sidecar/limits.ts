@@ -41,6 +41,8 @@ export const producersKeptMax = 64;
 export const restLookMs = 50;
 /** Credit of a stream that has not named its source yet. More follows after its first record. */
 export const advancedCreditRecords = 2_000;
+/** That credit outlasts every stream. */
+export const advancedCreditMs = 100 * 365 * 86_400_000;
 /** Sources of one push stream in the flow of a sidecar. With more, the stream ends, or goes to a router. */
 export const streamSourcesMax = 1_000;
 /** Bytes of a pulled source that wait for the acks of a router. Then the sidecar stops reading. */

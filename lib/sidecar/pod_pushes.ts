@@ -12,10 +12,8 @@ import { WireReader } from "../../proto/wire.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
 import { systemClock } from "../base/clock.ts";
 import { requiredString } from "../base/options.ts";
-import { inTime } from "../base/pause.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
 import { readBatch } from "../records/flow/admission/waiting_batches.ts";
-import { creditTtlMs } from "../records/limits.ts";
 import { batchIn, readable } from "../router/handlers/batch_in.ts";
 import { initIn } from "../router/handlers/data_plane_handler.ts";
 import { grantMessage } from "../router/handlers/push_messages.ts";
@@ -24,7 +22,7 @@ import {
   SourceHandler,
 } from "../router/handlers/source_handler.ts";
 import { AdvancedCredit } from "./advanced_credit.ts";
-import { advancedCreditRecords } from "./limits.ts";
+import { advancedCreditMs, advancedCreditRecords } from "./limits.ts";
 import type { PodProducers } from "./pod_producers.ts";
 import type { ProducerStream } from "./producer_stream.ts";
 import type { RouterPass } from "./router_pass.ts";
@@ -142,17 +140,11 @@ export class PodPushes {
     stream: ProducerStream,
   ): AsyncGenerator<Uint8Array, Notes | undefined, void> {
     const notes: Notes = { producerId: "" };
-    let reading: ReturnType<ProducerStream["next"]> | undefined;
-    for (let expiresMs = 0;;) {
-      if (systemClock.monotonicMs() >= expiresMs) {
-        expiresMs = systemClock.monotonicMs() + creditTtlMs;
-        yield grantMessage(this.#advance, systemClock.nowMs() + creditTtlMs);
-      }
-      reading ??= stream.next();
-      const next = await inTime(expiresMs - systemClock.monotonicMs(), reading);
-      if (next === undefined) continue;
+    // The flow pays back only one advance, so it is never renewed.
+    yield grantMessage(this.#advance, systemClock.nowMs() + advancedCreditMs);
+    for (;;) {
+      const next = await stream.next();
       if (next.done) return undefined;
-      reading = undefined;
       const { sourceIds, batchId, producerId, traits } = this.#read(next.value);
       notes.producerId = producerId || notes.producerId;
       notes.traits = traits ?? notes.traits;

@@ -29,7 +29,10 @@ export interface SourceRouterMethods {
     response: PushResponse;
     kind: "bidi";
   };
-  /** Requests more credit than the stream grants by itself. */
+  /**
+   * Requests more credit than the stream grants by itself. It counts only at
+   * the router that grants it.
+   */
   requestCredits: {
     request: CreditRequest;
     response: CreditResponse;
@@ -197,7 +200,11 @@ export enum BackpressureLevel {
 export interface CreditGrant {
   /** Additional records that may be sent. One credit is one record. */
   credits: bigint;
-  /** When unused credit expires, in ms since 1970-01-01T00:00:00Z; 0: never. */
+  /**
+   * When unused credit expires, in ms since 1970-01-01T00:00:00Z; 0: never.
+   * Expired credit reserves no room. Records that still use it may have to
+   * wait, but they are not rejected.
+   */
   expiresAtMs: bigint;
 }
 

@@ -2,6 +2,9 @@
 /**
  * The credit of a source, in records. Routers count granted credit, and sources count received credit. Grants expire,
  * so that a disconnected source does not block others. The grant that expires first is used first.
+ *
+ * An expired grant reserves no room, but a router still honors it. The router cannot know when a record was sent, or
+ * what the clock of its source showed then.
  */
 import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
 import { grantsKeptMax } from "../../limits.ts";
@@ -19,6 +22,8 @@ export interface PromisedRoom {
 export class Credits {
   readonly #promised: PromisedRoom;
   readonly #grants: Grant[] = [];
+  /** Credit that expired unused. */
+  #expired = 0;
 
   constructor(promised: PromisedRoom = { promisedRecords: 0 }) {
     this.#promised = promised;
@@ -63,6 +68,19 @@ export class Credits {
     return spent;
   }
 
+  /** As `available`, with the expired credit. */
+  unused(nowMs: number): number {
+    return this.available(nowMs) + this.#expired;
+  }
+
+  /** As `spend`, and then uses expired credit for the remaining records. */
+  honor(records: number, nowMs: number): number {
+    const spent = this.spend(records, nowMs);
+    const late = Math.min(records - spent, this.#expired);
+    this.#expired -= late;
+    return spent + late;
+  }
+
   /** Extends all grants by the time in which the router did not read the source. */
   extend(ms: number): void {
     for (const grant of this.#grants) grant.untilMs += ms;
@@ -74,7 +92,9 @@ export class Credits {
 
   #expire(nowMs: number): void {
     while (this.#grants.length > 0 && this.#grants[0]!.untilMs <= nowMs) {
-      this.#promised.promisedRecords -= this.#grants.shift()!.left;
+      const { left } = this.#grants.shift()!;
+      this.#promised.promisedRecords -= left;
+      this.#expired += left;
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The credit of one push stream. Credit does not expire while the router does not read the stream. So records that
- * were sent in time are accepted, however late the router reads them.
+ * were sent in time keep their reserved room, however late the router reads them.
  */
 import type { SourceAccount } from "../acks/budget.ts";
 import { Credits, grantNow } from "./credits.ts";
@@ -26,15 +26,15 @@ export class StreamCredit {
 
   /** Number of records that the source can still send. */
   get available(): number {
-    return this.#credits.available(this.#context.ports.clock.monotonicMs());
+    return this.#credits.unused(this.#context.ports.clock.monotonicMs());
   }
 
   /** Uses the credit of the stream first, then that of its source. Returns the number of records with credit. */
   spend(records: number, source: Source | undefined): number {
     const nowMs = this.#context.ports.clock.monotonicMs();
-    const spent = this.#credits.spend(records, nowMs);
+    const spent = this.#credits.honor(records, nowMs);
     if (spent === records || source === undefined) return spent;
-    return spent + source.credits.spend(records - spent, nowMs);
+    return spent + source.credits.honor(records - spent, nowMs);
   }
 
   /** Grants credit for the free room. Returns undefined if there is none, or too little for a message. */

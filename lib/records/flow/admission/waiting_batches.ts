@@ -6,10 +6,15 @@ import { claim } from "./partition_claims.ts";
 import type { PartitionWindow } from "../acks/partition_window.ts";
 import { type BadTexts, isBadText } from "../../../../proto/bad_texts.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
+import { WireWriter } from "../../../../proto/wire_writer.ts";
 import { tooManyWait } from "../failure.ts";
 import type { Producer, ProducersPort } from "../flow_context.ts";
 import type { SessionHost, SourceSession } from "./source_session.ts";
 import { asMalformed } from "../../../net/rpc/malformed.ts";
+
+/** The fields of a RecordBatch. */
+const batchIdTag = 0x0a;
+const recordTag = 0x12;
 
 export interface WaitingBatch {
   readonly view: RecordView;
@@ -60,8 +65,29 @@ export class WaitingBatches {
   }
 
   add(batch: WaitingBatch): void {
-    this.#batches.push(batch);
-    this.#host.context.budget.waitingBytes += batch.bytes;
+    for (const part of this.#partsOf(batch)) {
+      this.#batches.push(part);
+      this.#host.context.budget.waitingBytes += part.bytes;
+    }
+  }
+
+  /** With expired credit, a batch can have more records than the router ever has room for. It then enters in parts. */
+  #partsOf(batch: WaitingBatch): readonly WaitingBatch[] {
+    const { budget: { bounds }, views, releaseBatch } = this.#host.context;
+    const size = Math.ceil(bounds.recordsMax / 2);
+    const isTooLarge = batch.bytes > bounds.bytesMax;
+    if (this.#isPulled || batch.credit <= size || isTooLarge) return [batch];
+    const parts: WaitingBatch[] = [];
+    for (let from = 0; from < batch.credit; from += size) {
+      const credit = Math.min(size, batch.credit - from);
+      const to = from + size < batch.credit ? from + size : batch.view.count;
+      const bytes = batchOf(batch.view, from, to);
+      const view = views.records.take();
+      const badTexts = readBatch(view, bytes, 0, bytes.length);
+      parts.push({ ...batch, view, badTexts, bytes: bytes.length, credit });
+    }
+    releaseBatch(batch.view);
+    return parts;
   }
 
   /** Removes and returns the first batch if it can be accepted now. */
@@ -148,6 +174,16 @@ export class WaitingBatches {
     if (there.size > 0) batch.rivals = there;
     this.#session.update();
   }
+}
+
+/** A serialized batch with the same id, and the records from `from` to before `to`. */
+function batchOf(view: RecordView, from: number, to: number): Uint8Array {
+  const { batchId, bytes, starts, ends } = view;
+  const writer = new WireWriter().uint32(batchIdTag).string(batchId);
+  for (let place = from; place < to; place++) {
+    writer.uint32(recordTag).bytes(bytes.subarray(starts[place], ends[place]));
+  }
+  return writer.finish();
 }
 
 /** No other router knows the numbers of such a partition. */

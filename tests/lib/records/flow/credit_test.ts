@@ -77,12 +77,49 @@ Deno.test("Flow grants new credit after the old one has expired", () => {
   assertEquals(source.credits, 100);
   world.time.pass(2_500);
   assertEquals(source.credits, 200);
-  source.push(orders(1, 101));
+  source.push(orders(1, 201));
+  assertEquals(source.acks.map(({ sequence }) => sequence), [201]);
+  assertEquals(source.acks[0]!.reason, "NoCredit");
+  world.flow.close();
+});
+
+Deno.test("Flow honors granted and requested credit, however late the records arrive", () => {
+  for (const lateMs of [4_499, 4_500, 4_700, 5_001, 60_000]) {
+    const world = new FlowWorld({
+      creditWindowRecords: 10,
+      creditTtlMs: 4_500,
+    });
+    world.serve("archive", writesAll);
+    world.flow.setPipeline(straight());
+    const source = world.source();
+    const { granted } = world.flow.requestCredits("orders", 5);
+    world.time.pass(lateMs);
+    const count = source.credits + granted;
+    source.push(orders(1, count));
+    world.time.pass(100);
+    assertEquals(world.sequencesOf("archive").flat().length, count);
+    world.flow.close();
+  }
+});
+
+Deno.test("Flow stays within its limit if one batch uses more expired credit than the buffer holds", () => {
+  const world = new FlowWorld({ bufferRecordsMax: 20, creditTtlMs: 1_000 });
+  world.serve("archive", (records) => ({ ...writesAll(records), afterMs: 5 }));
+  world.flow.setPipeline(straight());
+  const source = world.source();
+  world.time.pass(30_000);
+  source.push(orders(1, 95));
+  for (let ms = 0; ms < 500; ms++) {
+    assert(world.flow.inFlight.records <= 20);
+    world.time.pass(1);
+  }
   assertEquals(
-    source.outcomes(),
-    ["Rejected"],
-    "the lapsed ones are not spent",
+    world.sequencesOf("archive").flat(),
+    Array.from({ length: 95 }, (_, at) => at + 1),
   );
+  assertEquals(source.outcomes(), Array(95).fill("Accepted"));
+  assertEquals(new Set(source.ackedBatches), new Set(["batch-1"]));
+  assertEquals(world.flow.inFlight.bytes, 0);
   world.flow.close();
 });
 
