@@ -103,19 +103,8 @@ export class FreshEvents {
   }
 }
 
-/** True if there are records, and none has a number. */
-export function areFresh(records: Batch): boolean {
-  return records.length > 0 && records.every(lacksNumber);
-}
-
 function hasCollided({ status, error }: RecordOutcome): boolean {
   return status === AckStatus.Rejected && isOfOtherProducer(error);
-}
-
-function lacksNumber(record: MessageInit<Record>): boolean {
-  // A string or bytes in the place of a record must be refused, not sent as an empty record.
-  return Object.prototype.toString.call(record) === "[object Object]" &&
-    record.id?.sequenceNumber === undefined;
 }
 
 /** Gives each record without an idempotency key 12 random bytes, followed by its index. */

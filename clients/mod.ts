@@ -48,6 +48,7 @@ export type {
   SourceConnectOptions,
 } from "./source_client.ts";
 export type { RecordOutcome } from "./push_ledger.ts";
+export type { PushOptions } from "./push_wait.ts";
 export { AckStatus } from "../proto/messages/source.ts";
 export { AdminClient } from "../lib/apply/admin_client.ts";
 export type {

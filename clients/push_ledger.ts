@@ -2,13 +2,7 @@
  * Tracks pushed records until they are acknowledged. If an ack is lost with its connection, the
  * record is sent again in its place.
  */
-import {
-  Code,
-  ConveyorError,
-  invalidArgument,
-  quote,
-} from "../lib/base/errors.ts";
-import { requiredObject } from "../lib/base/options.ts";
+import { Code, ConveyorError, quote } from "../lib/base/errors.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   Record,
@@ -16,7 +10,7 @@ import type {
   RecordRange,
 } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
-import { recordCodec } from "../proto/shared_codecs.ts";
+import { batchCodec } from "../proto/shared_codecs.ts";
 import { pushBatchBytes } from "./limits.ts";
 import { repeatTest } from "./repeated_ids.ts";
 import type { PushAck } from "./push_wire.ts";
@@ -79,7 +73,7 @@ interface SentBatch {
 
 /** The unsettled pushes of one source. */
 export class PushLedger {
-  readonly #sourceId: string;
+  readonly #onAllSent: () => void;
   /** In the order of the calls. */
   readonly #open = new Set<Push>();
   #unsent: Push[] = [];
@@ -89,9 +83,12 @@ export class PushLedger {
   #count = 0;
   #refusal: string | undefined;
   #waiting: string | undefined;
+  /** It shrinks if a batch of several records was too large. */
+  #batchBytes = pushBatchBytes;
 
-  constructor(sourceId: string) {
-    this.#sourceId = sourceId;
+  /** `onAllSent` is called when `next` has taken the last record. It may add more. */
+  constructor(sourceId: string, onAllSent: () => void = () => {}) {
+    this.#onAllSent = onAllSent;
     this.#refused = new RefusedRecords(sourceId);
   }
 
@@ -114,9 +111,8 @@ export class PushLedger {
 
   /** Adds records. Resolves with their results, in order. */
   add(
-    given: readonly MessageInit<Record>[],
+    records: readonly MessageInit<Record>[],
   ): Promise<readonly RecordOutcome[]> {
-    const records = given.map((record, at) => this.#owned(record, at));
     if (records.length === 0) return Promise.resolve([]);
     const { promise, resolve, reject } = Promise.withResolvers<
       readonly RecordOutcome[]
@@ -137,9 +133,7 @@ export class PushLedger {
 
   /** Notes that records are not sent again. Resolves when the router knows. */
   giveUp(ids: readonly MessageInit<RecordId>[]): Promise<void> {
-    const ranges = rangesOf(
-      ids.map((id, at) => this.#owned({ id }, at, "ids").id!),
-    );
+    const ranges = rangesOf(ids);
     if (ranges.length === 0) return Promise.resolve();
     for (const { partition = 0, sequenceNumber } of ids) {
       this.#refused.settled(partition, sequenceNumber!);
@@ -188,12 +182,15 @@ export class PushLedger {
       if (push.states[at] !== State.Unsent) continue;
       if (isRepeat(push.records[at]!.id!)) break;
       bytes += pushedBytes(push.records[at]!);
-      if (bytes > bytesMax && places.length > 0) break;
+      if (bytes > Math.min(bytesMax, this.#batchBytes) && places.length > 0) {
+        break;
+      }
       places.push(at);
     }
     for (const place of places) push.states[place] = State.Sent;
     push.from = at;
     if (at === push.records.length) this.#unsent.shift();
+    if (!this.hasUnsent) this.#onAllSent();
     if (places.length === 0) return this.next(max, bytesMax);
     const batchId = `${++this.#count}`;
     this.#batches.set(batchId, { push, places, left: places.length });
@@ -248,25 +245,26 @@ export class PushLedger {
 
   /**
    * Handles a message that was larger than the receiver allows. The receiver does not name the
-   * record. Batches of several records are small enough for every receiver, so it is the largest
-   * record that was sent alone. That one is rejected with this error. Returns false if there is
-   * none.
+   * batch, so it is the largest one. If that has one record, the record is rejected with this error.
+   * Otherwise later batches are smaller. Returns false if no batch is in flight.
    */
-  rejectLargest(error: string): boolean {
+  tooLarge(error: string): boolean {
     let largest: SentBatch | undefined;
     let largestBytes = 0;
     for (const batch of this.#batches.values()) {
-      const { push: { records }, places: [place, ...others], left } = batch;
-      if (left === 0 || others.length > 0) continue;
-      const bytes = recordCodec.encode(records[place!]!).length;
+      const bytes = batchCodec.encode({ records: recordsOf(batch) }).length;
       if (bytes <= largestBytes) continue;
       largest = batch;
       largestBytes = bytes;
     }
     if (largest === undefined) return false;
-    const { push, places: [place] } = largest;
-    this.#end(push, place!, AckStatus.Rejected, error);
-    this.#resolve(push);
+    const { push, places } = largest;
+    if (places.length > 1) {
+      this.#batchBytes = Math.min(this.#batchBytes, largestBytes) / 2;
+    } else {
+      this.#end(push, places[0]!, AckStatus.Rejected, error);
+      this.#resolve(push);
+    }
     return true;
   }
 
@@ -289,13 +287,13 @@ export class PushLedger {
     }
   }
 
-  /** Rejects all pushes. */
+  /** Rejects all pushes. Later ones go to a new stream. */
   fail(reason: Error): void {
     for (const each of [...this.#open, ...this.#givenUp]) each.reject?.(reason);
     this.#open.clear();
     this.#givenUp.clear();
-    this.#batches.clear();
-    this.#unsent = [];
+    this.#refusal = undefined;
+    this.sendAgain();
   }
 
   #endGivenUp(batchId: string): boolean {
@@ -348,32 +346,10 @@ export class PushLedger {
     this.#open.delete(push);
     push.resolve(push.outcomes);
   }
+}
 
-  /** The record with the name of this source in its identity. */
-  #owned(
-    record: MessageInit<Record>,
-    at: number,
-    field = "records",
-  ): MessageInit<Record> {
-    const { id } = requiredObject(`${field}[${at}]`, record);
-    const sourceId = id?.sourceId || this.#sourceId;
-    if (sourceId !== this.#sourceId) {
-      throw invalidArgument(
-        `${field}[${at}].id.sourceId`,
-        `must be ${quote(this.#sourceId)}, the source of this ` +
-          "client, or be left out",
-        sourceId,
-      );
-    }
-    if (typeof id?.sequenceNumber !== "bigint") {
-      throw invalidArgument(
-        `${field}[${at}].id.sequenceNumber`,
-        "must be a bigint, unless no record of the push has a number",
-        id?.sequenceNumber,
-      );
-    }
-    return { ...record, id: { ...id, sourceId } };
-  }
+function recordsOf({ push, places }: SentBatch): MessageInit<Record>[] {
+  return places.map((place) => push.records[place]!);
 }
 
 /** Acks mostly come in the order of the records. Otherwise records are found by identity. */

@@ -15,5 +15,8 @@ export function recordBytes(
 
 /** The same with the id and the framing, which count if records are tiny. */
 export function pushedBytes(record: MessageInit<Record>): number {
-  return recordBytes(record) + 64;
+  const { id, recordType } = record;
+  // Both can come from a request, and so can be long.
+  const texts = (id?.idempotencyKey?.length ?? 0) + (recordType?.length ?? 0);
+  return recordBytes(record) + texts + 64;
 }

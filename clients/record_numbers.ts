@@ -55,13 +55,11 @@ export class RecordNumbers {
     return this.#last;
   }
 
-  /** Pushes records that have numbers. */
-  push(records: Batch): Promise<readonly RecordOutcome[]> {
-    const outcomes = this.#client.push(records);
+  /** Notes the numbers that the program has given. */
+  noteUsed(records: Batch): void {
     for (const { id } of records) {
       this.#use(id!.partition ?? 0, id!.sequenceNumber!);
     }
-    return outcomes;
   }
 
   /** True if a router says that another producer pushes to the partition. Otherwise a rejection may still show that. */

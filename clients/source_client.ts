@@ -1,44 +1,40 @@
 /** Pushes the records of a source to a router or a sidecar, and reports the result of each. */
-import {
-  asConveyorError,
-  Code,
-  ConveyorError,
-  hasCode,
-} from "../lib/base/errors.ts";
-import { log } from "../lib/base/log.ts";
+import { Code, ConveyorError } from "../lib/base/errors.ts";
 import {
   booleanOption,
   requiredObject,
   requiredString,
 } from "../lib/base/options.ts";
-import { inTime, pause } from "../lib/base/pause.ts";
+import { warnOfUnknownOptions } from "../lib/base/unknown_options.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
-import { isReset, mayReopen, Reopening } from "../lib/net/reopening.ts";
-import { asOversized } from "../lib/net/runtime/oversized.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
-import { usedNumbersWarning } from "../lib/records/flow/admission/offers.ts";
 import { recordsInFlightMax } from "../lib/records/limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type { Record, RecordId } from "../proto/messages/common.ts";
+import type { RecordId } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import { checkpointService } from "../proto/services.ts";
 import { batched } from "./batched.ts";
-import { areFresh, FreshEvents } from "./fresh_events.ts";
-import { pushBatchRecords, pushCloseMs, pushLingerMs } from "./limits.ts";
+import { FreshEvents } from "./fresh_events.ts";
+import { pushBatchRecords, pushLingerMs } from "./limits.ts";
 import { OwnTraits } from "./own_traits.ts";
+import { checkedIds, checkedRecords } from "./push_checks.ts";
+import { PushConnection } from "./push_connection.ts";
 import { PushLedger, type RecordOutcome } from "./push_ledger.ts";
-import { PushStream } from "./push_stream.ts";
-import type { PushAnswer, PushWire } from "./push_wire.ts";
+import { type PushedRecords, PushQueue } from "./push_queue.ts";
+import {
+  limitWait,
+  mayArrive,
+  type PushOptions,
+  requirePushOptions,
+} from "./push_wait.ts";
 import { type NumberedPush, RecordNumbers } from "./record_numbers.ts";
 import type { Records } from "./record_stream.ts";
 import { type RecordInput, withPayloads } from "./records.ts";
+import { RejectionLog } from "./rejection_log.ts";
 import { RouterPush } from "./router_push.ts";
 import { SidecarChannel } from "./sidecar_channel.ts";
 import { SidecarPush } from "./sidecar_push.ts";
 import { connected, connectOptionsIn, noticeOf } from "./source_connection.ts";
-import { StallNotice } from "./stall_notice.ts";
-import { neverPasses, StreamQuota } from "./stream_quota.ts";
-import type { RouterNotice } from "./wait_for_router.ts";
 
 /** What a producer says about itself. */
 export interface ProducerOptions {
@@ -48,6 +44,8 @@ export interface ProducerOptions {
    * @default false
    */
   readonly replays?: boolean;
+  /** False if the program reports rejected records itself. Otherwise the client logs them. @default true */
+  readonly logsRejections?: boolean;
 }
 
 /** Options of `SourceClient.connect`. */
@@ -85,12 +83,14 @@ export interface PushSummary {
  * with growing pauses, uses the next address if there are several, and sends unacked records again.
  * The router drops repeated records.
  *
- * A rejected record is no error: its outcome has the reason, and the caller still has the record. A
- * record over the message limit of the router or a proxy is rejected, and the others continue. A sidecar rejects only what
- * it can never accept. Other records are sent again until it accepts them, and `refusal` has the
- * reason meanwhile. Methods reject with a `ConveyorError`: `InvalidArgument` if only some records
- * have a number (nothing is sent), the router's own status for an error that a retry cannot
- * solve, and `Canceled` after the client is closed.
+ * A rejected record is no error: its outcome has the reason, and the client logs it. A record over
+ * the message limit of the router or a proxy is rejected, and the others continue. A sidecar rejects
+ * only what it can never accept. Other records are sent again until it accepts them, and `refusal`
+ * has the reason meanwhile.
+ *
+ * Methods reject with a `ConveyorError`: `InvalidArgument` for a bad record (nothing of that push is
+ * sent), the router's own status for an error that a retry cannot solve, and `Canceled` after the
+ * client is closed. No error ends the client, so a whole program can share one.
  *
  * @example
  * ```ts
@@ -121,19 +121,19 @@ export class SourceClient implements AsyncDisposable {
   readonly sourceId: string;
   readonly #pipelineId: string;
   readonly #transport: Transport;
-  readonly #wire: PushWire;
   readonly #ledger: PushLedger;
+  readonly #connection: PushConnection;
+  readonly #queue = new PushQueue((pushed) => this.#send(pushed));
   readonly #traits: OwnTraits;
   readonly #numbers: RecordNumbers;
   readonly #fresh: FreshEvents;
-  readonly #notice: RouterNotice;
-  readonly #stall: StallNotice;
+  readonly #rejections: RejectionLog | undefined;
   readonly #closing = new AbortController();
-  #stream: PushStream | undefined;
-  #pushing: Promise<void> | undefined;
-  #failure: ConveyorError | undefined;
+  /** The calls whose callers wait. */
+  #openCalls = 0;
+  /** Defined once the client drains. It resolves when no call is open. */
+  #drained: PromiseWithResolvers<void> | undefined;
   #closed: Promise<void> | undefined;
-  #hasWarned = false;
 
   /**
    * Uses an existing connection, to a sidecar if `sidecar` is given. `connect` and
@@ -149,30 +149,30 @@ export class SourceClient implements AsyncDisposable {
     this.#transport = transport;
     this.#pipelineId = sidecar?.pipelineId ?? "";
     const producerId = crypto.randomUUID();
-    const traits = this.#traits = new OwnTraits(replaysOf(producer));
-    this.#wire = sidecar
-      ? new SidecarPush(sourceId, this.#pipelineId, producerId, traits)
-      : new RouterPush(sourceId, producerId, traits);
-    this.#ledger = new PushLedger(sourceId);
-    this.#notice = noticeOf(sidecar ? "sidecar" : "router");
+    const { replays, logsRejections } = producerOf(producer);
+    const traits = new OwnTraits(replays);
+    const notice = noticeOf(sidecar ? "sidecar" : "router");
+    const parts = { transport, sourceId, notice, signal: this.#closing.signal };
+    this.#traits = traits;
+    this.#ledger = new PushLedger(sourceId, () => this.#queue.allSent());
+    this.#connection = new PushConnection({
+      ...parts,
+      ledger: this.#ledger,
+      wire: sidecar
+        ? new SidecarPush(sourceId, this.#pipelineId, producerId, traits)
+        : new RouterPush(sourceId, producerId, traits),
+      onFailure: (reason) => this.#queue.fail(reason),
+    });
     const client: NumberedPush = {
-      transport,
-      sourceId,
+      ...parts,
       producerId,
-      notice: this.#notice,
-      signal: this.#closing.signal,
-      push: (records) => this.#add(records),
-      giveUp: (ids) => this.giveUp(ids),
+      push: (records) => this.#connection.push(records),
+      giveUp: (ids) => this.#connection.giveUp(ids),
     };
     this.#numbers = new RecordNumbers(client);
     const shared = sidecar ? undefined : this.#numbers;
     this.#fresh = new FreshEvents(client, traits.freshPartition, shared);
-    this.#stall = new StallNotice(() =>
-      log.info("Waiting for acks", {
-        source: sourceId,
-        reason: this.refusal ?? '"conveyor status" shows why the records wait',
-      })
-    );
+    if (logsRejections) this.#rejections = new RejectionLog(sourceId);
   }
 
   /**
@@ -186,10 +186,10 @@ export class SourceClient implements AsyncDisposable {
     options: SourceConnectOptions = {},
   ): Promise<SourceClient> {
     requiredString("sourceId", sourceId);
-    const replays = replaysOf(options);
-    const connect = connectOptionsIn(options, ["replays"]);
+    const producer = producerOf(options);
+    const connect = connectOptionsIn(options, Object.keys(producer));
     const transport = await connected(routers, connect, "router");
-    return new SourceClient(transport, sourceId, undefined, { replays });
+    return new SourceClient(transport, sourceId, undefined, producer);
   }
 
   /**
@@ -203,12 +203,15 @@ export class SourceClient implements AsyncDisposable {
     options: SidecarConnectOptions = {},
   ): Promise<SourceClient> {
     requiredString("sourceId", sourceId);
-    const replays = replaysOf(options);
+    const producer = producerOf(options);
     const { pipelineId = "" } = options;
-    const connect = connectOptionsIn(options, ["replays", "pipelineId"]);
+    const connect = connectOptionsIn(options, [
+      ...Object.keys(producer),
+      "pipelineId",
+    ]);
     const channel = await connected(sidecars, connect, "sidecar");
     const transport = new SidecarChannel(channel, connect);
-    return new SourceClient(transport, sourceId, { pipelineId }, { replays });
+    return new SourceClient(transport, sourceId, { pipelineId }, producer);
   }
 
   /**
@@ -220,29 +223,63 @@ export class SourceClient implements AsyncDisposable {
   }
 
   /**
-   * Pushes records. Resolves when each is settled or rejected, with one outcome per record in their
-   * order. An identity may leave out the name of the source.
+   * Pushes one record or several. Resolves when each is settled or rejected, with a list of their
+   * outcomes in order. An identity may leave out the name of the source.
    *
    * Fresh events need no `id`: each gets a random idempotency key, and several clients can push to
    * one source at once. Only a producer that reads a log gives sequence numbers, which must rise
    * within a partition.
+   *
+   * While a router or a service is down, the call waits, unless it has a `timeoutMs` or a `signal`.
    */
-  async push(
-    records: readonly RecordInput[],
+  push(
+    records: readonly RecordInput[] | RecordInput,
+    options: PushOptions = {},
   ): Promise<readonly RecordOutcome[]> {
-    const sent = withPayloads(records);
-    if (areFresh(sent)) {
-      this.#traits.pushesFresh();
-      return await this.#fresh.push(sent);
-    }
-    this.#traits.pushes(sent, this.#numbers.used);
-    return await this.#numbers.push(sent);
+    return this.#call(() => {
+      requirePushOptions("push", options);
+      return this.#push(Array.isArray(records) ? records : [records], options);
+    });
   }
 
-  #add(
-    records: readonly MessageInit<Record>[],
+  #push(
+    records: readonly RecordInput[],
+    options: PushOptions,
   ): Promise<readonly RecordOutcome[]> {
-    return this.#pushed(() => this.#ledger.add(records));
+    if (this.#closed) throw closed();
+    if (records.length === 0) return Promise.resolve([]);
+    const pushed = checkedRecords(withPayloads(records), this.sourceId);
+    if (pushed.areFresh) this.#traits.pushesFresh();
+    else {
+      this.#traits.pushes(pushed.records, this.#numbers.used);
+      this.#numbers.noteUsed(pushed.records);
+    }
+    return this.#queue.add(pushed, options);
+  }
+
+  async #send(
+    { records, areFresh }: PushedRecords,
+  ): Promise<readonly RecordOutcome[]> {
+    const outcomes = await (areFresh ? this.#fresh : this.#connection).push(
+      records,
+    );
+    this.#rejections?.add(outcomes);
+    return outcomes;
+  }
+
+  /** Runs a call for which `drain` waits. */
+  async #call<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#closed || this.#drained) throw closed();
+    this.#openCalls++;
+    try {
+      return await work();
+    } finally {
+      if (--this.#openCalls === 0) this.#becameIdle();
+    }
+  }
+
+  #becameIdle(): void {
+    this.#drained?.resolve();
   }
 
   /**
@@ -250,28 +287,29 @@ export class SourceClient implements AsyncDisposable {
    * the router knows. Until then the source resumes at these records, however long ago they were
    * rejected.
    */
-  async giveUp(records: readonly MessageInit<RecordId>[]): Promise<void> {
-    await this.#pushed(() => this.#ledger.giveUp(records));
-  }
-
-  #pushed<T>(add: () => Promise<T>): Promise<T> {
-    if (this.#failure) throw this.#failure;
-    if (this.#closed) throw closed();
-    const pushed = add();
-    if (!this.#ledger.isEmpty) this.#stall.pushed();
-    this.#pushing ??= this.#pushOn();
-    this.#stream?.wake();
-    return pushed;
+  giveUp(records: readonly MessageInit<RecordId>[]): Promise<void> {
+    return this.#call(() =>
+      this.#connection.giveUp(checkedIds(records, this.sourceId))
+    );
   }
 
   /**
    * Pushes records as they come, with at most 10,000 unsettled at a time. Resolves when all are
-   * settled or rejected.
+   * settled or rejected. After an error, it pushes no further records.
    */
-  async pushAll(
+  pushAll(
     records: Records<RecordInput>,
-    { onOutcome }: PushAllOptions = {},
+    options: PushAllOptions = {},
   ): Promise<PushSummary> {
+    warnOfUnknownOptions("pushAll", options, ["onOutcome"]);
+    return this.#call(() => this.#pushAll(records, options));
+  }
+
+  async #pushAll(
+    records: Records<RecordInput>,
+    { onOutcome }: PushAllOptions,
+  ): Promise<PushSummary> {
+    let hasFailed = false;
     const counts = { accepted: 0, duplicate: 0, rejected: 0 };
     const inFlight = new Set<Promise<void>>();
     const count = (outcome: RecordOutcome): void => {
@@ -281,11 +319,12 @@ export class SourceClient implements AsyncDisposable {
     for await (
       const batch of batched(records, pushBatchRecords, pushLingerMs)
     ) {
-      const pushed = this.push(batch).then((outcomes) =>
-        outcomes.forEach(count)
-      );
+      if (hasFailed) break;
+      // A subclass sees each batch in `push`, but that refuses while the client drains.
+      const pushing = this.#drained ? this.#push(batch, {}) : this.push(batch);
+      const pushed = pushing.then((outcomes) => outcomes.forEach(count));
       inFlight.add(pushed);
-      pushed.then(() => inFlight.delete(pushed), () => {});
+      pushed.then(() => inFlight.delete(pushed), () => hasFailed = true);
       if (inFlight.size >= recordsInFlightMax / pushBatchRecords) {
         await Promise.race(inFlight);
       }
@@ -329,6 +368,24 @@ export class SourceClient implements AsyncDisposable {
   }
 
   /**
+   * Refuses new pushes, waits for the open ones, and closes. It does not wait for a push that has
+   * timed out. At its own `timeoutMs` or `signal`, it closes at once, and open pushes reject.
+   */
+  async drain(options: PushOptions = {}): Promise<void> {
+    requirePushOptions("drain", options);
+    this.#drained ??= Promise.withResolvers();
+    if (options.signal?.aborted) this.#abort();
+    const limits = this.#closing.signal.aborted ? {} : options;
+    const endWait = limitWait(limits, () => this.#abort());
+    try {
+      if (this.#openCalls > 0 && !this.#closed) await this.#drained.promise;
+      await this.close();
+    } finally {
+      endWait();
+    }
+  }
+
+  /**
    * Closes the connection. If all pushes are settled, it first waits up to 4 s until their offset is
    * stored. Unsettled pushes reject with Canceled. Idempotent.
    */
@@ -337,82 +394,31 @@ export class SourceClient implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
-    if (this.#ledger.isEmpty && this.#stream?.summary.acked) {
-      this.#stream.end();
-      await inTime(pushCloseMs, this.#pushing!);
-    }
-    this.#closing.abort(closed());
-    this.#fail(closed());
-    await this.#pushing;
+    await this.#connection.end();
+    this.#abort();
+    await this.#connection.ended();
     await this.#transport.close();
+    this.#rejections?.close();
+  }
+
+  #abort(): void {
+    const message = `${closed().message}. ${mayArrive}`;
+    this.#closing.abort(new ConveyorError(Code.Canceled, message));
+    this.#becameIdle();
   }
 
   /** Same as `close()`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-
-  #answered(answer: PushAnswer): void {
-    this.#notice.answered();
-    if (answer?.kind === "used numbers" && !this.#hasWarned) {
-      this.#hasWarned = true;
-      log.warn(usedNumbersWarning(this.sourceId), { reason: answer.reason });
-    }
-    if (
-      answer?.kind === "acks" &&
-      answer.acks.some(({ status }) => status !== "again")
-    ) this.#stall.settled(!this.#ledger.isEmpty);
-  }
-
-  #fail(reason: Error): void {
-    this.#ledger.fail(reason);
-    this.#stall.settled(false);
-  }
-
-  /** Keeps a stream open until the client is closed. */
-  async #pushOn(): Promise<void> {
-    const { signal } = this.#closing;
-    const reopening = new Reopening();
-    const quota = new StreamQuota();
-    while (!signal.aborted) {
-      const stream = this.#stream = new PushStream(
-        this.#transport,
-        this.#wire,
-        this.#ledger,
-        quota,
-        (answer) => this.#answered(answer),
-      );
-      const error = await stream.run(signal).then(
-        () => undefined,
-        (thrown) =>
-          asConveyorError(isReset(thrown) ? thrown : asOversized(thrown)),
-      );
-      this.#stream = undefined;
-      if (this.#closed) return;
-      const end = isReset(error) ? "reset" : error ? "error" : "ok";
-      const verdict = quota.ended(stream.summary, end);
-      const isRejected = verdict === "too large"
-        ? this.#ledger.rejectLargest(neverPasses(stream.summary))
-        : hasCode(error, Code.OutOfRange) &&
-          this.#ledger.rejectLargest(error.message);
-      if (isRejected) this.#stall.settled(!this.#ledger.isEmpty);
-      else if (error && !mayReopen(error)) {
-        this.#failure = error;
-        return this.#fail(error);
-      }
-      this.#ledger.sendAgain();
-      const { acked, answered } = stream.summary;
-      const progressed = acked || isRejected || verdict === "narrowed";
-      const pauseMs = reopening.ended({ progressed, answered });
-      if (error && reopening.isFailing) this.#notice.failed(error);
-      if (verdict !== "used up" || !acked) await pause(pauseMs, signal);
-    }
-  }
 }
 
-function replaysOf(options: ProducerOptions): boolean {
-  const { replays } = requiredObject("options", options);
-  return booleanOption("replays", replays, false);
+function producerOf(options: ProducerOptions): Required<ProducerOptions> {
+  const { replays, logsRejections } = requiredObject("options", options);
+  return {
+    replays: booleanOption("replays", replays, false),
+    logsRejections: booleanOption("logsRejections", logsRejections, true),
+  };
 }
 
 function countOf(status: AckStatus): keyof PushSummary {

@@ -114,6 +114,8 @@ export class Session implements AsyncDisposable {
       return new SourceClient(
         await RouterChannel.connect(this.routers, options),
         sourceId,
+        undefined,
+        { logsRejections: false },
       );
     });
   }

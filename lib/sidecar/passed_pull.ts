@@ -32,7 +32,10 @@ export class PassedPull implements PullSession {
       stream: (...call) => routers.stream(...call),
       close: () => Promise.resolve(),
     };
-    this.#client = new SourceClient(shared, sourceId, {}, { replays: true });
+    this.#client = new SourceClient(shared, sourceId, {}, {
+      replays: true,
+      logsRejections: false,
+    });
     this.#listener = listener;
   }
 

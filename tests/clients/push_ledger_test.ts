@@ -83,26 +83,6 @@ Deno.test("PushLedger refuses acks for batches and records that it did not send"
   ledger.fail(new Error("end"));
 });
 
-Deno.test("PushLedger refuses a whole push if one record has an invalid id", () => {
-  const ledger = new PushLedger("s");
-  const cases: [MessageInit<Record>, string][] = [
-    [{}, "records[1].id.sequenceNumber"],
-    [{ id: {} }, "records[1].id.sequenceNumber"],
-    [
-      { id: { sequenceNumber: 1n, sourceId: "other" } },
-      "records[1].id.sourceId",
-    ],
-  ];
-  for (const [record, field] of cases) {
-    const error = assertThrows(
-      () => ledger.add([...records(1), record]),
-      ConveyorError,
-    );
-    assertEquals(error.details[0]?.field, field);
-  }
-  assertEquals(ledger.isEmpty, true);
-});
-
 Deno.test("PushLedger.fail() makes every push fail, and an empty push resolves at once", async () => {
   const ledger = new PushLedger("s");
   assertEquals(await ledger.add([]), []);
@@ -154,7 +134,7 @@ Deno.test("PushLedger.next() limits a batch by bytes, and sends a larger record 
   ledger.fail(new Error("the test is over"));
 });
 
-Deno.test("PushLedger.rejectLargest() rejects the largest record that was sent alone, if there is one", async () => {
+Deno.test("PushLedger.tooLarge() rejects the largest record that was sent alone, or makes batches smaller", async () => {
   const ledger = new PushLedger("s");
   const record = (sequence: number, bytes: number) => ({
     id: { sequenceNumber: BigInt(sequence) },
@@ -168,14 +148,20 @@ Deno.test("PushLedger.rejectLargest() rejects the largest record that was sent a
     record(4, 10),
   ]);
   const [first] = [ledger.next(9)!, ledger.next(9), ledger.next(9)];
-  assertEquals(ledger.rejectLargest("too large"), true);
+  assertEquals(ledger.tooLarge("too large"), true);
   assertThrows(() => ledger.ack(first.batchId, [ack(1)]), ConveyorError);
   ledger.sendAgain();
   const [second, rest] = [ledger.next(9)!, ledger.next(9)!];
   assertEquals([sequencesOf(second), sequencesOf(rest)], [[2], [3, 4]]);
   ledger.ack(second.batchId, [ack(2)]);
-  assertEquals(ledger.rejectLargest("too large"), false);
-  ledger.ack(rest.batchId, [ack(3), ack(4)]);
+  assertEquals(ledger.tooLarge("too large"), true);
+  ledger.sendAgain();
+  for (const sequence of [3, 4]) {
+    const alone = ledger.next(9)!;
+    assertEquals(sequencesOf(alone), [sequence]);
+    ledger.ack(alone.batchId, [ack(sequence)]);
+  }
+  assertEquals(ledger.tooLarge("too large"), false);
   assertEquals(
     (await pushed).map(({ status, error }) => [AckStatus[status], error]),
     [["Rejected", "too large"], ["Accepted", ""], ["Accepted", ""], [

@@ -246,7 +246,7 @@ export const recordMutants: readonly Mutant[] = [{
   name: "producers: client closes before its offset is stored",
   job: "integration/producer_kills",
   edits: [{
-    file: "clients/source_client.ts",
+    file: "clients/push_connection.ts",
     from: "await inTime(pushCloseMs, this.#pushing!);",
     to: "",
   }],

@@ -1,0 +1,115 @@
+/** Checks the records of a push before they join those of other callers. A bad record would end the stream of all. */
+import {
+  asConveyorError,
+  invalidArgument,
+  notAccepted,
+  quote,
+} from "../lib/base/errors.ts";
+import { requiredObject } from "../lib/base/options.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import type { Record, RecordId } from "../proto/messages/common.ts";
+import { recordCodec } from "../proto/shared_codecs.ts";
+import type { PushedRecords } from "./push_queue.ts";
+
+type Given = MessageInit<Record>;
+type GivenId = MessageInit<RecordId>;
+
+/** Copies of the records, with the name of the source in each id. Throws InvalidArgument. */
+export function checkedRecords(
+  given: readonly Given[],
+  sourceId: string,
+): PushedRecords {
+  const areFresh = given.every((it) => it?.id?.sequenceNumber === undefined);
+  const records: Given[] = [];
+  for (const record of given) {
+    records.push(
+      checked(record, sourceId, areFresh, `records[${records.length}]`),
+    );
+  }
+  return { records, areFresh };
+}
+
+/** The same for the ids of `giveUp`. */
+export function checkedIds(
+  ids: readonly GivenId[],
+  sourceId: string,
+): GivenId[] {
+  if (!Array.isArray(ids)) {
+    throw invalidArgument("ids", "must be an array", ids);
+  }
+  return Array.from(
+    ids,
+    (id, at) => checked({ id }, sourceId, false, `ids[${at}]`).id!,
+  );
+}
+
+function checked(
+  given: Given,
+  sourceId: string,
+  isFresh: boolean,
+  field: string,
+): Given {
+  const { id } = requiredObject(field, given);
+  // Bytes, a list or a promise would be sent as an empty record.
+  if (isFresh && Object.prototype.toString.call(given) !== "[object Object]") {
+    throw invalidArgument(field, "must be a record, such as { json }", given);
+  }
+  if (id?.sourceId && id.sourceId !== sourceId) {
+    throw invalidArgument(
+      `${field}.id.sourceId`,
+      `must be ${quote(sourceId)}, the source of this client, or be left out`,
+      id.sourceId,
+    );
+  }
+  if (!isFresh && typeof id?.sequenceNumber !== "bigint") {
+    throw invalidArgument(
+      `${field}.id.sequenceNumber`,
+      "must be a bigint, unless no record of the push has a number",
+      id?.sequenceNumber,
+    );
+  }
+  const record = { ...given, id: { ...id, sourceId } };
+  if (record.metadata) record.metadata = definedEntries(record.metadata);
+  if (id !== undefined || !hasOnlyBytes(record)) {
+    requireEncodable(record, field);
+  }
+  return record;
+}
+
+/** The types allow `undefined`, as for a header that a request lacks. */
+function definedEntries(metadata: Given["metadata"]): Given["metadata"] {
+  if (typeof metadata !== "object") return metadata;
+  return Object.fromEntries(
+    Object.entries(metadata).filter(([, value]) => value !== undefined),
+  );
+}
+
+/** True for the usual record, which has a payload, maybe a key, and nothing else to check. */
+function hasOnlyBytes(record: Given): boolean {
+  const {
+    payload,
+    key,
+    recordType,
+    metadata,
+    eventTime,
+    ingestionTime,
+    cells,
+  } = record;
+  return payload instanceof Uint8Array &&
+    (key === undefined || key instanceof Uint8Array) &&
+    (recordType ?? metadata ?? eventTime ?? ingestionTime ?? cells) ===
+      undefined;
+}
+
+/** The codec has the rules of the fields. It does not get the payload's bytes, so those are copied only once. */
+function requireEncodable(record: Given, field: string): void {
+  const payload = record.payload instanceof Uint8Array
+    ? undefined
+    : record.payload;
+  try {
+    recordCodec.encode({ ...record, payload });
+  } catch (error) {
+    const [bad] = asConveyorError(error).details;
+    throw bad ? notAccepted(`${field}.${bad.field}`, bad.description) : error;
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * Holds the calls of `push` until the stream can take their records, so that a caller can leave.
+ *
+ * Example: the router is down, and 9,000 requests push a record each, with a timeout. The first 500
+ * calls are released, and wait for the stream. The others wait here. At its timeout, a call that
+ * waits here is forgotten, so the client keeps only 500 records.
+ *
+ * A call with sequence numbers is kept after its caller has left. Otherwise a higher number would
+ * move the offset past its records, and the router would drop their retry as a duplicate.
+ */
+import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
+import { blame } from "../lib/base/retry.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import type { Record } from "../proto/messages/common.ts";
+import {
+  abandonedBytesMax,
+  abandonedRecordsMax,
+  pushBatchBytes,
+  pushBatchRecords,
+} from "./limits.ts";
+import type { RecordOutcome } from "./push_ledger.ts";
+import { limitWait, type PushOptions } from "./push_wait.ts";
+import { pushedBytes } from "./record_bytes.ts";
+
+type Outcomes = readonly RecordOutcome[];
+
+/** The checked records of one call. */
+export interface PushedRecords {
+  readonly records: readonly MessageInit<Record>[];
+  readonly areFresh: boolean;
+}
+
+interface Caller {
+  readonly resolve: (outcomes: Outcomes) => void;
+  readonly reject: (reason: unknown) => void;
+  readonly endWait: () => void;
+}
+
+interface Call {
+  readonly pushed: PushedRecords;
+  readonly bytes: number;
+  /** Undefined once the call is answered or abandoned. */
+  caller: Caller | undefined;
+}
+
+export class PushQueue {
+  readonly #send: (pushed: PushedRecords) => Promise<Outcomes>;
+  /** Both are in the order of the calls. */
+  readonly #released = new Set<Call>();
+  #waiting = new Set<Call>();
+  /** What was released since the stream last had nothing to send. */
+  #unsent = { records: 0, bytes: 0 };
+  /** The calls with numbers that are kept without a caller. */
+  readonly #abandoned = { records: 0, bytes: 0 };
+
+  /** `send` resolves when the records are settled or rejected. */
+  constructor(send: (pushed: PushedRecords) => Promise<Outcomes>) {
+    this.#send = send;
+  }
+
+  add(pushed: PushedRecords, options: PushOptions): Promise<Outcomes> {
+    return new Promise((resolve, reject) => {
+      if (!pushed.areFresh) this.#requireRoom();
+      let bytes = 0;
+      for (const record of pushed.records) bytes += pushedBytes(record);
+      const endWait = limitWait(options, (why) => this.#abandon(call, why));
+      const call: Call = {
+        pushed,
+        bytes,
+        caller: { resolve, reject, endWait },
+      };
+      this.#waiting.add(call);
+      this.#release();
+    });
+  }
+
+  /** The stream has nothing more to send. */
+  allSent(): void {
+    this.#unsent = { records: 0, bytes: 0 };
+    this.#release();
+  }
+
+  /** The stream has failed, and has forgotten its records. Rejects all calls. */
+  fail(reason: ConveyorError): void {
+    const isRecordAtFault = blame(reason.code) === "record";
+    for (const call of isRecordAtFault ? this.#released : []) {
+      this.#end(call)?.reject(reason);
+    }
+    const calls = [...this.#released, ...this.#waiting];
+    for (const call of calls) this.#abandon(call, reason);
+    const kept = calls.filter(({ pushed }) => !pushed.areFresh);
+    // They are copied, so that the end of the failed attempt does not end the next one.
+    this.#waiting = new Set(kept.map((call) => ({ ...call })));
+    this.#released.clear();
+    this.#unsent = { records: 0, bytes: 0 };
+  }
+
+  #requireRoom(): void {
+    const { records, bytes } = this.#abandoned;
+    if (records < abandonedRecordsMax && bytes < abandonedBytesMax) return;
+    // After a failed stream, only a call makes the client try again.
+    this.#release();
+    throw new ConveyorError(
+      Code.ResourceExhausted,
+      `Cannot push: ${records} records of failed pushes are still unsettled. ` +
+        "Nothing was sent. Push these records again before any with higher numbers",
+    );
+  }
+
+  #release(): void {
+    for (const call of this.#waiting) {
+      const { records, bytes } = this.#unsent;
+      if (records >= pushBatchRecords || bytes >= pushBatchBytes) return;
+      this.#unsent.records += call.pushed.records.length;
+      this.#unsent.bytes += call.bytes;
+      this.#waiting.delete(call);
+      this.#released.add(call);
+      this.#settle(call);
+    }
+  }
+
+  async #settle(call: Call): Promise<void> {
+    try {
+      const outcomes = await this.#send(call.pushed);
+      if (this.#released.has(call)) this.#end(call)?.resolve(outcomes);
+    } catch (error) {
+      if (!this.#released.has(call)) return;
+      this.#end(call)?.reject(asConveyorError(error));
+      // The stream will never send these records, so it would not ask for more.
+      queueMicrotask(() => this.allSent());
+    }
+  }
+
+  /** Forgets a released call. Returns its caller, if that still waits. */
+  #end(call: Call): Caller | undefined {
+    this.#released.delete(call);
+    if (!call.caller && !call.pushed.areFresh) this.#countAbandoned(call, -1);
+    return takeCaller(call);
+  }
+
+  #abandon(call: Call, reason: ConveyorError): void {
+    if (call.pushed.areFresh) this.#waiting.delete(call);
+    else if (call.caller) this.#countAbandoned(call, 1);
+    takeCaller(call)?.reject(reason);
+  }
+
+  #countAbandoned({ pushed, bytes }: Call, sign: 1 | -1): void {
+    this.#abandoned.records += sign * pushed.records.length;
+    this.#abandoned.bytes += sign * bytes;
+  }
+}
+
+function takeCaller(call: Call): Caller | undefined {
+  const { caller } = call;
+  call.caller = undefined;
+  caller?.endWait();
+  return caller;
+}
