@@ -1,17 +1,18 @@
 /** Records as a program gives them to a client, and gets them back. */
 import { invalidArgument, messageOf, notAccepted } from "../lib/base/errors.ts";
-import { log } from "../lib/base/log.ts";
 import { ByteWriter } from "../lib/data/byte_writer.ts";
 import { unwatched } from "../lib/data/copy_watch.ts";
 import { type EventDate, wireEventTime } from "../lib/data/event_date.ts";
 import { UnwritableValue } from "../lib/data/json_digits.ts";
 import { writeJson } from "../lib/data/json_writer.ts";
+import { checkStrayData } from "../lib/data/output_rules.ts";
 import type { PayloadViews } from "../lib/data/payload_views.ts";
 import {
   isChangedInput,
   mayLackChange,
   settled,
 } from "../lib/data/plain_views.ts";
+import { warnOnce } from "../lib/data/record_warnings.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   Record,
@@ -62,19 +63,23 @@ export interface ReceivedRecord extends ConveyorRecord, Partial<PayloadViews> {}
 type Input = RecordInput<string>;
 
 const encoder = new TextEncoder();
-/** A program makes the same mistake for each record. */
-const warned = new Set<string>();
 
 /** The record with the payload that its `json` or `text` stands for, and with its key and time as on the wire. Later checks report what is no record. */
 export function withPayload(record: Input): RecordInit {
   if (typeof record !== "object" || record === null) return record;
-  return unwatched(() =>
+  const sent = unwatched(() =>
     withWireFields(
       (record.payload ?? undefined) === undefined
         ? fromView(record)
         : withChange(record),
     )
   );
+  try {
+    checkStrayData(sent, "sent", warnOnce);
+  } catch (error) {
+    throw notAccepted("record", messageOf(error));
+  }
+  return sent;
 }
 
 function withWireFields(record: Input): RecordInit {
@@ -157,10 +162,7 @@ function withChange(given: Input): Input {
   }
   if (record !== given) return record;
   const warning = warningFor(record);
-  if (warning && !warned.has(warning)) {
-    warned.add(warning);
-    log.warn(warning);
-  }
+  if (warning) warnOnce(warning);
   return record;
 }
 

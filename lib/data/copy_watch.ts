@@ -8,50 +8,36 @@
  *   after = structuredClone(record)    has {"card":"4111"}, behind the mark of this watch
  *   watch.ageOf(after.payload)         is "late", so the stage writes {"card":"****"}
  */
-import { watchedBytesMax, watchedReadsMin } from "./limits.ts";
+import type { Record } from "../../proto/messages/common.ts";
+import { sameBytes } from "../base/same_bytes.ts";
+import {
+  markedBufferBytes,
+  watchedBytesMax,
+  watchedReadsMin,
+} from "./limits.ts";
 
-export interface Watched {
-  /** True if a client sends the changes of this record. */
-  readonly isSent: boolean;
-  isChanged(): boolean;
-  /** Gets the payload with the mark. */
-  readonly marked: ((payload: Uint8Array) => void) | undefined;
-}
-
-/** A mark is the number of its watch, and this seal. No length in a message ends with the byte 0xff. */
+/** A mark is the number of its watch, the length of its payload, and this seal. No length in a message ends with the byte 0xff. */
 const seal = 0xc0_4e_e9_02_5e_a1_ed_ffn;
-const markBytes = 16;
+const lengthAt = 8;
+const sealAt = 16;
+const markBytes = 24;
 let marks = 0;
 let isPaused = false;
-
-const watch = Symbol("watch");
-/** All records share this getter. V8 keeps getters in its old space, so a closure would keep each record alive for long. */
-const watchedPayload = {
-  get(this: { [watch](): Uint8Array }): Uint8Array {
-    return this[watch]();
-  },
-  set: setPayload,
-};
+/** Marked payloads share a buffer, because a buffer for each would cost as much as parsing it. */
+let shared = new DataView(new ArrayBuffer(0));
+let sharedEnd = 0;
 
 export class CopyWatch {
   /** The payload with the mark, once a program has read it after a change. */
   marked: Uint8Array | undefined;
   readonly #bytes: Uint8Array;
-  readonly #watched: Watched;
   /** Below zero, the watch has missed reads. */
   #readsLeft: number;
 
-  constructor(
-    record: { readonly payload: unknown },
-    bytes: Uint8Array,
-    watched: Watched,
-  ) {
+  /** `seesReads` is false if the record could not get the getter. */
+  constructor(bytes: Uint8Array, seesReads: boolean) {
     this.#bytes = bytes;
-    this.#watched = watched;
-    const isWatched = record.payload === bytes &&
-      Reflect.defineProperty(record, watch, { value: () => this.#read() }) &&
-      Reflect.defineProperty(record, "payload", watchedPayload);
-    this.#readsLeft = isWatched
+    this.#readsLeft = seesReads
       ? watchedReadsMin + (watchedBytesMax / bytes.length | 0)
       : -1;
   }
@@ -67,19 +53,31 @@ export class CopyWatch {
     return hasOldBuffer ? "early" : undefined;
   }
 
-  #read(): Uint8Array {
-    const bytes = this.#bytes, watched = this.#watched;
-    if (this.marked) return this.marked;
-    if (isPaused || --this.#readsLeft < 0 || !watched.isChanged()) return bytes;
-    this.marked = withMark(bytes, watched.isSent ? ++marks : -++marks);
-    watched.marked?.(this.marked);
+  /** Counts a read of the payload. If true, the caller must look for a change, and `mark` it. */
+  countRead(): boolean {
+    return !this.marked && !isPaused && --this.#readsLeft >= 0;
+  }
+
+  /** `isSent` is true if a client sends the changes of the record. */
+  mark(isSent: boolean): Uint8Array {
+    marks++;
+    this.marked = withMark(this.#bytes, isSent ? marks : -marks);
     return this.marked;
   }
 }
 
-/** A watch slows a function down, so only code that seems to copy gets one. Other code fails at a doubtful copy. */
-export function seemsToCopy(code: string): boolean {
-  return /clone|copy(?!right)|snapshot/i.test(code);
+/**
+ * True if more than the payload of `output` is copied from `origin`. A new record lacks the other parts, and a spread
+ * shares them. In both, the program has chosen the payload.
+ */
+export function hasCopiedParts(
+  output: { readonly [name in keyof Record]?: unknown },
+  origin: Record,
+): boolean {
+  const { id, key, metadata, ingestionTime } = output;
+  if (key instanceof Uint8Array && sameBytes(key, origin.key)) return true;
+  if (ingestionTime) return ingestionTime !== origin.ingestionTime;
+  return id !== undefined && metadata !== origin.metadata;
 }
 
 /** Runs code of this library, whose reads of a payload are no copies. */
@@ -96,10 +94,11 @@ export function unwatched<Result>(work: () => Result): Result {
 /** 0 unless the payload was read or copied after a change. Positive if a client sends such changes. */
 export function markOf(payload: unknown): number {
   if (marks === 0 || !(payload instanceof Uint8Array)) return 0;
-  if (payload.byteOffset !== markBytes) return 0;
-  const mark = new DataView(payload.buffer);
-  if (mark.byteLength !== markBytes + payload.length) return 0;
-  return mark.getBigUint64(8) === seal ? mark.getFloat64(0) : 0;
+  if (payload.byteOffset < markBytes) return 0;
+  const mark = new DataView(payload.buffer, payload.byteOffset - markBytes);
+  const isMark = mark.getFloat64(lengthAt) === payload.length &&
+    mark.getBigUint64(sealAt) === seal;
+  return isMark ? mark.getFloat64(0) : 0;
 }
 
 export function lostChange(): TypeError {
@@ -109,19 +108,20 @@ export function lostChange(): TypeError {
 }
 
 function withMark(bytes: Uint8Array, number: number): Uint8Array {
-  const mark = new DataView(new ArrayBuffer(markBytes + bytes.length));
-  mark.setFloat64(0, number);
-  mark.setBigUint64(8, seal);
-  const marked = new Uint8Array(mark.buffer, markBytes);
+  const size = markBytes + bytes.length;
+  if (sharedEnd + size > shared.buffer.byteLength) {
+    shared = new DataView(new ArrayBuffer(Math.max(size, markedBufferBytes)));
+    sharedEnd = 0;
+  }
+  shared.setFloat64(sharedEnd, number);
+  shared.setFloat64(sharedEnd + lengthAt, bytes.length);
+  shared.setBigUint64(sharedEnd + sealAt, seal);
+  const marked = new Uint8Array(
+    shared.buffer,
+    sharedEnd + markBytes,
+    bytes.length,
+  );
   marked.set(bytes);
+  sharedEnd += size;
   return marked;
-}
-
-function setPayload(this: object, value: unknown): void {
-  Object.defineProperty(this, "payload", {
-    value,
-    enumerable: true,
-    writable: true,
-    configurable: true,
-  });
 }

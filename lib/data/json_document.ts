@@ -48,9 +48,15 @@ export class JsonDocument {
   }
 
   get isChanged(): boolean {
-    const tokens = this.#tokens ?? flatTokens(this.#names!, this.#values!);
+    if (!JsonDigits.isUsed) return !this.#matches();
     return this.#digits?.isAssigned ||
-      JsonDigits.unwatched(() => matchEnd(tokens, 0, this.value) < 0);
+      JsonDigits.unwatched(() => !this.#matches());
+  }
+
+  #matches(): boolean {
+    return this.#tokens
+      ? matchEnd(this.#tokens, 0, this.value) >= 0
+      : hasMembers(this.value as Holder, this.#names!, this.#values!);
   }
 
   /** Writes a value that was made from this document. Throws an UnwritableValue. */
@@ -60,14 +66,20 @@ export class JsonDocument {
   }
 }
 
-function flatTokens(
+function hasMembers(
+  flat: Holder,
   names: readonly string[],
   values: readonly unknown[],
-): unknown[] {
-  const tokens: unknown[] = [objectStart];
-  for (let i = 0; i < names.length; i++) tokens.push(names[i], values[i]);
-  tokens.push(close);
-  return tokens;
+): boolean {
+  let at = 0;
+  for (const name in flat) {
+    const member = flat[name];
+    if (member === undefined) continue;
+    if (name !== names[at] || !Object.is(member, values[at])) return false;
+    at++;
+  }
+  return at === names.length &&
+    Object.getPrototypeOf(flat) === Object.prototype;
 }
 
 function addTokens(tokens: unknown[], value: unknown): void {

@@ -21,3 +21,7 @@ export const spareOutputBytesMax = 2 * 1024 * 1024;
 export const watchedReadsMin = 16;
 /** The sum of the payloads of those further reads. After it, a stage fails at a deep copy of a changed record. */
 export const watchedBytesMax = 1024 * 1024;
+/** The buffer that the marked payloads of such watches share. A larger payload gets its own. */
+export const markedBufferBytes = 8 * 1024;
+/** Different warnings about the records of a program. Further ones are not logged. */
+export const recordWarningsMax = 32;

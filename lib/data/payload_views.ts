@@ -9,10 +9,10 @@ import { sameBytes } from "../base/same_bytes.ts";
 import { ByteWriter, viewOf } from "./byte_writer.ts";
 import {
   CopyWatch,
+  hasCopiedParts,
   lostChange,
   markOf,
   unwatched,
-  type Watched,
 } from "./copy_watch.ts";
 import { UnwritableValue } from "./json_digits.ts";
 import { JsonDocument } from "./json_document.ts";
@@ -42,15 +42,50 @@ export type Payload = Uint8Array | string | ByteWriter;
 
 const spare = { out: new ByteWriter() };
 
+/** Its subclass adds private fields to `target`. */
+class Extension {
+  constructor(target: object) {
+    return target;
+  }
+}
+
+/** Leads from a part of a record, such as its payload, to its views. A WeakMap would take 0.4 µs a record. */
+export class ViewsLink extends Extension {
+  #viewed: ViewedRecord | undefined;
+
+  static add(part: unknown, viewed: ViewedRecord): void {
+    if (typeof part !== "object" || part === null) return;
+    (#viewed in part ? part : new ViewsLink(part)).#viewed = viewed;
+  }
+
+  static of(part: unknown): ViewedRecord | undefined {
+    return typeof part === "object" && part !== null && #viewed in part
+      ? part.#viewed
+      : undefined;
+  }
+}
+
 /** The views are on the prototype, so that `{ ...record }` does not compute them. */
 export class ViewedRecord implements Record, PayloadViews {
-  id: RecordId | undefined;
-  recordType: string;
-  key: Uint8Array;
-  payload: Uint8Array;
-  metadata: Record["metadata"];
-  eventTime: Record["eventTime"];
-  ingestionTime: Record["ingestionTime"];
+  /** A new record gets the getter much faster than a finished one. So once a record has needed it, all begin with it. */
+  static #beginsWithGetter = false;
+  static readonly #getter = payloadGetter(function (this: Record): Uint8Array {
+    // A proxy or an heir of a record has its getter, but not its private fields.
+    const viewed = #bytes in this
+      ? this
+      : ViewsLink.of(this.id) ?? ViewsLink.of(this.metadata);
+    if (!viewed) throw lostChange();
+    return ViewedRecord.readPayload(viewed, viewed, false);
+  });
+
+  declare id: RecordId | undefined;
+  declare recordType: string;
+  declare key: Uint8Array;
+  declare payload: Uint8Array;
+  declare metadata: Record["metadata"];
+  declare eventTime: Record["eventTime"];
+  declare ingestionTime: Record["ingestionTime"];
+  #hasGetter = false;
   readonly #bytes: Uint8Array;
   #text: string | undefined;
   #document: JsonDocument | undefined;
@@ -58,14 +93,16 @@ export class ViewedRecord implements Record, PayloadViews {
   readonly #source: JsonSource | undefined;
   readonly #start: number;
 
-  /** If the payload is a part of `source`, it begins at `start`. */
+  /** Only the record of a function or a closure has a `source`. Its payload begins there at `start`. */
   constructor(record: Record, source?: JsonSource, start = 0) {
     this.#source = source;
     this.#start = start;
     this.id = record.id;
     this.recordType = record.recordType;
     this.key = record.key;
-    this.payload = this.#bytes = record.payload;
+    this.#bytes = record.payload;
+    if (source && ViewedRecord.#beginsWithGetter) this.#addGetter(record);
+    else this.payload = record.payload;
     this.metadata = record.metadata;
     this.eventTime = record.eventTime;
     this.ingestionTime = record.ingestionTime;
@@ -84,31 +121,45 @@ export class ViewedRecord implements Record, PayloadViews {
   }
 
   set text(value: string) {
+    if (#bytes in this) this.#watchItself();
     defineField(this, "text", value);
   }
 
   get json(): unknown {
+    this.#watchItself();
     return (this.#document ??= this.#parse()).value;
   }
 
   set json(value: unknown) {
+    if (#bytes in this) this.#watchItself();
     defineField(this, "json", value);
   }
 
-  /** Notices the deep copies of `record`, which shows the views of `viewed`. Idempotent. */
+  /** Notices the deep copies of a plain `record`, which shows the views of `viewed`. Idempotent. */
   static watch(
     viewed: ViewedRecord,
-    record: Record = viewed,
-    isSent = false,
-    marked?: Watched["marked"],
+    record: Record,
+    getter: PropertyDescriptor,
   ): void {
-    viewed.#watch ??= new CopyWatch(record, viewed.#bytes, {
-      isSent,
-      marked,
-      isChanged: () =>
-        isAssigned(record, "json") || isAssigned(record, "text") ||
-        Boolean(viewed.#document?.isChanged),
-    });
+    viewed.#watch ??= new CopyWatch(
+      viewed.#bytes,
+      record.payload === viewed.#bytes &&
+        Reflect.defineProperty(record, "payload", getter),
+    );
+  }
+
+  /** The result of the getter of `record.payload`. `isSent` is true if a client sends the changes of the record. */
+  static readPayload(
+    viewed: ViewedRecord,
+    record: Record,
+    isSent: boolean,
+  ): Uint8Array {
+    const watch = viewed.#watch;
+    if (!watch?.countRead()) return watch?.marked ?? viewed.#bytes;
+    const isChanged = isAssigned(record, "json") ||
+      isAssigned(record, "text") || viewed.#document?.isChanged;
+    if (isChanged) ViewsLink.add(watch.mark(isSent), viewed);
+    return watch.marked ?? viewed.#bytes;
   }
 
   /** The payload of an output of `origin`. Undefined if it has neither a payload nor a view. */
@@ -122,9 +173,31 @@ export class ViewedRecord implements Record, PayloadViews {
         ? output.#watchedPayload()
         : output.#payloadOf(output);
     }
-    return origin.#payloadOf(
-      output instanceof ViewedRecord ? fieldsOf(output) : output,
+    const fields = output instanceof ViewedRecord ? fieldsOf(output) : output;
+    // It can also keep a shallow copy.
+    const kept = fields.id !== origin.id && ViewsLink.of(fields.payload);
+    return (kept && kept.id === fields.id ? kept : origin).#payloadOf(fields);
+  }
+
+  #watchItself(): void {
+    if (this.#watch || !this.#source) return;
+    ViewedRecord.#beginsWithGetter = true;
+    const bytes = this.#bytes;
+    const hasOwnPayload = this.payload === bytes;
+    if (hasOwnPayload && !this.#hasGetter) this.#addGetter(this);
+    this.#watch = new CopyWatch(bytes, hasOwnPayload && this.#hasGetter);
+    // The empty payloads of a batch are one object.
+    if (bytes.length > 0) ViewsLink.add(bytes, this);
+  }
+
+  #addGetter({ id, metadata }: Record): void {
+    this.#hasGetter = Reflect.defineProperty(
+      this,
+      "payload",
+      ViewedRecord.#getter,
     );
+    ViewsLink.add(id, this);
+    ViewsLink.add(metadata, this);
   }
 
   #watchedPayload(): Payload | undefined {
@@ -175,14 +248,16 @@ export class ViewedRecord implements Record, PayloadViews {
     const mark = markOf(payload);
     if (!isDeep && mark === 0) return false;
     if (mark !== 0 && mark !== markOf(this.#watch?.marked)) {
-      if (isDeep) throw lostChange();
+      if (isDeep && hasCopiedParts(output, this)) throw lostChange();
       return false;
     }
     if (!sameBytes(payload, this.#bytes)) return false;
     if (hasView) return true;
     if (!this.#document?.isChanged) return false;
     const age = this.#watch?.ageOf(payload);
-    if (age === undefined) throw lostChange();
+    if (!age && (mark !== 0 || hasCopiedParts(output, this))) {
+      throw lostChange();
+    }
     return age === "late";
   }
 
@@ -200,20 +275,16 @@ export class ViewedRecord implements Record, PayloadViews {
   }
 }
 
-/** The records that a function returned. Any other value would be sent as an empty record. */
-export function outputsOf(returned: unknown): readonly Output[] {
-  if (returned === null) return [];
-  if (returned instanceof Error) throw returned;
-  const outputs = Array.isArray(returned) ? returned : [returned];
-  for (const output of outputs) {
-    if (output instanceof ViewedRecord || isPlainObject(output)) continue;
-    throw new TypeError(
-      `a transform must return a record, records or null, but returned ${
-        quote(output)
-      }`,
-    );
-  }
-  return outputs;
+/** Many records share one getter. V8 keeps getters in its old space, so a closure would keep each record alive for long. */
+export function payloadGetter(get: () => Uint8Array): PropertyDescriptor {
+  return {
+    get,
+    set(value: unknown): void {
+      defineField(this, "payload", value);
+    },
+    enumerable: true,
+    configurable: true,
+  };
 }
 
 /** Like `{ ...record }`, but also for `Object.create(record)`. */
@@ -247,7 +318,8 @@ export function defineField(
 }
 
 function isAssigned(record: Record, view: keyof PayloadViews): boolean {
-  return Object.prototype.propertyIsEnumerable.call(record, view);
+  return Object.hasOwn(record, view) &&
+    Object.prototype.propertyIsEnumerable.call(record, view);
 }
 
 function payloadText(bytes: Uint8Array): string {

@@ -21,8 +21,10 @@ import {
   defineField,
   fieldsOf,
   type Output,
+  payloadGetter,
   type PayloadViews,
   ViewedRecord,
+  ViewsLink,
 } from "./payload_views.ts";
 
 const encoder = new TextEncoder();
@@ -36,28 +38,13 @@ const bytes = Object.getOwnPropertyDescriptor(ViewedRecord.prototype, "bytes")!;
 const text = accessorOf("text");
 const json = accessorOf("json");
 
-/** Its subclass adds private fields to `target`. */
-class Extension {
-  constructor(target: object) {
-    return target;
-  }
-}
-
-/** The views that a program has read, in a private field of their payload. A WeakMap would take 0.4 µs a record. */
-class ReadViews extends Extension {
-  #viewed: ViewedRecord | undefined;
-
-  static add(viewed: ViewedRecord, payload = viewed.payload): void {
-    if (!(payload instanceof Uint8Array)) return;
-    (#viewed in payload ? payload : new ReadViews(payload)).#viewed = viewed;
-  }
-
-  static of({ payload }: Output): ViewedRecord | undefined {
-    return payload instanceof Uint8Array && #viewed in payload
-      ? payload.#viewed
-      : undefined;
-  }
-}
+const watchedPayload = payloadGetter(function (this: PlainRecord): Uint8Array {
+  const viewed = this[views];
+  const isSent = viewed instanceof SentViews;
+  const payload = ViewedRecord.readPayload(viewed, this, isSent);
+  if (isSent && payload !== viewed.payload) lastCopied = viewed;
+  return payload;
+});
 
 /** A client sends the changes of only these views. Released programs pass it the input of a stage, and expect the old payload. */
 class SentViews extends ViewedRecord {}
@@ -73,12 +60,6 @@ export function withViews(given: Record): PlainRecord {
 /** As `withViews`, for a transform or a callback. A change counts only for the record that it returns. */
 export function asStageInput(given: Record): PlainRecord {
   return viewedBy(ViewedRecord, given);
-}
-
-/** Lets `isChangedInput` recognize the copies of a closure's input. */
-export function noteInput(record: ViewedRecord): void {
-  // Their empty payloads are one object.
-  if (record.payload.length > 0) ReadViews.add(record);
 }
 
 function viewedBy(Views: typeof ViewedRecord, given: Record): PlainRecord {
@@ -108,7 +89,7 @@ function withChangedView(
   const record = settled(given);
   const own = (record as Partial<PlainRecord>)[views];
   // A watched record is slow to copy, so it is copied only once.
-  const output = own && ReadViews.of(record) ? { ...record } : record;
+  const output = own && ViewsLink.of(record.payload) ? { ...record } : record;
   const viewed = own ? Object.assign(own, output) : output;
   const input = batch && inputOf(output, origin, batch) || origin[views];
   const payload = encoded(ViewedRecord.payloadOf(viewed, input));
@@ -124,7 +105,7 @@ function inputOf(
   origin: PlainRecord,
   batch: readonly PlainRecord[],
 ): ViewedRecord | undefined {
-  const viewed = ReadViews.of(output);
+  const viewed = ViewsLink.of(output.payload);
   const { id, key } = output as Partial<Record>;
   const mayBeOfOther = !viewed && id && key && key !== origin.key &&
     !isSameId(id, origin.id);
@@ -135,7 +116,7 @@ function inputOf(
 
 /** A record of `withViews`, or a copy of one, with its changed view as its payload. Throws a TypeError for a bad change. */
 export function settled<Given extends Output>(record: Given): Given {
-  const viewed = ReadViews.of(record);
+  const viewed = ViewsLink.of(record.payload);
   if (!viewed && markOf(record.payload) > 0) throw lostChange();
   if (!(viewed instanceof SentViews)) return record;
   const copy = fieldsOf(record);
@@ -153,7 +134,7 @@ export function asFunctionOutput(output: Output): Output {
 
 /** True if `record` is the input of a stage, or a copy of it, and has a changed view. */
 export function isChangedInput(record: Output): boolean {
-  const viewed = ReadViews.of(record);
+  const viewed = ViewsLink.of(record.payload);
   if (!viewed) return markOf(record.payload) < 0;
   try {
     return ViewedRecord.payloadOf(fieldsOf(record), viewed) !== record.payload;
@@ -173,23 +154,17 @@ function accessorOf(name: "text" | "json"): PropertyDescriptor {
     configurable: true,
     get(this: PlainRecord): unknown {
       const viewed = this[views];
-      ReadViews.add(viewed);
+      ViewsLink.add(viewed.payload, viewed);
       // A stage sees a changed text in the copy itself.
-      if (name === "json" || viewed instanceof SentViews) watch(viewed, this);
+      if (name === "json" || viewed instanceof SentViews) {
+        ViewedRecord.watch(viewed, this, watchedPayload);
+      }
       return viewed[name];
     },
     set(value: unknown): void {
       defineField(this, name, value);
     },
   };
-}
-
-function watch(viewed: ViewedRecord, record: Record): void {
-  const isSent = viewed instanceof SentViews;
-  ViewedRecord.watch(viewed, record, isSent, (marked) => {
-    ReadViews.add(viewed, marked);
-    if (isSent) lastCopied = viewed;
-  });
 }
 
 /** True if `output` has the id and the old bytes of `viewed`, and shares no object with it. */

@@ -3,11 +3,11 @@ import { systemClock } from "../base/clock.ts";
 import { messageOf } from "../base/errors.ts";
 import { BatchView } from "../data/batch_view.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
-import { seemsToCopy } from "../data/copy_watch.ts";
 import { endAnswer, type Exception } from "../data/function_answer.ts";
 import { functionBatchBytesMax, functionBatchMsMax } from "./sandbox/limits.ts";
-import { outputsOf, ViewedRecord } from "../data/payload_views.ts";
-import { asFunctionOutput, noteInput } from "../data/plain_views.ts";
+import { outputsOf } from "../data/output_rules.ts";
+import type { ViewedRecord } from "../data/payload_views.ts";
+import { asFunctionOutput } from "../data/plain_views.ts";
 import { configOf, RecordCodec } from "./sandbox/record_codec.ts";
 
 type Closure = (
@@ -25,12 +25,9 @@ export async function callClosure(
   const context = { config: configOf(request), signal };
   const out = new ByteWriter(), exceptions: Exception[] = [];
   const endMs = systemClock.monotonicMs() + functionBatchMsMax;
-  const isWatched = seemsToCopy(`${closure}`);
   let tried = 0;
   while (tried < batch.count && !signal.aborted) {
     const record = codec.read(tried), start = out.length;
-    noteInput(record);
-    if (isWatched) ViewedRecord.watch(record);
     try {
       let returned = codec.isNotice ? record : closure(record, context);
       if (returned instanceof Promise) returned = await returned;

@@ -6,8 +6,10 @@ import {
   TransformStatus,
 } from "../../proto/messages/transform.ts";
 import { markAfter } from "../data/cell_marks.ts";
-import { type Output, outputsOf } from "../data/payload_views.ts";
+import { checkStrayData, outputsOf } from "../data/output_rules.ts";
+import type { Output } from "../data/payload_views.ts";
 import { type PlainRecord, withoutViews } from "../data/plain_views.ts";
+import { warnOnce } from "../data/record_warnings.ts";
 
 /** `viewed` is `record` as the transform got it, maybe in a `batch`. Throws if the output breaks a rule. */
 export function resultOfOutput(
@@ -20,9 +22,11 @@ export function resultOfOutput(
   return {
     originalId: record.id,
     status: statusOf(outputs.length),
-    outputRecords: outputs.map((each) =>
-      withOrigin(withoutViews(each, viewed, batch), record)
-    ),
+    outputRecords: outputs.map((each) => {
+      const made = withoutViews(each, viewed, batch);
+      checkStrayData(made, "returned", warnOnce);
+      return withOrigin(made, record);
+    }),
   };
 }
 

@@ -174,14 +174,11 @@ for (const kind of ["transform", "batch transform"]) {
 }
 
 Deno.test("a copy keeps its change in a function", async () => {
-  const unwatched: Row[] = [[`${mask}; return ${sliced}`, failed]];
-  for (const rows of [atStages, unwatched]) {
-    await using stage = hosted(`export default ${codeOf(rows)}`);
-    await assertRows(rows, async () => {
-      const [result] = await resultsOf(stage, [text]);
-      return /^[a-z"]/i.test(result!) ? failed : result;
-    });
-  }
+  await using stage = hosted(`export default ${codeOf(atStages)}`);
+  await assertRows(atStages, async () => {
+    const [result] = await resultsOf(stage, [text]);
+    return /^[a-z"]/i.test(result!) ? failed : result;
+  });
 });
 
 Deno.test("a copy keeps its change in a closure", async () => {

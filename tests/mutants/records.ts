@@ -44,8 +44,8 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "keeps its change in a",
   edits: [{
     file: "lib/data/payload_views.ts",
-    from: "if (age === undefined) throw lostChange();",
-    to: "",
+    from: "mark !== 0 || hasCopiedParts(output, this)",
+    to: "false",
   }],
 }, {
   name: "deep copy drops the change in a client",

@@ -2,8 +2,7 @@
 import { messageOf, quote } from "../../base/errors.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { linesOf, originAt, type Span } from "../bundle_lines.ts";
-import { seemsToCopy } from "../../data/copy_watch.ts";
-import { ViewedRecord } from "../../data/payload_views.ts";
+import type { ViewedRecord } from "../../data/payload_views.ts";
 import { withHints } from "./hints.ts";
 import { type FunctionSecrets, readFrame } from "./protocol.ts";
 import { reportRoundings } from "./rounding.ts";
@@ -27,8 +26,7 @@ export async function loadFunction(code: Uint8Array): Promise<LoadedFunction> {
   const blob = new Blob([code.slice()], { type });
   const module = await import(URL.createObjectURL(blob));
   if (typeof module.default === "function") {
-    const own = seemsToCopy(text) ? withWatch(module.default) : module.default;
-    const loaded = withHints(own, text);
+    const loaded = withHints(module.default, text);
     if (secrets === undefined) return loaded;
     const added = { secrets: Object.freeze(secrets) };
     return (record, context) => loaded(record, Object.assign(context, added));
@@ -38,14 +36,6 @@ export async function loadFunction(code: Uint8Array): Promise<LoadedFunction> {
       quote(module.default)
     }`,
   );
-}
-
-function withWatch(loaded: LoadedFunction): LoadedFunction {
-  return (record, context) => {
-    // A polling source gets no record.
-    if (record instanceof ViewedRecord) ViewedRecord.watch(record);
-    return loaded(record, context);
-  };
 }
 
 /** Keeps a function's prints out of the frames, and its stray errors from ending the Worker. */

@@ -7,10 +7,10 @@ import { FieldReader } from "../../../proto/field_reader.ts";
 import type { Record, RecordId } from "../../../proto/messages/common.ts";
 import type { Timestamp } from "../../../proto/messages/google.ts";
 import { decodeUtf8 } from "../../../proto/utf8.ts";
-import { quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import { markAfter, noNulls } from "../../data/cell_marks.ts";
+import { checkedPayload } from "../../data/output_rules.ts";
 import { changeEntry, isNoticePayload } from "../../data/table_change.ts";
 import {
   defineField,
@@ -127,12 +127,8 @@ export class RecordCodec {
       batch.payloads.starts[i],
     );
     const { sourceId, partition, sequenceNumber, idempotencyKey } = id;
-    record.id = this.#givenId = {
-      sourceId,
-      partition,
-      sequenceNumber,
-      idempotencyKey,
-    };
+    this.#givenId = id;
+    this.#original.id = { sourceId, partition, sequenceNumber, idempotencyKey };
     record.eventTime = copyOf(eventTime);
     record.ingestionTime = copyOf(ingestionTime);
     return record;
@@ -313,27 +309,6 @@ export function configOf(request: Uint8Array): Record["metadata"] {
     defineField(config, texts[0]!, texts[1]);
   }
   return config;
-}
-
-function checkedPayload(output: Output, origin: ViewedRecord): Payload {
-  for (const name in output) {
-    if (
-      name === "id" || name === "recordType" || name === "key" ||
-      name === "payload" ||
-      name === "metadata" || name === "eventTime" || name === "ingestionTime" ||
-      name === "json" || name === "text" || name === "bytes"
-    ) continue;
-    throw new TypeError(
-      `a record has no field ${
-        quote(name)
-      }; to change the data, return { ...record, json: data }`,
-    );
-  }
-  const payload = ViewedRecord.payloadOf(output, origin);
-  if (payload !== undefined) return payload;
-  throw new TypeError(
-    'a returned record must have "json", "text" or "bytes"; to keep the payload, return { ...record }',
-  );
 }
 
 function writePayload(out: ByteWriter, payload: Payload): void {

@@ -14,7 +14,8 @@ import {
   functionResultBytesMax,
 } from "./limits.ts";
 import { spareOutputBytesMax } from "../../data/limits.ts";
-import { outputsOf, type ViewedRecord } from "../../data/payload_views.ts";
+import { outputsOf } from "../../data/output_rules.ts";
+import type { ViewedRecord } from "../../data/payload_views.ts";
 import {
   describeError,
   type LoadedFunction,

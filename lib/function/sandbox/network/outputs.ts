@@ -1,7 +1,8 @@
 /** Serializes what a function has returned for a record, or the records of a page. */
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 import { functionResultBytesMax } from "../limits.ts";
-import { outputsOf, type ViewedRecord } from "../../../data/payload_views.ts";
+import { outputsOf } from "../../../data/output_rules.ts";
+import type { ViewedRecord } from "../../../data/payload_views.ts";
 import type { RecordCodec } from "../record_codec.ts";
 
 /** `out` is empty. Returns the number of records, and throws if one is invalid. */
