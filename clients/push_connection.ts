@@ -111,7 +111,6 @@ export class PushConnection {
     const { transport, wire, ledger, notice, signal } = this.#parts;
     const reopening = new Reopening();
     const quota = new StreamQuota();
-    let wasDenied = false;
     while (!signal.aborted) {
       const stream = new PushStream(
         transport,
@@ -134,16 +133,8 @@ export class PushConnection {
       const hasShrunk = verdict === "too large"
         ? ledger.tooLarge(neverPasses(stream.summary))
         : hasCode(error, Code.OutOfRange) && ledger.tooLarge(error.message);
-      // A stream keeps its first token. The next stream may have a newer one.
-      const isDenied: boolean = hasCode(
-        error,
-        Code.Unauthenticated,
-        Code.PermissionDenied,
-      );
-      const mayRenew = isDenied && (acked || answered && !wasDenied);
-      wasDenied = isDenied;
       if (hasShrunk) this.#stall.settled(!ledger.isEmpty);
-      else if (error && !mayReopen(error) && !mayRenew) {
+      else if (error && !mayReopen(error)) {
         this.#pushing = undefined;
         return this.#fail(error);
       }

@@ -9,7 +9,6 @@
  * move the offset past its records, and the router would drop their retry as a duplicate.
  */
 import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
-import { blame } from "../lib/base/retry.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record } from "../proto/messages/common.ts";
 import {
@@ -82,10 +81,6 @@ export class PushQueue {
 
   /** The stream has failed, and has forgotten its records. Rejects all calls. */
   fail(reason: ConveyorError): void {
-    const isRecordAtFault = blame(reason.code) === "record";
-    for (const call of isRecordAtFault ? this.#released : []) {
-      this.#end(call)?.reject(reason);
-    }
     const calls = [...this.#released, ...this.#waiting];
     for (const call of calls) this.#abandon(call, reason);
     const kept = calls.filter(({ pushed }) => !pushed.areFresh);
