@@ -1,6 +1,7 @@
 /** Runs a closure of the calling program on a batch. Records and answers are those of a function in its own process. */
 import { systemClock } from "../base/clock.ts";
 import { messageOf } from "../base/errors.ts";
+import { reasonToWait } from "../base/thrown_errors.ts";
 import { BatchView } from "../data/batch_view.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { endAnswer, type Exception } from "../data/function_answer.ts";
@@ -38,6 +39,10 @@ export async function callClosure(
       if (outputs.length !== 1) exceptions.push([tried, outputs.length]);
     } catch (error) {
       out.length = start;
+      const reason = reasonToWait(error);
+      if (reason && tried === 0) throw reason;
+      // The earlier records keep their results, and the next call begins with this one.
+      if (reason) break;
       exceptions.push([tried, messageOf(error)]);
     }
     tried++;

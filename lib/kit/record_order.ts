@@ -6,8 +6,7 @@
  * order of their batch.
  */
 import { systemClock } from "../base/clock.ts";
-import { Code, ConveyorError, invalidArgument } from "../base/errors.ts";
-import { blame } from "../base/retry.ts";
+import { invalidArgument } from "../base/errors.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
 import type { Record } from "../../proto/messages/common.ts";
 
@@ -119,16 +118,6 @@ export class KeyedWork {
     result.then(forget, forget);
     return result;
   }
-}
-
-/** Whether the error means that the record is at fault, so that no retry can help. */
-export function blamesRecord(error: unknown): boolean {
-  return error instanceof ConveyorError && blame(error.code) === "record";
-}
-
-/** Whether the error means that the service cannot work now, so that no record is to blame. */
-export function isOutage(error: unknown): boolean {
-  return error instanceof ConveyorError && error.code === Code.Unavailable;
 }
 
 export function orderOption(order: unknown): RecordOrder {

@@ -73,7 +73,7 @@ export interface RegisterOptions {
    */
   readonly connect?: ConnectOptions;
   /**
-   * Called with commands of the router: drain, resume, new settings, partitions to release or to
+   * Called with commands of the router: drain, resume, partitions to release or to
    * take over. Commands come one at a time, in order, after health has changed for a drain or
    * resume. Errors go to `onError`. The signal aborts when the service closes.
    * @default only health changes
@@ -120,7 +120,15 @@ export function resolveRegisterOptions(
     5_000,
   );
   const serviceType = serviceTypes[service] ?? ServiceType.Unspecified;
-  return { ...options, serviceType, heartbeatIntervalMs };
+  return { ...copyOfRegister(options), serviceType, heartbeatIntervalMs };
+}
+
+/** As `{ ...options }`, but a method `onCommand` of a class stays, and keeps its `this`. */
+export function copyOfRegister(options: RegisterOptions): RegisterOptions {
+  const { onCommand } = options;
+  return typeof onCommand === "function"
+    ? { ...options, onCommand: onCommand.bind(options) }
+    : { ...options };
 }
 
 export function routersOf(

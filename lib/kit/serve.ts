@@ -67,8 +67,8 @@ export interface ConnectorOptions extends RpcServerOptions {
   /** Closes the server on SIGTERM and SIGINT; a second signal ends the process. @default true */
   readonly signals?: boolean;
   /**
-   * Called with errors that are not reported to a caller. `where` is the path of a method, or
-   * "registration".
+   * Called with errors that are not reported to a caller. `where` is the path of a method,
+   * "registration" or "cursor".
    * @default writes to the log
    */
   readonly onError?: (where: string, error: unknown) => void;
@@ -129,7 +129,7 @@ export function resolveConnectorOptions(
       drainTimeoutMs,
     ),
     signals: booleanOption("signals", options.signals, true),
-    report: reporter(options.onError, options.register?.service?.serviceId),
+    report: reporter(options),
   };
 }
 
@@ -251,9 +251,10 @@ function connectorOf(
 
 /** Calls `onError`, and ignores what that throws. */
 function reporter(
-  onError: ConnectorOptions["onError"],
-  service: string | undefined,
+  options: ConnectorOptions,
 ): (where: string, error: unknown) => void {
+  const { onError, register } = options;
+  const service = register?.service?.serviceId;
   if (onError === undefined) {
     return (where, error) => {
       if (where !== "registration") {
@@ -264,9 +265,9 @@ function reporter(
     };
   }
   requiredFunction("onError", onError);
-  return (where, error) => {
+  return async (where, error) => {
     try {
-      onError(where, error);
+      await onError.call(options, where, error);
     } catch (cause) {
       log.error("onError itself failed", { where, error, cause });
     }

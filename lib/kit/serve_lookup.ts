@@ -13,10 +13,13 @@ import { lookupService } from "../../proto/services.ts";
 import { systemClock } from "../base/clock.ts";
 import { invalidArgument, messageOf, quote } from "../base/errors.ts";
 import { booleanOption, requiredFunction } from "../base/options.ts";
+import { blamesRecord } from "../base/thrown_errors.ts";
 import { withViews } from "../data/plain_views.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
+import { throwIfWaiting } from "./call_errors.ts";
 import { type CallHeaders, headersOf } from "./call_headers.ts";
-import { blamesRecord, isOutage, workInOrder } from "./record_order.ts";
+import { checkOptionNames } from "./option_names.ts";
+import { workInOrder } from "./record_order.ts";
 import { RecordSchema, SchemaMismatch } from "./record_schema.ts";
 import { requireId } from "./require_id.ts";
 import {
@@ -104,6 +107,7 @@ export async function serveLookup<Json = any>(
     // parallel.
     order: options.order ?? "none",
   });
+  checkOptionNames("serveLookup", options, ["schema", "blamesRecords"]);
   const blamesRecords = booleanOption(
     "blamesRecords",
     options.blamesRecords,
@@ -209,7 +213,7 @@ async function answerOf(
     );
     return answered(LookupStatus.Found, { lookupData });
   } catch (error) {
-    if (throwsOutage && isOutage(error)) throw error;
+    throwIfWaiting(error, throwsOutage);
     const mayBlame = blamesRecords || error instanceof SchemaMismatch;
     const errorMessage = messageOf(error);
     return answered(LookupStatus.Error, {

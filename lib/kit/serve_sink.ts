@@ -9,6 +9,7 @@ import { sinkService } from "../../proto/services.ts";
 import { invalidArgument } from "../base/errors.ts";
 import { optionalFunctions, requiredObject } from "../base/options.ts";
 import type { CallHeaders } from "./call_headers.ts";
+import { checkOptionNames } from "./option_names.ts";
 import type { notTried } from "./record_order.ts";
 import { RecordSchema } from "./record_schema.ts";
 import {
@@ -48,16 +49,17 @@ export interface SinkHandlers<R extends ConveyorRecord = ConveyorRecord> {
    * `undefined` if it was written, an error if it failed, or `notTried` if it was held back because
    * an earlier record of the same key failed. A throw fails every record. A thrown `ConveyorError`
    * fails the call, and its code decides what the router does. `InvalidArgument`: it sends the
-   * batch in halves until it has found the bad record. `Unavailable`: it waits.
+   * batch in halves until it has found the bad record. `Unavailable` or `ResourceExhausted`: it waits.
    */
   readonly writeBatch?: (
     records: readonly R[],
     context: SinkContext,
   ) => Promise<readonly (Error | typeof notTried | undefined)[] | void>;
   /**
-   * Makes held records durable. Resolves with their number. Called for a commit after the records
-   * before it are written. Called for a flush after all writes in flight, unless the caller does
-   * not wait. Called once more when the server closes, if records were written since.
+   * Makes held records durable. Resolves with their number. A record is acked only after a flush
+   * has covered it. If the flush throws, the router sends the records again. While a flush runs, no
+   * other flush and no write begins. Also called for the commit or the flush of a client, and when
+   * the server closes with records that no flush has covered.
    * @default nothing is held
    */
   readonly flush?: () => Promise<bigint>;
@@ -125,6 +127,7 @@ export async function serveSink<Json = any>(
   options: ConnectorOptions & SchemaOption<Json> = {},
 ): Promise<RunningService> {
   const resolved = resolveConnectorOptions(options);
+  checkOptionNames("serveSink", options, ["schema"]);
   const handlers = typeof sink === "function"
     ? { write: sink }
     : requiredObject("sink", sink);

@@ -25,7 +25,8 @@ import type {
   CursorSource,
   CursorStart,
 } from "../connector/cursor/cursor_record.ts";
-import type { RegisterOptions } from "./register_options.ts";
+import { checkOptionNames } from "./option_names.ts";
+import { copyOfRegister, type RegisterOptions } from "./register_options.ts";
 import { RouterCursors } from "./router_cursors.ts";
 import { RunningWork } from "./running_work.ts";
 import {
@@ -116,6 +117,7 @@ export async function serveSource(
   options: SourceOptions = {},
 ): Promise<RunningService> {
   const resolved = resolveConnectorOptions(options);
+  checkOptionNames("serveSource", options, ["sourceId"]);
   const handlers: Source = typeof source === "function"
     ? { pull: source }
     : requiredObject("source", source);
@@ -147,6 +149,7 @@ export async function serveSource(
       }),
       {
         ...options,
+        onError: resolved.report,
         ...register && {
           register: pulledFrom(
             register,
@@ -199,7 +202,7 @@ function pulledFrom(
   }
   if (sourceId !== undefined) requiredString("sourceId", sourceId);
   return {
-    ...register,
+    ...copyOfRegister(register),
     service: { ...service, capabilities: [...capabilities] },
     metadata: {
       ...metadata,

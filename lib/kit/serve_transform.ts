@@ -14,28 +14,24 @@ import {
 } from "../../proto/messages/transform.ts";
 import type { Service } from "../../proto/service.ts";
 import { transformService } from "../../proto/services.ts";
-import { ConveyorError, invalidArgument, messageOf } from "../base/errors.ts";
+import { Code, hasCode, invalidArgument, messageOf } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import {
   requiredFunction,
   requiredObject,
   requiredString,
 } from "../base/options.ts";
+import { blamesRecord } from "../base/thrown_errors.ts";
 import type { EventDate } from "../data/event_date.ts";
 import type { PayloadViews } from "../data/payload_views.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
+import { holdWaiting, throwIfOfCall, throwIfWaiting } from "./call_errors.ts";
 import { type CallHeaders, headersOf } from "./call_headers.ts";
 import { encodableResults } from "./encodable_results.ts";
 import { asStageInput, type PlainRecord } from "../data/plain_views.ts";
-import {
-  blamesRecord,
-  heldBack,
-  isOutage,
-  KeyedWork,
-  notTried,
-  workInOrder,
-} from "./record_order.ts";
+import { heldBack, KeyedWork, notTried, workInOrder } from "./record_order.ts";
+import { checkOptionNames } from "./option_names.ts";
 import { type BatchFunction, RecordSchema } from "./record_schema.ts";
 import { requireId } from "./require_id.ts";
 import { RunningWork } from "./running_work.ts";
@@ -118,7 +114,7 @@ export interface TransformHandlers<
    * that the record was held back because an earlier record of the same key failed. A throw, or a
    * wrong number of outputs, fails every record of the batch. A thrown `ConveyorError` fails the
    * call, and its code decides what the router does. `InvalidArgument`: it sends the batch in
-   * halves until it has found the bad record. `Unavailable`: it waits.
+   * halves until it has found the bad record. `Unavailable` or `ResourceExhausted`: it waits.
    */
   readonly transformBatch: (
     records: readonly R[],
@@ -151,7 +147,7 @@ export function serveTransform<In, Out = unknown>(
 /**
  * Serves `transform` as a transform service with health checks and reflection, until it is closed
  * or the process gets a signal. If the function throws, its record failed. A `ConveyorError` with
- * `Code.Unavailable` means that the service cannot work now: it fails the call, and the router
+ * `Unavailable` or `ResourceExhausted` means that the service cannot work now: the router
  * waits and tries again. With `InvalidArgument`, `OutOfRange` or `DataLoss`, the record becomes a
  * dead letter at once.
  *
@@ -178,6 +174,7 @@ export async function serveTransform(
   options: TransformOptions & SchemaOption = {},
 ): Promise<RunningService> {
   const resolved = resolveConnectorOptions(options);
+  checkOptionNames("serveTransform", options, ["schema", "recordTypes"]);
   const { recordTypes = [] } = options;
   if (!Array.isArray(recordTypes)) {
     throw invalidArgument("recordTypes", "must be an array", recordTypes);
@@ -257,14 +254,13 @@ function oneByOne(
       async (record) => {
         try {
           const viewed = asStageInput(record);
-          return resultOf(
-            record,
-            await transform(viewed, context),
-            viewed,
-          );
+          const output = await transform(viewed, context);
+          if (output instanceof Error) throwIfWaiting(output, acceptsNotTried);
+          return resultOf(record, output, viewed);
         } catch (error) {
-          // The record is not to blame, so the router must wait instead of making it a dead letter.
-          if (isOutage(error)) throw error;
+          throwIfWaiting(error, acceptsNotTried);
+          // Every caller of a transform understands this code for a whole call.
+          if (hasCode(error, Code.Unavailable)) throw error;
           return errorOf(record, error);
         }
       },
@@ -279,7 +275,10 @@ function together(transformBatch: BatchFunction<Context>): Work {
     const context = { config, signal: call.signal, headers: headersOf(call) };
     try {
       const viewed = records.map(asStageInput);
-      const outputs = await transformBatch(viewed, context);
+      const outputs = holdWaiting(
+        await transformBatch(viewed, context),
+        acceptsNotTried,
+      );
       return viewed.map((record, i) => {
         const output = outputs[i];
         if (output !== notTried) {
@@ -288,7 +287,7 @@ function together(transformBatch: BatchFunction<Context>): Work {
         return acceptsNotTried ? leftOut(record) : errorOf(record, heldBack);
       });
     } catch (error) {
-      if (error instanceof ConveyorError) throw error;
+      throwIfOfCall(error, acceptsNotTried);
       return records.map((record) => errorOf(record, error));
     }
   };

@@ -13,16 +13,17 @@ import {
   type WriteStreamResponse,
 } from "../../proto/messages/sink.ts";
 import { sinkService } from "../../proto/services.ts";
-import { ConveyorError, messageOf } from "../base/errors.ts";
+import { abortable } from "../base/abortable.ts";
+import { Code, ConveyorError, messageOf } from "../base/errors.ts";
+import { blamesRecord, reasonToWait } from "../base/thrown_errors.ts";
 import { withViews } from "../data/plain_views.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
+import { holdWaiting, throwIfOfCall, throwIfWaiting } from "./call_errors.ts";
 import { type CallHeaders, headersOf } from "./call_headers.ts";
 import {
   type BatchWork,
-  blamesRecord,
   heldBack,
-  isOutage,
   KeyedWork,
   notTried,
   workInOrder,
@@ -52,9 +53,14 @@ export function sinkHandlers<Json>(
   viewed: typeof withViews = withViews,
 ): Handlers<SinkServiceMethods> {
   const storeOne = (record: FunctionRecord, context: Context): unknown =>
-    sink.write!(record, context);
-  const storeAll: BatchFunction<Context> = async (records, context) =>
-    errorsIn(await sink.writeBatch!(records, context), records.length);
+    flushes.between(() => sink.write!(record, context), context.signal);
+  const storeAll: BatchFunction<Context> = async (records, context) => {
+    const store = () => sink.writeBatch!(records, context);
+    return errorsIn(
+      await flushes.between(store, context.signal),
+      records.length,
+    );
+  };
   const writeOne = schema?.guard(storeOne) ?? storeOne;
   const writeAll = schema?.guardBatch(storeAll) ?? storeAll;
   const write = (
@@ -71,11 +77,35 @@ export function sinkHandlers<Json>(
     const how = { concurrency, order, acceptsNotTried, call };
     return flushes.during(writeEach(writeOne, records, context, how));
   };
+  /** Runs `work`. If the caller requires an ack, a flush must then cover the written records. */
+  const durably = async (
+    work: () => Promise<Outcome[]>,
+    options: WriteOptions | undefined,
+    { signal }: CallContext,
+  ): Promise<Outcome[]> => {
+    if (!sink.flush || !options?.requireAck) {
+      flushes.defer();
+      return await work();
+    }
+    const flush = flushes.cover();
+    const outcomes = await work();
+    if (!outcomes.some(({ success }) => success)) return outcomes;
+    try {
+      await abortable(flush(), signal);
+      return outcomes;
+    } catch (error) {
+      return afterFailedFlush(outcomes, error, options);
+    }
+  };
   return {
     writeBatch: async ({ batch, options }, call) => {
       const records = batch?.records ?? [];
       records.forEach((record, i) => requireId(record, `batch.records[${i}]`));
-      const results = await write(records, options, call);
+      const results = await durably(
+        () => write(records, options, call),
+        options,
+        call,
+      );
       return { batchId: batch?.batchId, status: statusOf(results), results };
     },
     writeStream: (requests, call) => {
@@ -94,16 +124,19 @@ export function sinkHandlers<Json>(
           }
           if (record) {
             requireId(record, "record");
-            const result = inLine.run(
-              record,
-              () => write([record], options, call),
-            ).then(([result]) => result, (error) => failed(record, error));
+            // The next record of the key does not wait for the flush.
+            const work = () =>
+              inLine.run(record, () => write([record], options, call));
+            const result = durably(work, options, call).then(
+              ([result]) => result,
+              (error) => failed(record, error),
+            );
             return async () => ({ result: await result });
           }
           if (!commit) return undefined;
           const { streamId, upToSequence: committedSequence } = commit;
           return async () => {
-            await flushes.now();
+            await flushes.commit();
             return { commitAck: { streamId, committedSequence } };
           };
         },
@@ -166,8 +199,7 @@ async function writeEach(
         await write(record as FunctionRecord, context);
         return written(record);
       } catch (error) {
-        // No record is to blame. Older routers understand that only for a whole batch.
-        if (how.acceptsNotTried && isOutage(error)) throw error;
+        throwIfWaiting(error, how.acceptsNotTried);
         return failed(record, error);
       }
     },
@@ -181,20 +213,40 @@ async function writeTogether(
   records: readonly FunctionRecord[],
   context: Context,
 ): Promise<Outcome[]> {
+  const acceptsNotTried = context.options?.acceptsNotTried ?? false;
   try {
-    const errors = await writeBatch(records, context);
+    const errors = holdWaiting(
+      await writeBatch(records, context),
+      acceptsNotTried,
+    );
     return records.map((record, i) => {
       const error = errors[i] ?? undefined;
       if (error === undefined) return written(record);
       if (error !== notTried) return failed(record, error);
-      return context.options?.acceptsNotTried
-        ? leftOut(record)
-        : failed(record, heldBack);
+      return acceptsNotTried ? leftOut(record) : failed(record, heldBack);
     });
   } catch (error) {
-    if (error instanceof ConveyorError) throw error;
+    throwIfOfCall(error, acceptsNotTried);
     return records.map((record) => failed(record, error));
   }
+}
+
+/** A flush has records of several calls. So its error blames no record, and a router waits. */
+function afterFailedFlush(
+  outcomes: readonly Outcome[],
+  cause: unknown,
+  { acceptsNotTried }: WriteOptions,
+): Outcome[] {
+  const error = `The flush of the sink failed: ${messageOf(cause)}`;
+  if (acceptsNotTried) {
+    throw reasonToWait(cause) ??
+      new ConveyorError(Code.Unavailable, error, { cause });
+  }
+  return outcomes.map((outcome) =>
+    outcome.success
+      ? { ...outcome, success: false, error, retryable: true }
+      : outcome
+  );
 }
 
 function written(record: Record): Outcome {

@@ -152,7 +152,13 @@ Deno.test("what a request meets decides whether its record waits or fails", asyn
   }
   await waits(it, ['get("/500").catch(() => { throw 1 })'], "answered 500");
   await waits(it, ['get("/401").then(() => { throw 1 })'], "answered 401");
-  for (const field of ["status: 429", "code: 'ECONNRESET'"]) {
+  for (
+    const field of [
+      "status: 429",
+      "code: 'ECONNRESET'",
+      "name: 'ConveyorError', code: 8",
+    ]
+  ) {
     await waits(it, [`throw Object.assign(Error("own"), { ${field} })`], "own");
   }
   assertEquals(

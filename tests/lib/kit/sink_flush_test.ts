@@ -3,6 +3,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { SinkClient } from "../../../clients/sink_client.ts";
 import { serveSink } from "../../../lib/connector/connector.ts";
 import { SinkFlush } from "../../../lib/kit/sink_flush.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { recordOf } from "../../fixtures/services/transform_server.ts";
 
 const noReport = (error: unknown): never => {
@@ -17,14 +18,17 @@ Deno.test("complete() flushes after all pending writes have ended, successful or
   }, noReport);
   const good = Promise.withResolvers<void>();
   const bad = Promise.withResolvers<void>();
-  const writes = [flushes.during(good.promise), flushes.during(bad.promise)];
+  const writes = Promise.allSettled([
+    flushes.during(good.promise),
+    flushes.during(bad.promise),
+  ]);
   const flushed = flushes.complete();
   good.resolve();
   await turn();
   assertEquals(events, []);
   bad.reject(new Error("full"));
   assertEquals(await flushed, 7n);
-  await Promise.allSettled(writes);
+  await writes;
 });
 
 Deno.test("complete() does not wait for later writes", async () => {
@@ -44,11 +48,13 @@ Deno.test("begin() runs one flush at a time, and then one more for all calls mea
     running.push(Promise.withResolvers<bigint>());
     return running.at(-1)!.promise;
   }, (error) => reports.push((error as Error).message));
+  flushes.begin();
+  await until(() => running.length > 0);
   for (let i = 0; i < 5; i++) flushes.begin();
   await turn();
   assertEquals(running.length, 1);
   running[0]!.reject(new Error("disk"));
-  await turn();
+  await until(() => running.length > 1);
   assertEquals([running.length, reports], [2, ["disk"]]);
   running[1]!.resolve(0n);
   await turn();
@@ -71,7 +77,9 @@ Deno.test("Flush with wait_for_completion answers once the pending write is dura
     `http://${server.address}`,
     "s",
   );
-  const write = client.writeBatch({ records: [recordOf(1n)] });
+  const write = client.writeBatch({ records: [recordOf(1n)] }, {
+    requireAck: false,
+  });
   await writing.promise;
   const flushed = client.flush().then((answer) => {
     events.push("answered");

@@ -10,6 +10,7 @@ import { messageOf, quote } from "../../../base/errors.ts";
 import { isGivenUp } from "../../../base/gateway.ts";
 import { retryAfterMs } from "../../../base/retry_after.ts";
 import { replaces, withSeenCuts } from "../../../base/seen_cuts.ts";
+import { blamesRecord, reasonToWait } from "../../../base/thrown_errors.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { JsonDocument } from "../../../data/json_document.ts";
 import type { NetworkSetup, Note } from "../../network_protocol.ts";
@@ -124,19 +125,22 @@ export class Requests {
 
   /** The outage that explains an error of work that began when `before` was the last one. */
   outageOf(error: unknown, before: Outage | undefined): Outage | undefined {
-    const { permanent, statusCode, status = statusCode, code } = Object(error);
+    const { statusCode, status = statusCode, code } = Object(error);
     if (this.writes.hasSockets && unansweredCodes.has(code)) this.writes.lose();
-    if (permanent === true) return undefined;
+    if (blamesRecord(error)) return undefined;
     if (this.lastOutage !== before) return this.lastOutage;
     if (error instanceof Outage) return error;
+    const reason = reasonToWait(error);
     // Many packages use `node:http` in place of `fetch`.
-    if (!isTemporary(status) && !networkCodes.has(code)) return undefined;
+    if (!reason && !isTemporary(status) && !networkCodes.has(code)) {
+      return undefined;
+    }
     const mayBeRecord = status >= 500 || unansweredCodes.has(code);
     const origin = mayBeRecord ? this.#httpOrigin : undefined;
     return this.lastOutage = new Outage(
       describeError(error),
       isTemporary(status) ? status : undefined,
-      0,
+      systemClock.monotonicMs() + (reason?.retryDelayMs ?? 0),
       origin,
     );
   }

@@ -1,0 +1,35 @@
+/**
+ * What an error of a user's code means for its record. Functions, closures and the kit share these
+ * rules. They differ only for other errors: a service's record is retried, and a function's fails.
+ */
+import { Code, ConveyorError, messageOf } from "./errors.ts";
+import { blame } from "./retry.ts";
+
+const tooManyRequests = 429;
+
+/** True if the record is at fault, so that no retry can help. */
+export function blamesRecord(thrown: unknown): boolean {
+  const code = codeOf(thrown);
+  return code !== undefined && blame(code) === "record";
+}
+
+/** If the error means an outage or a quota, returns the error that makes a router keep its records and wait. */
+export function reasonToWait(thrown: unknown): ConveyorError | undefined {
+  const code = codeOf(thrown);
+  if (code !== Code.Unavailable && code !== Code.ResourceExhausted) return;
+  if (thrown instanceof ConveyorError) return thrown;
+  return new ConveyorError(code, messageOf(thrown), {
+    cause: thrown,
+    retryDelayMs: Number(Object(thrown).retryDelayMs) || undefined,
+  });
+}
+
+function codeOf(thrown: unknown): Code | undefined {
+  const { name, code, permanent, statusCode, status = statusCode } = Object(
+    thrown,
+  );
+  if (permanent === true) return Code.InvalidArgument;
+  // A bundle can have its own copy of the class.
+  if (thrown instanceof ConveyorError || name === "ConveyorError") return code;
+  return status === tooManyRequests ? Code.ResourceExhausted : undefined;
+}
