@@ -12,9 +12,27 @@ export const recordMutants: readonly Mutant[] = [{
     to: "if (bytes < 0) uncommitted.push(entry);",
   }],
 }, {
+  name: "kit acks a record before its flush",
+  job: "integration/kit_flush",
+  filter: "a router acks only",
+  edits: [{
+    file: "lib/kit/sink_service.ts",
+    from: "await abortable(flush(), signal);",
+    to: "",
+  }],
+}, {
+  name: "kit acks a record that the flush of another call has lost",
+  job: "integration/kit_flush",
+  filter: "the other callers",
+  edits: [{
+    file: "lib/kit/sink_flush.ts",
+    from: "() => this.#flushSince(since)",
+    to: "() => this.#flushSince(this.#lastFailure)",
+  }],
+}, {
   name: "kit closes a sink without a flush of its last writes",
-  job: "integration/kit_drain",
-  filter: "whose caller has left",
+  job: "integration/kit_flush",
+  filter: "needed no ack",
   edits: [{
     file: "lib/kit/sink_flush.ts",
     from: "if (this.#holdsRecords) await this.begin();",
