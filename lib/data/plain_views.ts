@@ -15,7 +15,7 @@ import type { Record } from "../../proto/messages/common.ts";
 import { sameBytes } from "../base/same_bytes.ts";
 import { ByteWriter } from "./byte_writer.ts";
 import { markAfter } from "./cell_marks.ts";
-import { lostChange, markOf, unwatched } from "./copy_watch.ts";
+import { hasCopiedParts, lostChange, markOf, unwatched } from "./copy_watch.ts";
 import { wireEventTime } from "./event_date.ts";
 import {
   defineField,
@@ -146,6 +146,7 @@ export function isChangedInput(record: Output): boolean {
 /** True for a deep copy of the last changed record that lacks the buffer, and so cannot have a mark. */
 export function mayLackChange(record: Output): boolean {
   return lastCopied !== undefined && isDeepCopy(record, lastCopied) &&
+    hasCopiedParts(record, lastCopied) &&
     (record.payload as Uint8Array).byteOffset !== lastCopied.payload.byteOffset;
 }
 

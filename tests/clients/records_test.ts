@@ -111,6 +111,11 @@ Deno.test("a source pushes json to the url of a router", () =>
       edges: ["in -> out"],
     });
     await using source = await SourceClient.connect(router.url, "shop");
+    await assertRejects(
+      () => source.push([JSON.parse('{ "id": 7, "total": 3 }')]),
+      ConveyorError,
+      'no field "total"; to send data, write { json: data }',
+    );
     const [outcome] = await source.push([order]);
     assertEquals(outcome?.error, "");
     assertEquals(arrived, [order.json]);
@@ -127,6 +132,7 @@ Deno.test("a client refuses a view that it cannot send", async () => {
   await using client = await SinkClient.connect(server.url, "s");
   const faults = [
     [{ json: 1, text: "1" }, 'both "json" and "text"'],
+    [{ total: 3 }, 'a record has no field "total"'],
     [{ text: "\ud800" }, "record.text"],
     [{ key: "\ud800" }, "record.key"],
     [{ eventTime: new Date("soon") }, '"eventTime" must be a valid Date'],
@@ -144,6 +150,24 @@ Deno.test("a client refuses a view that it cannot send", async () => {
       ConveyorError,
       message,
     );
+  }
+});
+
+Deno.test("a client sends a key alone, and warns once of its stray fields", async () => {
+  const lines: string[] = [];
+  const arrived: string[] = [];
+  using stack = new DisposableStack();
+  configureLog({ level: "WARN", write: (line) => void lines.push(line) });
+  stack.defer(configureLog);
+  await using server = await serveSink(
+    ({ key, text }) => void arrived.push(`${key}=${text}`),
+    at,
+  );
+  await using client = await SinkClient.connect(server.url, "s");
+  for (const [deleted, warnings] of [[undefined, 0], [true, 1], [true, 1]]) {
+    const record = { id, key: Uint8Array.of(7), deleted };
+    await client.writeBatch({ records: [record] });
+    assertEquals([arrived.splice(0), lines.length], [["7="], warnings]);
   }
 });
 

@@ -57,6 +57,15 @@ export const recordMutants: readonly Mutant[] = [{
     to: "return false;",
   }],
 }, {
+  name: "service sends an empty record for data outside json",
+  job: "integration/same_result",
+  filter: "give their results",
+  edits: [{
+    file: "lib/data/output_rules.ts",
+    from: "payload == null && !hasKey",
+    to: "false",
+  }],
+}, {
   name: "deep copy of unknown age passes",
   job: "clients/record_copies",
   filter: "keeps its change in a",

@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import {
   serveSource,
@@ -168,5 +168,12 @@ Deno.test("serveSource() answers pushed records with UNIMPLEMENTED", async () =>
       ),
       Code.Unimplemented,
     );
+  });
+});
+
+Deno.test("serveSource() sends no empty record for data outside json", async () => {
+  const order = { id: { sourceId: "ticks" }, total: 9 };
+  await withSource(() => ReadableStream.from([order]), async (channel) => {
+    await assertRejects(() => pull(channel).next(), Error, 'no field "total"');
   });
 });
