@@ -52,7 +52,11 @@ export class HistoryClient extends Client {
     { version: restoredVersion, config }: GetVersionResponse,
     { onWarning, ...options }: ChangePipelineOptions = {},
   ): Promise<bigint> {
-    const { found } = await this.call(admin.getPipeline, { pipelineId });
+    const { found } = await this.call(
+      admin.getPipeline,
+      { pipelineId },
+      options,
+    );
     const request = { config, restoredVersion };
     const answer = found
       ? await this.call(

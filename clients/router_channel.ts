@@ -148,8 +148,8 @@ export class RouterChannel implements Transport {
         return await channel.unary(method, request, {
           ...options,
           metadata,
-          // A caller with its own timeout may want to wait for one router.
-          timeoutMs: timeoutMs === undefined
+          // A caller with its own timeout or a single attempt waits for one router.
+          timeoutMs: timeoutMs === undefined && policy.maxAttempts > 1
             ? Math.min(leftMs, routerAttemptTimeoutMs)
             : leftMs,
           retry: { maxAttempts: 1 },
@@ -214,6 +214,8 @@ export class RouterChannel implements Transport {
     if (channel === undefined) {
       channel = Channel.open(url, this.#options);
       this.#channels.set(url, channel);
+      // A certificate file that is missing now may be back for the next call.
+      channel.catch(() => this.#channels.delete(url));
     }
     return channel;
   }

@@ -41,7 +41,7 @@ export interface PipelineDescription {
   readonly status: PipelineStatus;
 }
 
-/** Options of `AdminClient.pipeline`. */
+/** Options of `AdminClient.getPipeline`. */
 export interface GetPipelineOptions extends CallOptions {
   /** Also asks the sidecars for the status of their stages. @default false */
   readonly includeSidecars?: boolean;

@@ -44,11 +44,15 @@ export interface ConnectOptions {
    * Time until `connect` fails, in ms. @default 10000; a `SourceClient` and a service wait for ever
    */
   readonly connectTimeoutMs?: number;
-  /** Time until a unary call ends with DeadlineExceeded, in ms. @default 30000 */
+  /**
+   * Time until a unary call ends with DeadlineExceeded, in ms. Calls that wait for slow work, such as
+   * `push`, `apply`, `deregister`, a drain or a snapshot, obey only the `timeoutMs` of the call.
+   * @default 30000
+   */
   readonly timeoutMs?: number;
   /** Cancels `connect` when it aborts. @default undefined */
   readonly signal?: AbortSignal;
-  /** How failed calls are retried. @default one attempt */
+  /** How failed calls are retried. @default one attempt for a service, eight for routers */
   readonly retry?: RetryPolicy;
   /**
    * True if calls to routers are retried while the cluster has no leader, which can take long.

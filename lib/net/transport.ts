@@ -21,7 +21,7 @@ export interface CallOptions {
   /**
    * Retries a unary call if the service is unavailable, overloaded or aborts. A stream is never
    * retried.
-   * @default one attempt
+   * @default that of the connection
    */
   readonly retry?: RetryPolicy;
 }
