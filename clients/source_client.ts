@@ -233,7 +233,7 @@ export class SourceClient implements AsyncDisposable {
    * While a router or a service is down, the call waits, unless it has a `timeoutMs` or a `signal`.
    */
   push(
-    records: readonly RecordInput[] | RecordInput,
+    records: readonly RecordInput<string>[] | RecordInput<string>,
     options: PushOptions = {},
   ): Promise<readonly RecordOutcome[]> {
     return this.#call(() => {
@@ -243,7 +243,7 @@ export class SourceClient implements AsyncDisposable {
   }
 
   #push(
-    records: readonly RecordInput[],
+    records: readonly RecordInput<string>[],
     options: PushOptions,
   ): Promise<readonly RecordOutcome[]> {
     if (this.#closed) throw closed();
@@ -298,7 +298,7 @@ export class SourceClient implements AsyncDisposable {
    * settled or rejected. After an error, it pushes no further records.
    */
   pushAll(
-    records: Records<RecordInput>,
+    records: Records<RecordInput<string>>,
     options: PushAllOptions = {},
   ): Promise<PushSummary> {
     warnOfUnknownOptions("pushAll", options, ["onOutcome"]);
@@ -306,7 +306,7 @@ export class SourceClient implements AsyncDisposable {
   }
 
   async #pushAll(
-    records: Records<RecordInput>,
+    records: Records<RecordInput<string>>,
     { onOutcome }: PushAllOptions,
   ): Promise<PushSummary> {
     let hasFailed = false;
