@@ -142,3 +142,11 @@ export const groupAskPauseMs = 50;
 export const groupMoveMs = 30_000;
 /** Equal replicas in pods that one sidecar learns of. Other sidecars call the others. */
 export const podReplicasMax = 256;
+/** Events of one Push call. */
+export const pushedEventsMax = 10_000;
+/** Length of the source id of a Push call. Each of its records gets a copy. */
+export const pushedSourceCharsMax = 1_024;
+/** Push calls that wait for room or for a router, together. A memory limit can lower it. */
+export const waitingPushBytesMax = 128 * 1024 * 1024;
+/** What a waiting call counts besides its message. */
+export const pushCallBytes = 8 * 1024;

@@ -72,6 +72,8 @@ import {
   type RecordIntakePort,
   SourceHandler,
 } from "./handlers/source_handler.ts";
+import { type EventFlow, EventIntake } from "./events/event_intake.ts";
+import { eventService, readEvents } from "./events/event_request.ts";
 import {
   stageErrorsIn,
   type TailHandler,
@@ -110,6 +112,7 @@ export interface PublicServicesParts extends LetterMoverParts {
   readonly store: RaftStore;
   readonly flow:
     & RecordIntakePort
+    & EventFlow
     & DataPlaneParts["flow"]
     & Pick<Flow, "stageErrors">
     & OffsetsPort;
@@ -200,6 +203,10 @@ export class PublicServices {
     } = this.#parts;
     const source = new SourceHandler(flow, caughtUp, producers);
     for (const service of pushServices) server.add(service, source);
+    const events = new EventIntake(flow, caughtUp);
+    server.add(eventService, {
+      push: (message, { signal }) => events.push(readEvents(message), signal),
+    });
     server.add(pullService, new PullHandler(this.#parts.supply, replicated))
       .add(adminService, this.#parts.admin)
       .add(

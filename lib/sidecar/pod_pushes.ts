@@ -1,8 +1,9 @@
-/** Gives each push stream to the flow of this sidecar or to a router, by the place of its source. */
+/** Gives each push stream and each Push call to the flow of this sidecar or to a router, by the place of its source. */
 import type { MessageInit } from "../../proto/codec.ts";
 import type {
   CreditRequest,
   CreditResponse,
+  PushEventsResponse,
   PushRequest,
 } from "../../proto/messages/source.ts";
 import { RecordView } from "../../proto/record_view.ts";
@@ -12,8 +13,11 @@ import { WireReader } from "../../proto/wire.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
 import { systemClock } from "../base/clock.ts";
 import { requiredString } from "../base/options.ts";
+import { onlyItem } from "../net/only_item.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
 import { readBatch } from "../records/flow/admission/waiting_batches.ts";
+import { type EventFlow, EventIntake } from "../router/events/event_intake.ts";
+import { readEvents } from "../router/events/event_request.ts";
 import { batchIn, readable } from "../router/handlers/batch_in.ts";
 import { initIn } from "../router/handlers/data_plane_handler.ts";
 import { grantMessage } from "../router/handlers/push_messages.ts";
@@ -23,6 +27,7 @@ import {
 } from "../router/handlers/source_handler.ts";
 import { AdvancedCredit } from "./advanced_credit.ts";
 import { advancedCreditMs, advancedCreditRecords } from "./limits.ts";
+import type { PassedEvents } from "./passed_events.ts";
 import type { PodProducers } from "./pod_producers.ts";
 import type { ProducerStream } from "./producer_stream.ts";
 import type { RouterPass } from "./router_pass.ts";
@@ -39,11 +44,12 @@ type Messages = AsyncIterable<Uint8Array>;
 type Notes = Pick<PushRequest, "producerId" | "traits">;
 
 export interface PodPushesParts {
-  readonly flow: RecordIntakePort;
+  readonly flow: RecordIntakePort & EventFlow;
   readonly offsets: Pick<SidecarOffsets, "expect">;
   readonly places: SourcePlaces;
   readonly producers: PodProducers;
   readonly pass: RouterPass;
+  readonly passedEvents: PassedEvents;
   /** The largest credit of a stream in this flow. */
   readonly windowRecords: number;
 }
@@ -53,14 +59,46 @@ export class PodPushes {
   passedAcks = 0;
   readonly #parts: PodPushesParts;
   readonly #own: SourceHandler;
+  readonly #events: EventIntake;
   readonly #advance: number;
   readonly #view = new RecordView();
 
   constructor(parts: PodPushesParts) {
     this.#parts = parts;
     this.#own = new SourceHandler(parts.flow, () => Promise.resolve());
+    this.#events = new EventIntake(parts.flow);
     const half = Math.ceil(parts.windowRecords / 2);
     this.#advance = Math.min(advancedCreditRecords, half);
+  }
+
+  /** SourceRouter.Push. When a source moves or the sidecar stops, a call counts as a stream with one message. */
+  async push(
+    message: Uint8Array,
+    call: CallContext,
+  ): Promise<PushEventsResponse> {
+    const { producers } = this.#parts;
+    const stream = producers.open(onlyItem(message), call);
+    try {
+      const answer = await this.#pushEvents(message, stream);
+      if (stream.place === "router") this.passedAcks++;
+      return answer;
+    } catch (error) {
+      throw stream.errorFor(error);
+    } finally {
+      producers.close(stream);
+    }
+  }
+
+  async #pushEvents(
+    message: Uint8Array,
+    stream: ProducerStream,
+  ): Promise<PushEventsResponse> {
+    const request = readEvents(message);
+    await stream.enter(request.sourceId, "", "recent");
+    stream.requireWhole();
+    return stream.place === "pod"
+      ? this.#events.push(request, stream.call.signal)
+      : this.#parts.passedEvents.push(request, stream.call);
   }
 
   /** SidecarDataPlane.PushRecords. `own` is the handler of this flow. */

@@ -10,6 +10,7 @@ import { resolveFlowOptions } from "../records/flow/flow_options.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
 import type { AssignedPipelines } from "./assigned_pipelines.ts";
 import { restLookMs } from "./limits.ts";
+import { PassedEvents } from "./passed_events.ts";
 import { PodProducers } from "./pod_producers.ts";
 import { PodPulls, type PodPullsParts, pushes } from "./pod_pulls.ts";
 import { PodPushes } from "./pod_pushes.ts";
@@ -35,6 +36,7 @@ export class PodSources {
   /** A connection of its own, so that no heartbeat waits behind records. */
   readonly #routers: RouterChannel;
   readonly #pass: RouterPass;
+  readonly #passedEvents: PassedEvents;
   readonly #places: SourcePlaces;
   readonly #producers: PodProducers;
 
@@ -42,9 +44,11 @@ export class PodSources {
     const { options, flow, assigned } = this.#parts = parts;
     const { sidecarId, routers, connect, guard } = options;
     const windowRecords = resolveFlowOptions(options.flow).creditWindowRecords;
-    this.#routers = RouterChannel.open(
-      routers,
-      optionsFor(routers[0]!, { ...connect, ...guard.dial }),
+    const dial = optionsFor(routers[0]!, { ...connect, ...guard.dial });
+    this.#routers = RouterChannel.open(routers, dial);
+    this.#passedEvents = new PassedEvents(
+      routers.map((url) => RouterChannel.open(url, dial)),
+      guard.access,
     );
     this.#pass = new RouterPass(this.#routers, guard.access);
     const places = this.#places = new SourcePlaces({
@@ -57,6 +61,7 @@ export class PodSources {
       places,
       producers: this.#producers,
       pass: this.#pass,
+      passedEvents: this.#passedEvents,
       windowRecords,
     });
     this.pulls = new PodPulls({
@@ -139,8 +144,8 @@ export class PodSources {
     await this.pulls.close();
   }
 
-  close(): Promise<void> {
-    return this.#routers.close();
+  async close(): Promise<void> {
+    await Promise.all([this.#routers.close(), this.#passedEvents.close()]);
   }
 
   /** A number that rises when records settle. */

@@ -2,7 +2,12 @@
 import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
 import { streamSourcesMax } from "./limits.ts";
-import type { Place, PlaceUser, SourcePlaces } from "./source_places.ts";
+import type {
+  AnswerAge,
+  Place,
+  PlaceUser,
+  SourcePlaces,
+} from "./source_places.ts";
 
 type Next = IteratorResult<Uint8Array, void>;
 
@@ -40,11 +45,15 @@ export class ProducerStream
   }
 
   /** Finds the place of a source. Resolves with false if the stream has entered a pipeline here for it already. */
-  async enter(sourceId: string, pipelineId = ""): Promise<boolean> {
+  async enter(
+    sourceId: string,
+    pipelineId = "",
+    age?: AnswerAge,
+  ): Promise<boolean> {
     const isKnown = this.#sources.has(sourceId);
     if (isKnown && this.#places.hasPipeline(sourceId)) return false;
     this.#sources.set(sourceId, pipelineId);
-    const place = await this.#places.find(sourceId, pipelineId, this);
+    const place = await this.#places.find(sourceId, pipelineId, this, age);
     if (place === "router" || this.#sources.size > streamSourcesMax) {
       this.place = "router";
     }

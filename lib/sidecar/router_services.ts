@@ -17,6 +17,7 @@ import type { ServiceHost } from "../net/rpc/handler.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
 import { pullService } from "../records/pull/pull_handler.ts";
 import { TraceHandler } from "../records/traces/trace_handler.ts";
+import { eventService } from "../router/events/event_request.ts";
 import { pushServices } from "../router/handlers/source_handler.ts";
 import {
   stageErrorsIn,
@@ -57,6 +58,7 @@ export function addRouterServices(
   const { sidecarId, flow, pushes, pass } = parts;
   for (const service of passed) server.add(...pass.serve(service));
   for (const service of pushServices) server.add(service, pushes);
+  server.add(eventService, pushes);
   server.add(...pass.serve(checkpointService, sourceOffsets(parts)));
   const traces = new TraceHandler(`sidecar ${sidecarId}`, flow);
   server.add(traceService, {

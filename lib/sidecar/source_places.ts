@@ -41,6 +41,9 @@ export interface PlaceUser {
 
 export type Place = "pod" | "router";
 
+/** Whether a router is asked now, or an answer since the last heartbeat is enough, as for an open stream. */
+export type AnswerAge = "new" | "recent";
+
 interface Source {
   readonly sourceId: string;
   /** Empty for all pipelines. */
@@ -61,6 +64,7 @@ export class SourcePlaces {
   readonly #sources: Map<string, Source> = new Map();
   readonly #frozen = new AbortController();
   #questions = 0;
+  #questionsAtLook = 0;
   /** The result of the last question. An older router does not know it, and cannot call the services of pods. */
   #routers: "there" | "away" | "older" = "there";
 
@@ -73,15 +77,23 @@ export class SourcePlaces {
     sourceId: string,
     pipelineId: string,
     user?: PlaceUser,
+    age: AnswerAge = "new",
   ): Promise<Place> {
     const source = this.#source(sourceId, pipelineId);
-    const waits = this.#routers !== "away";
-    const asking = this.#ask([source]);
-    if (waits) await asking;
+    if (age === "new" || !this.#hasRecentPlace(source)) {
+      const waits = this.#routers !== "away";
+      const asking = this.#ask([source]);
+      if (waits) await asking;
+    }
     this.#decide(source);
     while (source.moving) await source.moving;
     if (user) source.users.add(user);
     return source.place;
+  }
+
+  #hasRecentPlace({ sourceId, asked, place }: Source): boolean {
+    return asked > this.#questionsAtLook &&
+      (place === "router" || this.hasPipeline(sourceId));
   }
 
   release(sourceId: string, pipelineId: string, user: PlaceUser): void {
@@ -108,6 +120,7 @@ export class SourcePlaces {
   /** A router has answered a heartbeat. Decides again for the `pulled` sources, and for all that have records or streams. */
   look(pulled: readonly string[]): void {
     if (this.#routers === "away") this.#routers = "there";
+    this.#questionsAtLook = this.#questions;
     const used = new Set(pulled.map((sourceId) => this.#source(sourceId, "")));
     for (const [name, source] of this.#sources) {
       const records = this.#parts.flow.inFlightOf(name);

@@ -10,8 +10,22 @@ import type {
 } from "./common.ts";
 import type { Timestamp } from "./google.ts";
 
-/** Accepts records from producers. Served by the router. */
+/** Accepts records from producers. Served by routers and sidecars. */
 export interface SourceRouterMethods {
+  /**
+   * Pushes fresh events, and answers when all are settled. It needs no credit
+   * and no numbers. While there is no room, the call waits, so give it a
+   * deadline. If any event is not settled, the call fails: with
+   * FAILED_PRECONDITION if no enabled pipeline takes the source, with
+   * INVALID_ARGUMENT if it can never succeed, and otherwise with UNAVAILABLE.
+   * Events of a failed call may still arrive, so send them again with the same
+   * idempotency keys.
+   */
+  push: {
+    request: PushEventsRequest;
+    response: PushEventsResponse;
+    kind: "unary";
+  };
   /**
    * Takes batches and heartbeats, and answers with acks, credit and pressure.
    * The router grants credit without a request, and rejects records beyond it.
@@ -79,6 +93,42 @@ export interface SourceServiceMethods {
     response: WatermarkResponse;
     kind: "unary";
   };
+}
+
+/** Fresh events of one source. */
+export interface PushEventsRequest {
+  /** The source. Never empty. */
+  sourceId: string;
+  /** The events, in order. At most 10,000. */
+  events: FreshEvent[];
+}
+
+/** An event that has no position in a log. It becomes one record. */
+export interface FreshEvent {
+  /**
+   * A name that only this event has, such as "order-17-paid". A sink that drops
+   * repeats stores the event once, however often it is pushed. Empty: the event
+   * gets a random key.
+   */
+  idempotencyKey: string;
+  /** Type of the record, for routing; may be empty. */
+  recordType: string;
+  /** Records with the same key keep their order; may be empty. */
+  key: string;
+  /** The data. */
+  payload: Uint8Array;
+  /** Text attributes. */
+  metadata: { [key: string]: string };
+  /** When the event happened, by the producer's clock. */
+  eventTime?: Timestamp | undefined;
+  /** The data as text, such as JSON, in place of `payload`. */
+  text: string;
+}
+
+/** Says that all events are settled. A caller need not read it. */
+export interface PushEventsResponse {
+  /** Number of events in the request. */
+  settled: number;
 }
 
 /** A message of a producer. */

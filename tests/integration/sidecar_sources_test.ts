@@ -26,6 +26,7 @@ import {
   numbers,
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
+import { eventCaller } from "../fixtures/services/event_caller.ts";
 import { until } from "../fixtures/time/until.ts";
 
 const served = { address: "127.0.0.1:0", signals: false };
@@ -194,6 +195,51 @@ Deno.test("commands work at a sidecar, and a tail shows the records of its flow"
   }
 });
 
+Deno.test("Push follows its pipeline to a router and back, and then needs no router", async () => {
+  await using setup = await RouterSetup.start();
+  const admin = await setup.admin();
+  await admin.createPipeline(lineOf());
+  const { url, stored } = await podOf(setup, { callMs: 5 });
+  await using caller = await eventCaller(url);
+  let count = 0;
+  let isOver = false;
+  const pushed = (async () => {
+    while (!isOver) await caller.push(++count);
+  })();
+  await moveAndBack(admin, stored);
+  isOver = true;
+  await pushed;
+  await setup.router.close();
+  await caller.push(++count);
+  assertEquals(stored.map(Math.abs), upTo(count));
+  await setup.boot(new URL(setup.url).host);
+});
+
+Deno.test("a passed Push whose deadline ends leaves the router's queue", async () => {
+  await using setup = await RouterSetup.start({
+    flow: { creditWindowRecords: 1 },
+  });
+  const stored: number[] = [];
+  const sinkIsBack = Promise.withResolvers<void>();
+  await setup.sink("slow", (record) => {
+    stored.push(numberOf(record));
+    return sinkIsBack.promise;
+  });
+  await (await setup.admin()).createPipeline(line("slow"));
+  const { url } = await podOf(setup, { source: { ...pushing, name: "other" } });
+  await using caller = await eventCaller(url);
+  const first = caller.push(1);
+  await until(() => stored.length > 0);
+  await Promise.all(
+    upTo(50).map(() => rejection(caller.push(0, 200), Code.DeadlineExceeded)),
+  );
+  // A call without events is answered at once, and it travels behind the cancellations.
+  await caller.push([]);
+  sinkIsBack.resolve();
+  await Promise.all([first, caller.push(2)]);
+  assertEquals(stored, [1, 2]);
+});
+
 Deno.test("a caller does not gain the rights of a sidecar that checks no tokens", async () => {
   const nodeToken = tokenOf("node");
   await using setup = await RouterSetup.start({
@@ -220,7 +266,15 @@ Deno.test("a caller does not gain the rights of a sidecar that checks no tokens"
     bearerToken: tokenOf("source"),
   });
   await source.push(numbers(1, 2));
-  assertEquals(stored, [-2]);
+  for (const at of [url, setup.url]) {
+    await using stranger = await eventCaller(at);
+    await rejection(stranger.push(3), Code.PermissionDenied);
+    await using viewer = await eventCaller(at, tokenOf("viewer"));
+    await rejection(viewer.push(3), Code.PermissionDenied);
+    await using caller = await eventCaller(at, tokenOf("source"));
+    await caller.push(4);
+  }
+  assertEquals(stored, [-2, -4, -4]);
 });
 
 Deno.test("a producer without a token may try again while its pipeline only lacks an assignment", async () => {

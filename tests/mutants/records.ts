@@ -12,6 +12,14 @@ export const recordMutants: readonly Mutant[] = [{
     to: "if (bytes < 0) uncommitted.push(entry);",
   }],
 }, {
+  name: "a record that uses expired credit is rejected",
+  job: "lib/records/flow/credit",
+  edits: [{
+    file: "lib/records/flow/admission/credits.ts",
+    from: "this.#expired += left;",
+    to: "",
+  }],
+}, {
   name: "kit acks a record before its flush",
   job: "integration/kit_flush",
   filter: "a router acks only",

@@ -23,6 +23,7 @@ export const methodRoles: Readonly<
   Record<string, Readonly<Record<string, Permitted>>>
 > = {
   "conveyor.source.SourceRouter": {
+    Push: sources,
     PushRecords: sources,
     RequestCredits: sources,
   },

@@ -112,6 +112,9 @@ export const recordWalks: readonly Walk[] = [
         await push(there, source.pushRecords, 2n),
         AckStatus.Accepted,
       );
+      const events = { sourceId, events: [{ text: "1" }] };
+      await there.answers(router.push, events, { settled: 1 });
+      await here.refuses(Code.InvalidArgument, router.push, {});
       await here.answers(router.requestCredits, one);
       await there.answers(source.requestCredits, one);
       await here.refuses(Code.InvalidArgument, router.requestCredits, {});

@@ -82,6 +82,21 @@ test("the manual's transform registers with a router", async () => {
   assertEquals(written, ['{"precipitation":2}']);
 });
 
+test("the manual's one call pushes an event", async () => {
+  using project = new LanguageProject(python);
+  await project.generateStubs(".");
+  await using setup = await RouterSetup.start();
+  const written: unknown[] = [];
+  await setup.sink("wall", ({ json }) => void written.push(json));
+  await (await setup.admin()).createPipeline(line("wall"));
+  const script = (await block("Push events", "python", 0))
+    .replace("127.0.0.1:50051", new URL(setup.url).host)
+    .replace("shop", "numbers");
+  project.write("push.py", script);
+  await project.shell.output("python push.py");
+  assertEquals(written, [{ order: 17 }]);
+});
+
 testOrSkip(
   python.missing ?? nginxMissing(),
   "the manual's push passes nginx with more than its 1 MiB, and resumes at its offset",

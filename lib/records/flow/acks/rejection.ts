@@ -66,7 +66,7 @@ const sentences: Readonly<Record<Rejection, string>> = {
   [Rejection.None]: "",
   [Rejection.NoIdentity]: "id.source_id must be a non-empty string",
   [Rejection.NoPipeline]:
-    "no enabled pipeline takes this source: create one whose source stage names it",
+    'no enabled pipeline takes this source: if its pipeline is paused, run "conveyor enable" for it. Otherwise name the source in the source stage of a pipeline',
   [Rejection.NoCredit]:
     "the source has no credit for the record: wait for credit, then send it again",
   [Rejection.NoRoom]:

@@ -51,6 +51,20 @@ export interface PulledSource {
   readonly repair?: Repair | undefined;
 }
 
+/** Options of a source's stream. */
+export interface SourceOpening {
+  /** The source, if the router pulls from it. */
+  readonly pulled?: PulledSource;
+  /** The one pipeline that gets the records. Its progress is stored separately. */
+  readonly pipelineId?: string;
+  /** Name of the producer, if it is known. */
+  readonly producerId?: string;
+  /** True if the source sends refused records again. The flow then keeps their order. @default false */
+  readonly resends?: boolean;
+  /** True if the batches are unary calls with fresh events. They need no credit, and have no offsets. @default false */
+  readonly isUnary?: boolean;
+}
+
 /** The parts of the flow that a session uses. */
 export interface SessionHost {
   readonly context: FlowContext;
@@ -78,6 +92,8 @@ export class SourceSession implements BatchSender, Producer {
   stored: Promise<void> | undefined;
   readonly fence: Fence | undefined;
   readonly repair: Repair | undefined;
+  readonly isUnary: boolean;
+  readonly #needsCredit: boolean;
   readonly #host: SessionHost;
   readonly #listener: SourceListener;
   readonly #pulledFrom: string | undefined;
@@ -110,9 +126,10 @@ export class SourceSession implements BatchSender, Producer {
   constructor(
     host: SessionHost,
     listener: SourceListener,
-    pulled?: PulledSource,
-    resends = false,
+    { pulled, resends, isUnary = false }: SourceOpening,
   ) {
+    this.isUnary = isUnary;
+    this.#needsCredit = !pulled && !isUnary;
     if (resends) this.#order = new ResendOrder();
     this.#host = host;
     this.#listener = listener;
@@ -199,9 +216,11 @@ export class SourceSession implements BatchSender, Producer {
     const isPulled = this.#pulledFrom !== undefined;
     if (!isPulled && count > 0 && sourceId) {
       this.#source = sources.get(sourceId, pipelineId);
-      if (this.#source) this.#source.pusher = this;
+      if (this.#source && !this.isUnary) this.#source.pusher = this;
     }
-    const credit = isPulled ? count : this.#credit.spend(count, this.#source);
+    const credit = this.#needsCredit
+      ? this.#credit.spend(count, this.#source)
+      : count;
     this.#isSilent = false;
     const arrivedMs = context.ports.clock.monotonicMs();
     this.#batches.add({ view, badTexts, bytes: size, credit, arrivedMs });
@@ -303,7 +322,7 @@ export class SourceSession implements BatchSender, Producer {
    * they waited, they could be accepted before the refused records.
    */
   #pause(): void {
-    if (this.#pulledFrom !== undefined) return;
+    if (!this.#needsCredit) return;
     this.#refusedInPause++;
     if (this.#cancelPause) return;
     const ms = Math.min(
@@ -398,9 +417,7 @@ export class SourceSession implements BatchSender, Producer {
 
   #grant(): void {
     const { isDraining } = this.#host.context;
-    if (isDraining || this.#cancelPause || this.#pulledFrom !== undefined) {
-      return;
-    }
+    if (isDraining || this.#cancelPause || !this.#needsCredit) return;
     const grant = this.#credit.grant(this.#inFlight, this.#source?.account);
     if (grant) this.#listener.granted(grant.records, grant.untilMs);
   }
@@ -412,7 +429,10 @@ export class SourceSession implements BatchSender, Producer {
 
   #hasRoom(): boolean {
     if (!this.#batches.isEmpty || this.#ignoresPause) return false;
-    const { budget } = this.#host.context;
+    const { budget, options } = this.#host.context;
+    if (this.isUnary && this.#inFlight >= options.creditWindowRecords) {
+      return false;
+    }
     if (this.#source === undefined) return budget.mayRead;
     const { account } = this.#source;
     const records = account.records === 0 ? 1 : this.#largestRecords;

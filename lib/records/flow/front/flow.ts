@@ -38,8 +38,8 @@ import {
 } from "../admission/replayer.ts";
 import type { SourceListener } from "../admission/source_listener.ts";
 import {
-  type PulledSource,
   type SessionHost,
+  type SourceOpening,
   SourceSession,
 } from "../admission/source_session.ts";
 import { Sources, type UsedNumbers } from "../admission/sources.ts";
@@ -50,18 +50,6 @@ import type { RecordName } from "../tracing/sighting.ts";
 import { Tracer } from "../tracing/tracer.ts";
 
 const sequenceMax = 2n ** 64n - 1n;
-
-/** Options of a source's stream. */
-export interface SourceOpening {
-  /** The source, if the router pulls from it. */
-  readonly pulled?: PulledSource;
-  /** The one pipeline that gets the records. Its progress is stored separately. */
-  readonly pipelineId?: string;
-  /** Name of the producer, if it is known. */
-  readonly producerId?: string;
-  /** True if the source sends refused records again. The flow then keeps their order. @default false */
-  readonly resends?: boolean;
-}
 
 /** The flow of one router or sidecar. */
 export class Flow implements AsyncDisposable {
@@ -135,6 +123,11 @@ export class Flow implements AsyncDisposable {
     return { records, bytes: bytes + waitingBytes, partitions };
   }
 
+  /** True once the flow accepts no more records. */
+  get isDraining(): boolean {
+    return this.#context.isDraining;
+  }
+
   /** Records in flight of the source with this progress name. */
   inFlightOf(name: string): number {
     return this.#sources.find(name)?.account.records ?? 0;
@@ -143,11 +136,12 @@ export class Flow implements AsyncDisposable {
   /** Opens a stream of a source. Throws Unavailable while the flow drains. */
   openSource(
     listener: SourceListener,
-    { pulled, pipelineId = "", producerId = "", resends }: SourceOpening = {},
+    opening: SourceOpening = {},
   ): SourceSession {
     if (this.#context.isDraining) throw stopping("open source");
+    const { pipelineId = "", producerId = "" } = opening;
     const host = pipelineId === "" ? this.#host : this.#sessionHost(pipelineId);
-    const session = new SourceSession(host, listener, pulled, resends);
+    const session = new SourceSession(host, listener, opening);
     session.producerId = producerId;
     this.#sessions.add(session);
     return session;
@@ -432,6 +426,7 @@ export class Flow implements AsyncDisposable {
       held: () => this.#committer.commitRaised(),
       sessionClosed: async (session) => {
         this.#sessions.delete(session);
+        if (session.isUnary) return;
         // The source may continue at another router, which needs the offsets.
         if (!this.#closed) await this.#committer.commitAll();
         if (!this.#closed) await this.turns.update();

@@ -1,0 +1,87 @@
+/**
+ * Serves SourceRouter.Push. The process acts as one producer of fresh events for all callers: it has one fresh
+ * partition, and numbers the events itself. So a call needs no answer of the cluster, and stores nothing.
+ */
+import type { PushEventsResponse } from "../../../proto/messages/source.ts";
+import { systemClock } from "../../base/clock.ts";
+import { releaseBytes } from "../../net/runtime/release_bytes.ts";
+import { Rejection } from "../../records/flow/acks/rejection.ts";
+import { stopping } from "../../records/flow/failure.ts";
+import type { Flow } from "../../records/flow/front/flow.ts";
+import { freshPartitionMin } from "../../records/limits.ts";
+import { EventCalls, rejectedEvents } from "./event_calls.ts";
+import { batchOfEvents, type EventRequest } from "./event_request.ts";
+import { WaitingRoom } from "./waiting_room.ts";
+
+export type EventFlow = Pick<
+  Flow,
+  "openSource" | "entriesOfSource" | "counters" | "isDraining"
+>;
+
+export class EventIntake {
+  readonly #flow: EventFlow;
+  readonly #caughtUp: () => Promise<void>;
+  readonly #room = new WaitingRoom();
+  /** The sources with open calls or records in flight. */
+  readonly #sources: Map<string, EventCalls> = new Map();
+  readonly #producerId = crypto.randomUUID();
+  readonly #partition = freshPartitionMin +
+    crypto.getRandomValues(new Uint32Array(1))[0]! % freshPartitionMin;
+  /** Begins at the time in µs, so ids differ even if an earlier process has drawn the same partition. */
+  #next = BigInt(Math.floor(systemClock.nowMs())) * 1000n;
+  #hasCaughtUp = false;
+
+  /** `caughtUp` resolves when this process knows every pipeline that was confirmed. */
+  constructor(flow: EventFlow, caughtUp = () => Promise.resolve()) {
+    this.#flow = flow;
+    this.#caughtUp = caughtUp;
+  }
+
+  /** Resolves when all events are settled, and rejects otherwise. It frees the bytes of the request. */
+  async push(
+    request: EventRequest,
+    signal: AbortSignal,
+  ): Promise<PushEventsResponse> {
+    const { sourceId, events, message } = request;
+    if (!this.#hasCaughtUp || !this.#hasPipeline(sourceId)) {
+      await this.#requirePipeline(request);
+    }
+    signal.throwIfAborted();
+    if (events.length === 0) return { settled: 0 };
+    const batch = batchOfEvents(request, this.#partition, this.#next);
+    this.#next += BigInt(batch.count);
+    releaseBytes(message);
+    // An `await` would keep the decoded events in memory for the whole call.
+    return this.#callsOf(sourceId).push(batch, signal);
+  }
+
+  #hasPipeline(sourceId: string): boolean {
+    return this.#flow.entriesOfSource(sourceId).length > 0;
+  }
+
+  /** The flow would refuse the events too, but it would remember each wrong name of a source. */
+  async #requirePipeline(
+    { sourceId, events, message }: EventRequest,
+  ): Promise<void> {
+    const leave = this.#room.enter(sourceId, message.length);
+    await this.#caughtUp().finally(leave);
+    this.#hasCaughtUp = true;
+    if (this.#flow.isDraining) throw stopping("accept records");
+    if (this.#hasPipeline(sourceId)) return;
+    this.#flow.counters.rejected += events.length;
+    throw rejectedEvents(sourceId, Rejection.NoPipeline);
+  }
+
+  #callsOf(sourceId: string): EventCalls {
+    const calls = this.#sources.get(sourceId) ?? new EventCalls({
+      flow: this.#flow,
+      room: this.#room,
+      sourceId,
+      producerId: this.#producerId,
+      partition: this.#partition,
+      onClosed: () => this.#sources.delete(sourceId),
+    });
+    this.#sources.set(sourceId, calls);
+    return calls;
+  }
+}
