@@ -296,7 +296,9 @@ test("the streams of a transform's client and a sink's client carry more than ng
   }, { address });
   await using second = await before(sink.address);
   await using writer = await SinkClient.connect(second.url, "s");
-  const written = await Array.fromAsync(writer.writeStream(records(100_000)));
+  const written = await Array.fromAsync(
+    writer.writeStream(records(100_000), { write: { requireAck: false } }),
+  );
   assertEquals(
     written.map(({ recordId }) => recordId?.sequenceNumber),
     upTo(40),
