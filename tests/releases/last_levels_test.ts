@@ -17,7 +17,9 @@ import {
   levelOf,
 } from "../../lib/metadata/state/command_levels.ts";
 import { State } from "../../lib/metadata/state/state.ts";
+import type { SaveCheckpoint } from "../../proto/messages/state.ts";
 import { parseContract } from "../../proto/proto_files.ts";
+import { codecNamed } from "../../proto/schema.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   lastLevel as level,
@@ -75,7 +77,17 @@ testOrSkip(
   },
 );
 
-/** The random commands of the release lack the fields of level 4. */
+function gapOf(n: number): SaveCheckpoint {
+  const saveCheckpoint = {
+    serviceId: `gaps/${n % 2}`,
+    checkpointId: `${n}`,
+    data: Uint8Array.of(n),
+  };
+  const codec = codecNamed<SaveCheckpoint>("conveyor.state.SaveCheckpoint");
+  return codec.decode(codec.encode(saveCheckpoint));
+}
+
+/** The random commands of the release lack the fields of levels 4 and 7. */
 function withLevelFields(bytes: Uint8Array, random: Random): Uint8Array {
   const command = decodeCommand(bytes, level);
   assert(typeof command !== "string", `A released command ${command}`);
@@ -85,6 +97,8 @@ function withLevelFields(bytes: Uint8Array, random: Random): Uint8Array {
     command;
   if (createPipeline) createPipeline.homes = homes;
   if (updatePipeline) updatePipeline.homes = homes;
+  const edit = updatePipeline ?? command.deletePipeline;
+  if (edit) edit.gaps = Array.from({ length: draw(3) }, () => gapOf(draw(4)));
   if (setPipelineEnabled) setPipelineEnabled.isCutOver = true;
   if (saveCheckpoint) {
     saveCheckpoint.checkpointId = ["a", "b"][draw(2)]!;

@@ -3,6 +3,7 @@ import {
   fifthRelease,
   fourthRelease,
   secondRelease,
+  sixthRelease,
   thirdRelease,
 } from "../fixtures/releases/released_source.ts";
 import { testSettingLevels } from "./setting_levels.ts";
@@ -11,3 +12,4 @@ await testSettingLevels(secondRelease, 2, "lib/connector/hosted");
 await testSettingLevels(thirdRelease, 3, "lib/connector/host");
 await testSettingLevels(fourthRelease, 4, "lib/connector");
 await testSettingLevels(fifthRelease, 5, "lib/connector");
+await testSettingLevels(sixthRelease, 6, "lib/builtin");

@@ -1,4 +1,4 @@
-/** Goal: releases keep the traits of a pod's services, which they do not know, and so reach the same state. */
+/** Goal: releases keep the traits of a pod's services, even if they do not know them, and so reach the same state. */
 import { assertEquals } from "@std/assert";
 import { encodeCommand } from "../../lib/metadata/state/command.ts";
 import { State } from "../../lib/metadata/state/state.ts";
@@ -10,6 +10,7 @@ import {
   packageOf,
   releaseMissing,
   secondRelease,
+  seventhRelease,
   sixthRelease,
   thirdRelease,
 } from "../fixtures/releases/released_source.ts";
@@ -43,6 +44,7 @@ for (
     fourthRelease,
     fifthRelease,
     sixthRelease,
+    seventhRelease,
   ]
 ) {
   testOrSkip(

@@ -13,6 +13,7 @@ import {
   packageOf,
   releaseMissing,
   secondRelease,
+  seventhRelease,
   sixthRelease,
   thirdRelease,
 } from "../fixtures/releases/released_source.ts";
@@ -40,6 +41,7 @@ for (
     [fourthRelease, "fourth_program.ts"],
     [fifthRelease, "fifth_program.ts"],
     [sixthRelease, "sixth_program.ts"],
+    [seventhRelease, "seventh_program.ts"],
   ] as const
 ) {
   const path = `${root}tests/releases/${program}`;

@@ -2,7 +2,8 @@
  * Goal: a pipeline gives the results that it gave with the last release, unless those were wrong.
  * Method: both versions run the same cases, and the targets are read after each run. Then the sources migrate, and each
  * command runs again. The argument `long` also gives the first night to the fourth release,
- * to show that the comparison finds what the fifth has changed.
+ * to show that the comparison finds what the fifth has changed. The argument `sixth` compares with the sixth
+ * release in place of the last.
  */
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
@@ -19,6 +20,7 @@ import {
   lastRelease,
   packageOf,
   releaseMissing,
+  sixthRelease,
 } from "../fixtures/releases/released_source.ts";
 import { allowed } from "./results/allowed.ts";
 import { cases } from "./results/cases.ts";
@@ -34,7 +36,10 @@ import { bothNights, firstNight } from "./results/steps.ts";
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const manual = filesAt("docs").filter((path) => path.endsWith(".md"))
   .map(readSource).join("\n");
-const missing = postgresMissing ?? await releaseMissing(lastRelease);
+const compared = Deno.args.includes("sixth")
+  ? { release: sixthRelease, level: 6 }
+  : { release: lastRelease, level: lastLevel };
+const missing = postgresMissing ?? await releaseMissing(compared.release);
 
 /** The results of the releases in the cases of a level, and last those of this version. */
 async function run(
@@ -65,10 +70,10 @@ function assertCorrected(release: string, old: Results, own: Results): void {
 
 testOrSkip(
   missing,
-  `each result that differs from ${lastRelease} corrects a wrong one`,
+  `each result that differs from ${compared.release} corrects a wrong one`,
   async () => {
-    const [old, own] = await run(lastLevel, bothNights, lastRelease);
-    assertCorrected(lastRelease, old!, own!);
+    const [old, own] = await run(compared.level, bothNights, compared.release);
+    assertCorrected(compared.release, old!, own!);
   },
 );
 

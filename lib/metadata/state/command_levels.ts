@@ -10,7 +10,7 @@
  * To add a kind or a field:
  * 1. Add it to proto/state.proto, under a number of its own. Put a new field directly into the
  *    command, not into a message within it.
- * 2. Add a row to `introduced`. Levels up to 6 are released, so the row needs level 7.
+ * 2. Add a row to `introduced`. Levels up to 7 are released, so the row needs level 8.
  *    tests/releases/last_levels_test.ts checks that, also for options.
  *
  * Nothing else is needed. Until every member knows the new kind, `ReplicatedState.change()` refuses

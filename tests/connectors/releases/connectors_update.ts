@@ -15,6 +15,7 @@ import {
   fourthRelease,
   packageOf,
   secondRelease,
+  seventhRelease,
   sixthRelease,
   thirdRelease,
 } from "../../fixtures/releases/released_source.ts";
@@ -30,6 +31,7 @@ import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { fifthChecks } from "./fifth_update.ts";
 import { fourthChecks } from "./fourth_update.ts";
 import { secondChecks } from "./second_update.ts";
+import { seventhChecks } from "./seventh_update.ts";
 import { sixthChecks } from "./sixth_update.ts";
 import { thirdChecks } from "./third_update.ts";
 import type { Update, UpdateChecks } from "./update_checks.ts";
@@ -43,6 +45,7 @@ const checksOf: Record<
   [fourthRelease]: fourthChecks,
   [fifthRelease]: fifthChecks,
   [sixthRelease]: sixthChecks,
+  [seventhRelease]: seventhChecks,
 };
 
 /** The numbers that are sent at a time. */
