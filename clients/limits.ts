@@ -28,6 +28,8 @@ export const owedRecordsMax = 1_000_000;
 export const pushBatchRecords = 500;
 /** Bytes of records in such a batch, which every router accepts. A larger record goes alone. */
 export const pushBatchBytes = 1024 * 1024;
+/** Bytes up to which pushes share a batch. A router with a small buffer would reject a larger one. */
+export const sharedBatchBytes = 64 * 1024;
 /** Unsettled records with numbers whose pushes have failed, and their bytes. Further pushes with numbers are refused. */
 export const abandonedRecordsMax = 10_000;
 export const abandonedBytesMax = 16 * 1024 * 1024;

@@ -11,7 +11,7 @@ import type {
 } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import { batchCodec } from "../proto/shared_codecs.ts";
-import { pushBatchBytes } from "./limits.ts";
+import { pushBatchBytes, sharedBatchBytes } from "./limits.ts";
 import { repeatTest } from "./repeated_ids.ts";
 import type { PushAck } from "./push_wire.ts";
 import { pushedBytes } from "./record_bytes.ts";
@@ -56,7 +56,7 @@ enum State {
 interface Push {
   readonly records: readonly MessageInit<Record>[];
   readonly outcomes: RecordOutcome[];
-  readonly states: Uint8Array;
+  readonly states: State[];
   /** All records before this index are sent. */
   from: number;
   left: number;
@@ -64,10 +64,12 @@ interface Push {
   readonly reject: (reason: Error) => void;
 }
 
+/** A batch can have the records of several pushes. The three lists have an item for each record. */
 interface SentBatch {
-  readonly push: Push;
-  /** Indexes of its records in the push. */
-  readonly places: readonly number[];
+  readonly records: MessageInit<Record>[];
+  readonly pushes: Push[];
+  /** The index of the record in its push. */
+  readonly places: number[];
   left: number;
 }
 
@@ -120,7 +122,7 @@ export class PushLedger {
     const push: Push = {
       records,
       outcomes: new Array<RecordOutcome>(records.length),
-      states: new Uint8Array(records.length),
+      states: records.map(() => State.Unsent),
       from: 0,
       left: records.length,
       resolve,
@@ -172,29 +174,43 @@ export class PushLedger {
       each.batchId = `${++this.#count}`;
       return { batchId: each.batchId, records: [], givenUp: each.ranges };
     }
-    const push = this.#unsent[0];
-    if (push === undefined || max < 1) return undefined;
-    const places: number[] = [];
-    let bytes = 0;
-    let at = push.from;
-    const isRepeat = repeatTest();
-    for (; at < push.records.length && places.length < max; at++) {
-      if (push.states[at] !== State.Unsent) continue;
-      if (isRepeat(push.records[at]!.id!)) break;
-      bytes += pushedBytes(push.records[at]!);
-      if (bytes > Math.min(bytesMax, this.#batchBytes) && places.length > 0) {
-        break;
-      }
-      places.push(at);
-    }
-    for (const place of places) push.states[place] = State.Sent;
-    push.from = at;
-    if (at === push.records.length) this.#unsent.shift();
+    if (!this.hasUnsent || max < 1) return undefined;
+    const batch = this.#take(max, Math.min(bytesMax, this.#batchBytes));
     if (!this.hasUnsent) this.#onAllSent();
-    if (places.length === 0) return this.next(max, bytesMax);
+    if (batch.left === 0) return this.next(max, bytesMax);
     const batchId = `${++this.#count}`;
-    this.#batches.set(batchId, { push, places, left: places.length });
-    return { batchId, records: places.map((place) => push.records[place]!) };
+    this.#batches.set(batchId, batch);
+    return { batchId, records: batch.records };
+  }
+
+  #take(max: number, bytesMax: number): SentBatch {
+    const batch: SentBatch = { records: [], pushes: [], places: [], left: 0 };
+    const isRepeat = repeatTest();
+    const sharedBytes = Math.min(bytesMax, sharedBatchBytes);
+    let bytes = 0;
+    let ended = 0;
+    for (const push of this.#unsent) {
+      // A push joins others only as a whole, so sharing splits none.
+      if (
+        batch.left > 0 && !fits(push, max - batch.left, sharedBytes - bytes)
+      ) break;
+      for (; push.from < push.records.length && batch.left < max; push.from++) {
+        if (push.states[push.from] !== State.Unsent) continue;
+        const record = push.records[push.from]!;
+        if (isRepeat(record.id!)) break;
+        bytes += pushedBytes(record);
+        if (bytes > bytesMax && batch.left > 0) break;
+        push.states[push.from] = State.Sent;
+        batch.records.push(record);
+        batch.pushes.push(push);
+        batch.places.push(push.from);
+        batch.left++;
+      }
+      if (push.from < push.records.length) break;
+      ended++;
+    }
+    this.#unsent.splice(0, ended);
+    return batch;
   }
 
   /**
@@ -229,7 +245,9 @@ export class PushLedger {
     }
     let again = 0;
     this.#refusal = undefined;
-    for (const [at, ack] of acks.entries()) {
+    let at = -1;
+    for (const ack of acks) {
+      at = indexOf(batch, ack.recordId, at + 1);
       if (!this.#settle(batch, at, ack)) again++;
     }
     this.#saySettled();
@@ -239,7 +257,6 @@ export class PushLedger {
         from < records.length
       );
     }
-    this.#resolve(batch.push);
     return again;
   }
 
@@ -252,18 +269,17 @@ export class PushLedger {
     let largest: SentBatch | undefined;
     let largestBytes = 0;
     for (const batch of this.#batches.values()) {
-      const bytes = batchCodec.encode({ records: recordsOf(batch) }).length;
+      const bytes = batchCodec.encode({ records: batch.records }).length;
       if (bytes <= largestBytes) continue;
       largest = batch;
       largestBytes = bytes;
     }
     if (largest === undefined) return false;
-    const { push, places } = largest;
+    const { pushes, places } = largest;
     if (places.length > 1) {
       this.#batchBytes = Math.min(this.#batchBytes, largestBytes) / 2;
     } else {
-      this.#end(push, places[0]!, AckStatus.Rejected, error);
-      this.#resolve(push);
+      this.#end(pushes[0]!, places[0]!, AckStatus.Rejected, error);
     }
     return true;
   }
@@ -307,15 +323,9 @@ export class PushLedger {
 
   /** Applies one ack. Returns whether the record is settled. */
   #settle(batch: SentBatch, at: number, ack: PushAck): boolean {
-    const { push } = batch;
-    const { recordId, status, errorMessage } = ack;
-    const place = placeOf(batch, at, recordId);
-    if (place === undefined) {
-      throw unknownAck(
-        `for the record ${recordId?.partition}/${recordId?.sequenceNumber}, which is ` +
-          "not in its batch",
-      );
-    }
+    const push = batch.pushes[at]!;
+    const place = batch.places[at]!;
+    const { status, errorMessage } = ack;
     if (status === AckStatus.Unspecified) {
       throw unknownAck("without a status of its record");
     }
@@ -338,31 +348,35 @@ export class PushLedger {
     push.states[place] = State.Settled;
     const id = push.records[place]!.id!;
     push.outcomes[place] = { id, status, error };
-    push.left--;
-  }
-
-  #resolve(push: Push): void {
-    if (push.left > 0) return;
+    if (--push.left > 0) return;
     this.#open.delete(push);
     push.resolve(push.outcomes);
   }
 }
 
-function recordsOf({ push, places }: SentBatch): MessageInit<Record>[] {
-  return places.map((place) => push.records[place]!);
+function fits({ records }: Push, max: number, bytesMax: number): boolean {
+  return records.length <= max &&
+    records.reduce((sum, record) => sum + pushedBytes(record), 0) <= bytesMax;
 }
 
-/** Acks mostly come in the order of the records. Otherwise records are found by identity. */
-function placeOf(
-  { push, places }: SentBatch,
-  at: number,
+/** Finds the record of an ack. Acks mostly come in the order of the records, so the search begins at `from`. */
+function indexOf(
+  { records, pushes, places }: SentBatch,
   id: PushAck["recordId"],
-): number | undefined {
-  const fits = (place: number | undefined): boolean =>
-    place !== undefined && push.states[place] === State.Sent &&
-    id?.sequenceNumber === push.records[place]!.id!.sequenceNumber &&
-    (id?.partition ?? 0) === (push.records[place]!.id!.partition ?? 0);
-  return fits(places[at]) ? places[at] : places.find(fits);
+  from: number,
+): number {
+  for (let step = 0; step < records.length; step++) {
+    const at = (from + step) % records.length;
+    const { partition, sequenceNumber } = records[at]!.id!;
+    if (
+      pushes[at]!.states[places[at]!] === State.Sent &&
+      id?.sequenceNumber === sequenceNumber &&
+      (id?.partition ?? 0) === (partition ?? 0)
+    ) return at;
+  }
+  throw unknownAck(
+    `for the record ${id?.partition}/${id?.sequenceNumber}, which is not in its batch`,
+  );
 }
 
 function unknownAck(what: string): ConveyorError {

@@ -15,6 +15,7 @@ import type { PushAnswer, PushCredit, PushWire } from "./push_wire.ts";
 import { pushedBytes } from "./record_bytes.ts";
 import type { StreamQuota, StreamSummary } from "./stream_quota.ts";
 import type { Transport } from "../lib/net/transport.ts";
+import { nextTurn } from "../lib/base/pause.ts";
 
 const policy = resolveRetryPolicy();
 /** Begins the id of an empty batch. Its ack comes at once, and proves that all bytes before it arrived. */
@@ -149,7 +150,9 @@ export class PushStream {
       this.#isUsedUp = isFull;
       if (isFull) return;
       const woken = await this.#change(this.#patienceMs(nowMs));
-      if (!woken && this.#ledger.hasUnsent) await this.#askForCredits(signal);
+      if (!this.#ledger.hasUnsent) continue;
+      // The pushes of one turn share a batch. The socket would not write before the turn's end either.
+      await (woken ? nextTurn() : this.#askForCredits(signal));
     }
   }
 

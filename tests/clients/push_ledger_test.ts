@@ -55,15 +55,13 @@ Deno.test("PushLedger.sendAgain() repeats records without an ack, in the order o
   const one = ledger.add(records(1, 2));
   const two = ledger.add(records(3));
   const lost = ledger.next(10)!;
-  ledger.next(10);
   ledger.ack(lost.batchId, [ack(2)]);
   ledger.sendAgain();
   const again = ledger.next(10)!;
-  const behind = ledger.next(10)!;
-  assertEquals([sequencesOf(again), sequencesOf(behind)], [[1], [3]]);
+  assertEquals(sequencesOf(again), [1, 3]);
   assertThrows(() => ledger.ack(lost.batchId, [ack(1)]), ConveyorError);
   ledger.ack(again.batchId, [ack(1)]);
-  ledger.ack(behind.batchId, [ack(3)]);
+  ledger.ack(again.batchId, [ack(3)]);
   await Promise.all([one, two]);
 });
 
@@ -102,14 +100,13 @@ Deno.test("PushLedger repeats records that were not accepted before later ones",
   assertEquals(ledger.ack(batch.batchId, [ack(1), again, ack(3)]), 1);
   assertEquals(ledger.refusal, "full");
   const second = ledger.next(9)!;
-  const third = ledger.next(9)!;
-  assertEquals([sequencesOf(second), sequencesOf(third)], [[2, 4], [5]]);
+  assertEquals(sequencesOf(second), [2, 4, 5]);
   ledger.wait("the sink is away");
   assertEquals(ledger.refusal, "the sink is away");
   ledger.wait("");
   assertEquals(ledger.ack(second.batchId, [ack(4), ack(2)]), 0);
   assertEquals(ledger.refusal, undefined);
-  ledger.ack(third.batchId, [ack(5)]);
+  ledger.ack(second.batchId, [ack(5)]);
   assertEquals(
     [...await pushed, ...await later].map(({ status }) => AckStatus[status]),
     Array(5).fill("Accepted"),

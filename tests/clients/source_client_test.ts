@@ -17,6 +17,7 @@ import {
 } from "../../proto/messages/sidecar.ts";
 import { serviceOf } from "../../proto/service.ts";
 import { Loopback } from "../../lib/net/rpc/loopback.ts";
+import { sharedBatchBytes } from "../../clients/limits.ts";
 
 const router = serviceOf<SourceRouterMethods>("conveyor.source.SourceRouter");
 const dataPlane = serviceOf<SidecarDataPlaneMethods>(
@@ -344,14 +345,20 @@ Deno.test("push() to a sidecar keeps the order of records when the sidecar start
       await new Promise((resolve) => setTimeout(resolve));
       for (const { batchId, records } of waiting.splice(0)) {
         const status = ++seen < 5 ? PodAckStatus.Retry : PodAckStatus.Success;
-        const recordId = records[0]!.id!;
-        if (seen >= 5) taken.push(recordId.sequenceNumber);
-        yield { ack: { batchId, recordAcks: [{ recordId, status }] } };
+        if (seen >= 5) {
+          taken.push(...records.map(({ id }) => id!.sequenceNumber));
+        }
+        const recordAcks = records.map(({ id }) => ({ recordId: id, status }));
+        yield { ack: { batchId, recordAcks } };
       }
     }
     await reading;
   });
-  await Promise.all(records(3).map((record) => source.push([record])));
+  // Each record is too large to share a batch.
+  const payload = new Uint8Array(sharedBatchBytes);
+  await Promise.all(
+    records(3).map((record) => source.push({ ...record, payload })),
+  );
   assertEquals(taken, [1n, 2n, 3n]);
 });
 
@@ -399,4 +406,29 @@ Deno.test("connectToSidecar() names its invalid addresses", async () => {
     ConveyorError,
   );
   assertEquals(details[0]?.field, "sidecars");
+});
+
+Deno.test("pushes of one turn share a batch, and each ends with its own ack", async () => {
+  const batches: string[] = [];
+  const gate = Promise.withResolvers<void>();
+  await using source = sidecarClient(async function* (requests) {
+    yield { credits: { granted: 100n } };
+    for await (const { batch } of requests) {
+      if (!batch) continue;
+      const { batchId, records } = batch;
+      batches.push(records.map(({ recordType }) => recordType).join(" "));
+      for (const { id: recordId, recordType } of records.toReversed()) {
+        if (recordType === "slow") await gate.promise;
+        const status = PodAckStatus.Success;
+        yield { ack: { batchId, recordAcks: [{ recordId, status }] } };
+      }
+    }
+  });
+  await source.push({ recordType: "lone" });
+  const slow = source.push({ recordType: "slow" });
+  for (let step = 0; step < 100; step++) await Promise.resolve();
+  await source.push({ recordType: "quick" });
+  gate.resolve();
+  await slow;
+  assertEquals(batches, ["lone", "slow quick"]);
 });

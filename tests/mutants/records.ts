@@ -340,7 +340,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "clients/push_ledger",
   edits: [{
     file: "clients/push_ledger.ts",
-    from: "if (isRepeat(push.records[at]!.id!)) break;",
+    from: "if (isRepeat(record.id!)) break;",
     to: "",
   }],
 }, {
