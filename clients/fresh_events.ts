@@ -13,10 +13,12 @@ import type { Record } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import type { RecordOutcome } from "./push_ledger.ts";
 import type { NumberedPush, RecordNumbers } from "./record_numbers.ts";
+import { sharedBlockBytes } from "./limits.ts";
 
 const keyBytes = 16;
-/** Each push fills it again. A new buffer costs more than its random bytes. */
-const random = new Uint8Array(keyBytes - 4);
+/** Random bytes for many keys. A call of the generator costs more than its bytes. */
+let random = new Uint8Array(0);
+let randomUsed = 0;
 
 type Batch = readonly MessageInit<Record>[];
 type Outcomes = readonly RecordOutcome[];
@@ -43,8 +45,9 @@ export class FreshEvents {
     this.#shared = shared;
   }
 
-  push(given: Batch): Promise<Outcomes> {
-    const records = withKeys(given), shared = this.#shared;
+  /** The records have their keys. */
+  push(records: Batch): Promise<Outcomes> {
+    const shared = this.#shared;
     const named = records.findIndex(({ id }) => id?.partition !== undefined);
     if (shared === undefined) {
       if (named < 0) return this.#pushOwn(records);
@@ -107,15 +110,11 @@ function hasCollided({ status, error }: RecordOutcome): boolean {
   return status === AckStatus.Rejected && isOfOtherProducer(error);
 }
 
-/** Gives each record without an idempotency key 12 random bytes, followed by its index. */
-function withKeys(records: Batch): Batch {
-  crypto.getRandomValues(random);
-  const keys = new DataView(new ArrayBuffer(keyBytes * records.length));
-  return records.map((record, at) => {
-    if (record.id?.idempotencyKey?.length) return record;
-    const idempotencyKey = new Uint8Array(keys.buffer, at * keyBytes, keyBytes);
-    idempotencyKey.set(random);
-    keys.setUint32(at * keyBytes + random.length, at);
-    return { ...record, id: { ...record.id, idempotencyKey } };
-  });
+export function randomKey(): Uint8Array {
+  if (randomUsed + keyBytes > random.length) {
+    random = crypto.getRandomValues(new Uint8Array(sharedBlockBytes));
+    randomUsed = 0;
+  }
+  randomUsed += keyBytes;
+  return random.subarray(randomUsed - keyBytes, randomUsed);
 }

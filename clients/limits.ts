@@ -28,6 +28,8 @@ export const owedRecordsMax = 1_000_000;
 export const pushBatchRecords = 500;
 /** Bytes of records in such a batch, which every router accepts. A larger record goes alone. */
 export const pushBatchBytes = 1024 * 1024;
+/** A block that small payloads and keys share. A kept record holds its whole block. */
+export const sharedBlockBytes = 8 * 1024;
 /** Bytes up to which pushes share a batch. A router with a small buffer would reject a larger one. */
 export const sharedBatchBytes = 64 * 1024;
 /** Unsettled records with numbers whose pushes have failed, and their bytes. Further pushes with numbers are refused. */

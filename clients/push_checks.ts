@@ -10,11 +10,12 @@ import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import { recordCodec } from "../proto/shared_codecs.ts";
 import type { PushedRecords } from "./push_queue.ts";
+import { randomKey } from "./fresh_events.ts";
 
 type Given = MessageInit<Record>;
 type GivenId = MessageInit<RecordId>;
 
-/** Copies of the records, with the name of the source in each id. Throws InvalidArgument. */
+/** Copies of the records, with the name of the source in each id, and a key for each fresh event. Throws InvalidArgument. */
 export function checkedRecords(
   given: readonly Given[],
   sourceId: string,
@@ -72,6 +73,9 @@ function checked(
   if (record.metadata) record.metadata = definedEntries(record.metadata);
   if (id !== undefined || !hasOnlyBytes(record)) {
     requireEncodable(record, field);
+  }
+  if (isFresh && !id?.idempotencyKey?.length) {
+    record.id.idempotencyKey = randomKey();
   }
   return record;
 }

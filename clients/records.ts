@@ -1,6 +1,6 @@
 /** Records as a program gives them to a client, and gets them back. */
 import { invalidArgument, messageOf, notAccepted } from "../lib/base/errors.ts";
-import { ByteWriter } from "../lib/data/byte_writer.ts";
+import type { ByteWriter } from "../lib/data/byte_writer.ts";
 import { unwatched } from "../lib/data/copy_watch.ts";
 import { type EventDate, wireEventTime } from "../lib/data/event_date.ts";
 import { UnwritableValue } from "../lib/data/json_digits.ts";
@@ -19,6 +19,7 @@ import type {
   RecordBatch,
   RecordId,
 } from "../proto/messages/common.ts";
+import { bytesWrittenBy } from "./small_bytes.ts";
 
 /** One unit of data on the way from a source to sinks. The same as `Record`, whose name hides a type of TypeScript. */
 export type ConveyorRecord = Record;
@@ -61,8 +62,6 @@ export interface RecordBatchInit<R = RecordInit>
 export interface ReceivedRecord extends ConveyorRecord, Partial<PayloadViews> {}
 
 type Input = RecordInput<string>;
-
-const encoder = new TextEncoder();
 
 /** The record with the payload that its `json` or `text` stands for, and with its key and time as on the wire. Later checks report what is no record. */
 export function withPayload(record: Input): RecordInit {
@@ -130,7 +129,11 @@ function utf8Of(field: string, text: unknown): Uint8Array {
     const rule = "must be a string of well-formed Unicode";
     throw invalidArgument(field, rule, text);
   }
-  return encoder.encode(text);
+  return bytesWrittenBy(writeText, text);
+}
+
+function writeText(out: ByteWriter, text: string): void {
+  out.text(text);
 }
 
 /** `withPayload` for each record. Later checks report what is no array. */
@@ -192,13 +195,11 @@ function bytesOf(record: Input): Uint8Array | undefined {
 }
 
 function jsonBytes(json: unknown): Uint8Array {
-  const out = new ByteWriter();
   try {
-    writeJson(out, json);
+    return bytesWrittenBy(writeJson, json);
   } catch (error) {
     if (!(error instanceof UnwritableValue)) throw error;
     const field = ["record.json", ...error.path].join(".");
     throw notAccepted(field, `it ${error.message}`);
   }
-  return out.bytes.slice(0, out.length);
 }
