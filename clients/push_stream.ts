@@ -49,6 +49,8 @@ export class PushStream {
   #refusals = 0;
   /** Whether a batch was sent after the last ack. */
   #probing = false;
+  /** True if the credit has ended by use, and not by time. */
+  #isCreditSpent = false;
 
   /** `onAnswer` is called with each answer after it is applied. */
   constructor(
@@ -131,6 +133,8 @@ export class PushStream {
       );
       if (batch !== undefined) {
         this.#credit.spend(batch.records.length, nowMs);
+        this.#isCreditSpent = batch.records.length > 0 &&
+          this.#credit.available(nowMs) === 0;
         this.#probing = true;
         for (const each of batch.records) this.#bytes += pushedBytes(each);
         this.#records += batch.records.length;
@@ -222,6 +226,8 @@ export class PushStream {
     if (nowMs < this.#pausedUntilMs || this.#credit.available(nowMs) > 0) {
       return;
     }
+    // An ack brings new credit. A request could reach another router, whose credit does not count here.
+    if (this.#isCreditSpent && this.#unanswered > 0) return;
     const credit = await this.#wire.askForCredit?.(
       this.#transport,
       this.#batchRecords,
@@ -238,6 +244,7 @@ export class PushStream {
     const lastsMs = leftMs > 0 ? leftMs : creditTtlMs;
     const untilMs = systemClock.monotonicMs() + lastsMs;
     this.#credit.grant(Number(credits), untilMs);
+    this.#isCreditSpent = false;
   }
 
   /** Waits for `wake()`, at most `ms`. Resolves with false after a timeout. */

@@ -17,7 +17,7 @@ import {
 } from "../../proto/messages/sidecar.ts";
 import { serviceOf } from "../../proto/service.ts";
 import { Loopback } from "../../lib/net/rpc/loopback.ts";
-import { sharedBatchBytes } from "../../clients/limits.ts";
+import { creditRequestMs, sharedBatchBytes } from "../../clients/limits.ts";
 
 const router = serviceOf<SourceRouterMethods>("conveyor.source.SourceRouter");
 const dataPlane = serviceOf<SidecarDataPlaneMethods>(
@@ -165,6 +165,24 @@ Deno.test("push() requests credit if it has none", async () => {
   await extra.promise;
   assertEquals((await pushed).length, 3);
   assertEquals(asked, 1);
+});
+
+Deno.test("push() requests no credit while its window is full", async () => {
+  let asked = 0;
+  const transport = new Loopback().add(router, {
+    pushRecords: async function* (requests) {
+      yield { credits: { credits: 2n } };
+      for await (const _ of requests);
+    },
+    requestCredits: () => ({ grantedCredits: BigInt(++asked) }),
+  });
+  await using source = new SourceClient(transport, "orders");
+  const timeoutMs = 1.5 * creditRequestMs;
+  await assertRejects(
+    () => source.push(records(3), { timeoutMs }),
+    ConveyorError,
+  );
+  assertEquals(asked, 0);
 });
 
 Deno.test("push() uses credit from a router whose clock is behind", async () => {
