@@ -77,6 +77,8 @@ export function sinkHandlers<Json>(
     const how = { concurrency, order, acceptsNotTried, call };
     return flushes.during(writeEach(writeOne, records, context, how));
   };
+  /** The calls that need a flush. */
+  const calls = { begun: 0, ended: 0 };
   /** Runs `work`. If the caller requires an ack, a flush must then cover the written records. */
   const durably = async (
     work: () => Promise<Outcome[]>,
@@ -88,13 +90,17 @@ export function sinkHandlers<Json>(
       return await work();
     }
     const flush = flushes.cover();
-    const outcomes = await work();
-    if (!outcomes.some(({ success }) => success)) return outcomes;
+    const endedBefore = calls.ended;
+    calls.begun++;
     try {
-      await abortable(flush(), signal);
-      return outcomes;
-    } catch (error) {
-      return afterFailedFlush(outcomes, error, options);
+      const outcomes = await work();
+      if (!outcomes.some(({ success }) => success)) return outcomes;
+      return await abortable(flush(), signal).then(() => outcomes, (error) => {
+        const wasAlone = calls.begun === endedBefore + 1;
+        return afterFailedFlush(outcomes, error, options, wasAlone);
+      });
+    } finally {
+      calls.ended++;
     }
   };
   return {
@@ -231,14 +237,16 @@ async function writeTogether(
   }
 }
 
-/** A flush has records of several calls. So its error blames no record, and a router waits. */
+/** A flush can have records of several calls. So its error can blame only a call that was alone. Otherwise a router waits. */
 function afterFailedFlush(
   outcomes: readonly Outcome[],
   cause: unknown,
   { acceptsNotTried }: WriteOptions,
+  wasAlone: boolean,
 ): Outcome[] {
   const error = `The flush of the sink failed: ${messageOf(cause)}`;
   if (acceptsNotTried) {
+    if (wasAlone && blamesRecord(cause)) throwIfOfCall(cause, true);
     throw reasonToWait(cause) ??
       new ConveyorError(Code.Unavailable, error, { cause });
   }

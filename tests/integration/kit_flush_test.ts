@@ -45,6 +45,26 @@ Deno.test("a router acks only stored records, and waits while the flush fails", 
   assertEquals([sink.stored, await line.letters()], [["first", ...texts], []]);
 });
 
+Deno.test("a record that the flush blames becomes a dead letter, and the others pass", async () => {
+  const held: string[] = [];
+  const stored: string[] = [];
+  await using line = await kitLine({
+    sink: await serveSink({
+      write: ({ text }) => held.push(text),
+      flush() {
+        const part = held.splice(0);
+        if (!part.includes("bad")) return stored.push(...part);
+        throw Object.assign(new Error("too long"), { permanent: true });
+      },
+    }, local),
+  });
+  await line.source.push(
+    texts.toSpliced(50, 0, "bad").map((text) => ({ key: text, text })),
+  );
+  assertEquals(new Set(stored), new Set(texts));
+  assertEquals((await line.letters()).length, 1);
+});
+
 Deno.test("concurrent calls are stored at their acks, and a later flush counts their records", async () => {
   const sink = new HoldingSink();
   await using server = await serveSink(sink, local);

@@ -25,8 +25,8 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "a router acks only",
   edits: [{
     file: "lib/kit/sink_service.ts",
-    from: "await abortable(flush(), signal);",
-    to: "",
+    from: "abortable(flush(), signal)",
+    to: "Promise.resolve()",
   }],
 }, {
   name: "kit acks a record that the flush of another call has lost",
