@@ -76,8 +76,18 @@ export function hasCopiedParts(
 ): boolean {
   const { id, key, metadata, ingestionTime } = output;
   if (key instanceof Uint8Array && sameBytes(key, origin.key)) return true;
+  if (isCopyOf(metadata, origin.metadata)) return true;
+  if (isCopyOf(output.eventTime, origin.eventTime)) return true;
   if (ingestionTime) return ingestionTime !== origin.ingestionTime;
   return id !== undefined && metadata !== origin.metadata;
+}
+
+/** True if `part` is another object than `original`, with the same fields. */
+export function isCopyOf(part: unknown, original: object | undefined): boolean {
+  if (!part || !original || part === original) return false;
+  const fields = Object.entries(part);
+  return fields.length === Object.keys(original).length &&
+    fields.every(([name, value]) => Reflect.get(original, name) === value);
 }
 
 /** Runs code of this library, whose reads of a payload are no copies. */

@@ -10,6 +10,7 @@ import { ByteWriter, viewOf } from "./byte_writer.ts";
 import {
   CopyWatch,
   hasCopiedParts,
+  isCopyOf,
   lostChange,
   markOf,
   unwatched,
@@ -243,12 +244,15 @@ export class ViewedRecord implements Record, PayloadViews {
   #isStaleCopy(output: Output, hasView: boolean): boolean {
     const payload = requireBytes("payload", output.payload);
     // Otherwise the program has chosen the payload.
-    const isDeep = "metadata" in output && output.key !== this.key &&
-      output.id !== this.id;
+    const isDeep = isCopyOf(output.ingestionTime, this.ingestionTime) ||
+      "metadata" in output && output.key !== this.key &&
+        output.id !== this.id;
     const mark = markOf(payload);
     if (!isDeep && mark === 0) return false;
     if (mark !== 0 && mark !== markOf(this.#watch?.marked)) {
-      if (isDeep && hasCopiedParts(output, this)) throw lostChange();
+      // The payload is from another changed record. Only a copy of it has no link.
+      const isCopy = !ViewsLink.of(payload) || hasCopiedParts(output, this);
+      if (isDeep && isCopy) throw lostChange();
       return false;
     }
     if (!sameBytes(payload, this.#bytes)) return false;
