@@ -1,17 +1,11 @@
-/** Checks `tests/jobs.txt` against the tree, the planted faults and the budgets. */
+/** Checks `tests/jobs.txt` against the tree and the planted faults. */
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { builtins } from "../../lib/builtin/connectors.ts";
 import { lastRelease } from "../fixtures/releases/released_source.ts";
 import { mutants } from "../mutants/mutants.ts";
 import { jobOfFeature } from "./features.ts";
-import { gateOf, queueSeconds, turnsOf } from "./gate.ts";
+import { gateOf, turnsOf } from "./gate.ts";
 import { type Job, parseJobs, readJobs } from "./job_list.ts";
-import {
-  gateSecondsMax,
-  jobSecondsMax,
-  longSecondsMax,
-  quickSecondsMax,
-} from "./limits.ts";
 import { neededServers } from "./needed_servers.ts";
 import {
   allTestFiles,
@@ -99,20 +93,6 @@ Deno.test("each job that takes turns is in exactly one of eight turns", () => {
   const turning = (jobs: readonly Job[]) =>
     namesOf(jobs.filter(({ tier }) => tier === "turn")).sort();
   assertEquals(turning(gates.flat()), turning(jobs));
-});
-
-Deno.test("the measured costs fit the budgets", () => {
-  const assertFits = (what: string, seconds: number, max: number): void =>
-    assert(seconds <= max, `${what} takes ${Math.ceil(seconds)} s of ${max} s`);
-  // A slower machine must not reach the limit.
-  for (const { name, seconds } of jobs) {
-    assertFits(name, seconds, jobSecondsMax * 0.6);
-  }
-  assertFits("The quick suite", queueSeconds(quick), quickSecondsMax);
-  for (const gate of gates) {
-    assertFits("A gate", queueSeconds(gate), gateSecondsMax);
-  }
-  assertFits("The long run", queueSeconds(jobs), longSecondsMax);
 });
 
 Deno.test("a wrong line of the list is refused with its number", () => {

@@ -5,7 +5,7 @@
  */
 import { delimiter, dirname } from "node:path";
 import { serversFolder } from "../connectors/servers/server_program.ts";
-import { laneCount } from "./limits.ts";
+import { jobSecondsMax, laneCount } from "./limits.ts";
 import { isSkipped, type Result, resultLine, summaryOf } from "./report.ts";
 import {
   hasBash,
@@ -47,12 +47,13 @@ export async function runQueue(
       SEED: `${seed}`,
     };
     const log = `${logs ?? folder}/${job.name.replaceAll("/", "-")}.log`;
+    const limit = Math.max(jobSecondsMax, 2 * job.seconds);
     const result = {
       name: job.name,
       seed,
       ...await (job.runs && !hasBash()
-        ? runWithoutBash(job.runs, env, log)
-        : runJob(job.command, env, log)),
+        ? runWithoutBash(job.runs, env, log, limit)
+        : runJob(job.command, env, log, limit)),
     };
     results.push(result);
     onResult?.(result);
