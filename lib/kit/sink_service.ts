@@ -16,6 +16,7 @@ import { sinkService } from "../../proto/services.ts";
 import { abortable } from "../base/abortable.ts";
 import { Code, ConveyorError, messageOf } from "../base/errors.ts";
 import { blamesRecord, reasonToWait } from "../base/thrown_errors.ts";
+import { isPlainObject } from "../data/payload_views.ts";
 import { withViews } from "../data/plain_views.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
@@ -184,11 +185,21 @@ function countIn(returned: unknown): bigint {
 function errorsIn(returned: unknown, count: number): readonly unknown[] {
   if (returned instanceof Error) throw returned;
   if (!Array.isArray(returned)) return Array(count).fill(undefined);
-  if (returned.length === count) return returned;
+  if (returned.length === count) return returned.map(explained);
   throw new TypeError(
     `the sink returned ${returned.length} results for ${count} records, so ` +
       "it is not known which were written",
   );
+}
+
+/** A row of a database driver may or may not mean success, so it fails with advice. */
+function explained(result: unknown): unknown {
+  if (!isPlainObject(result) || messageOf(result) !== "[object Object]") {
+    return result;
+  }
+  const message =
+    "writeBatch returned an array of objects, and each counts as the error of its record. If all records are stored, return nothing";
+  return Object.assign(new TypeError(message), result);
 }
 
 async function writeEach(

@@ -1,5 +1,5 @@
 /** Goal: an error means the same in each handler. Method: a handler fails more often than a record may. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { runOnce, SinkClient, TransformClient } from "@conveyor/grpc";
 import {
   Code,
@@ -98,6 +98,15 @@ Deno.test("a permanent error of a whole batch fails only the bad record", async 
   });
   await line.push("1", "bad", "2");
   assertEquals(stored, ["1", "2"]);
+});
+
+Deno.test("a writeBatch that returns the rows of its driver gets advice", async () => {
+  const writeBatch = () => JSON.parse('[{ "id": 1 }]');
+  await using line = await kitLine({
+    sink: await serveSink({ writeBatch }, local),
+  });
+  await line.push("1");
+  assertStringIncludes((await line.letters()).join(), "return nothing");
 });
 
 Deno.test("the records of a closure wait too, and earlier ones do not run again", async () => {

@@ -38,18 +38,20 @@ const protocols = {
     SourceClient.connectToSidecar(url, "numbers"),
 };
 
-/** Starts a pod with a source and the sink "store", which takes `callMs` for a call. */
+/** Starts a pod with a source and the sink "store", which takes `callMs` for a call, and holds records until its flush. */
 async function podOf(
   setup: RouterSetup,
   { source = pushing, callMs = 0, settings = {} as SidecarSettings } = {},
 ) {
   const stored: number[] = [];
+  const held: number[] = [];
   const store = setup.own(
     await serveSink({
       writeBatch: async (records) => {
-        stored.push(...records.map(numberOf));
+        held.push(...records.map(numberOf));
         await pause(callMs);
       },
+      flush: () => void stored.push(...held.splice(0)),
     }, served),
   );
   const sidecar = setup.own(
