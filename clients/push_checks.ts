@@ -83,8 +83,12 @@ function checked(
 /** The types allow `undefined`, as for a header that a request lacks. */
 function definedEntries(metadata: Given["metadata"]): Given["metadata"] {
   if (typeof metadata !== "object") return metadata;
+  // The entries of these classes are no fields.
+  const entries = metadata instanceof Map || metadata instanceof Headers
+    ? [...metadata]
+    : Object.entries(metadata);
   return Object.fromEntries(
-    Object.entries(metadata).filter(([, value]) => value !== undefined),
+    entries.filter(([, value]) => value !== undefined),
   );
 }
 

@@ -18,7 +18,7 @@ import {
   pushBatchRecords,
 } from "./limits.ts";
 import type { RecordOutcome } from "./push_ledger.ts";
-import { limitWait, type PushOptions } from "./push_wait.ts";
+import { abortOf, limitWait, type PushOptions } from "./push_wait.ts";
 import { pushedBytes } from "./record_bytes.ts";
 
 type Outcomes = readonly RecordOutcome[];
@@ -62,6 +62,7 @@ export class PushQueue {
       if (!pushed.areFresh) this.#requireRoom();
       let bytes = 0;
       for (const record of pushed.records) bytes += pushedBytes(record);
+      const early = abortOf(options);
       const endWait = limitWait(options, (why) => this.#abandon(call, why));
       const call: Call = {
         pushed,
@@ -69,6 +70,7 @@ export class PushQueue {
         caller: { resolve, reject, endWait },
       };
       this.#waiting.add(call);
+      if (early) this.#abandon(call, early);
       this.#release();
     });
   }

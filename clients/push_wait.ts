@@ -30,12 +30,16 @@ export function requirePushOptions(owner: string, options: PushOptions): void {
   warnOfUnknownOptions(owner, options, pushNames);
 }
 
-/** Calls `leave` at the limit, unless the returned function was called before. Throws if the signal has aborted. */
+/** The error of a call whose signal has aborted already. */
+export function abortOf({ signal }: PushOptions): ConveyorError | undefined {
+  return signal?.aborted ? aborted(signal) : undefined;
+}
+
+/** Calls `leave` at the limit, unless the returned function was called before. It ignores an earlier abort. */
 export function limitWait(
   { timeoutMs, signal }: PushOptions,
   leave: (reason: ConveyorError) => void,
 ): () => void {
-  if (signal?.aborted) throw aborted(signal);
   const timer = timeoutMs &&
     setTimeout(() => leave(late(timeoutMs)), timeoutMs);
   const onAbort = (): void => leave(aborted(signal!));

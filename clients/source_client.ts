@@ -375,8 +375,7 @@ export class SourceClient implements AsyncDisposable {
     requirePushOptions("drain", options);
     this.#drained ??= Promise.withResolvers();
     if (options.signal?.aborted) this.#abort();
-    const limits = this.#closing.signal.aborted ? {} : options;
-    const endWait = limitWait(limits, () => this.#abort());
+    const endWait = limitWait(options, () => this.#abort());
     try {
       if (this.#openCalls > 0 && !this.#closed) await this.#drained.promise;
       await this.close();

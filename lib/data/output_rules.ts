@@ -58,9 +58,14 @@ export function checkStrayData(
   way: keyof typeof advice,
   warn: (warning: string) => void,
 ): void {
+  const { key, payload } = record;
+  if (payload == null && ("json" in record || "text" in record)) {
+    warn(
+      'Sending a record without a payload: its "json" or "text" is undefined',
+    );
+  }
   const fault = strayData(record);
   if (fault === undefined) return;
-  const { key, payload } = record;
   const message = `${fault}; ${advice[way]}`;
   const hasKey = key instanceof Uint8Array && key.length > 0;
   if (payload == null && !hasKey) throw new TypeError(message);

@@ -164,6 +164,32 @@ Deno.test("a push ends at its timeout or signal, and the others go on", async ()
   assertEquals(stored, range(5));
 });
 
+Deno.test("a higher number does not pass a push whose signal had aborted before", async () => {
+  await using setup = await RouterSetup.start();
+  const stored = await pipeline(setup);
+  const source = await setup.source();
+  await failure(source.push(numbers(1), { signal: AbortSignal.abort() }));
+  await source.push(numbers(1, 2));
+  await source.push(numbers(1));
+  assertEquals(stored, [1, 2]);
+});
+
+Deno.test("the headers of a request arrive as metadata, and a missing body gets a warning", async () => {
+  await using setup = await RouterSetup.start();
+  const stored: unknown[] = [];
+  await setup.sink("store", ({ metadata }) => void stored.push(metadata.a));
+  await (await setup.admin()).createPipeline(line("store"));
+  const source = await setup.source();
+  const lines: string[] = [];
+  using stack = new DisposableStack();
+  stack.defer(onLine((...line) => void lines.push(JSON.stringify(line))));
+  for (const metadata of [new Headers({ a: "1" }), new Map([["a", "2"]])]) {
+    await source.push({ json: undefined, metadata } as object);
+  }
+  assertEquals(stored, ["1", "2"]);
+  assertStringIncludes(lines.join(), "without a payload");
+});
+
 Deno.test("abandoned pushes do not pile up while the router is away", async () => {
   await using setup = await RouterSetup.start();
   const stored = await pipeline(setup);
