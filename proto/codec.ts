@@ -2,17 +2,25 @@
  * Encodes and decodes messages by the schema. It is stricter than protobufjs, which writes 0 for a
  * bigint and for a value of the wrong type. Here such a value is refused by name, all 64-bit
  * integers are bigint, and unknown fields survive a round trip.
+ *
+ * The messages that carry records have generated code. The others are interpreted, field by field.
  */
 import { Code, ConveyorError, quote } from "../lib/base/errors.ts";
 import type { Type } from "./declarations.ts";
+import { type FieldCodec, fieldCodec } from "./field_codec.ts";
 import {
-  type FieldCodec,
-  fieldCodec,
+  checkOneof,
+  isSet,
   type Message,
   type MessageCodec,
-} from "./field_codec.ts";
+  readUnknown,
+  requireMessage,
+  unknownFields,
+  writeUnknown,
+} from "./message_codec.ts";
+import { recordCodecs } from "./record_codecs.ts";
 import { BadValue } from "./scalar.ts";
-import { messageDepthMax, WireError, WireReader } from "./wire.ts";
+import { WireReader } from "./wire.ts";
 import { WireWriter } from "./wire_writer.ts";
 
 /** A message from a caller. Fields that are left out have their defaults. */
@@ -29,8 +37,7 @@ export interface Codec<T> {
   decode(bytes: Uint8Array): T;
 }
 
-/** Fields of a decoded message that the schema does not know. They are encoded again. */
-export const unknownFields: unique symbol = Symbol("unknownFields");
+export { unknownFields };
 
 /** A message that its sender has serialized already. A codec passes the bytes on without a copy. */
 export function serialized<T>(bytes: Uint8Array): MessageInit<T> {
@@ -45,24 +52,30 @@ class Serialized {
   }
 }
 
-const codecs = new Map<Type, TypeCodec>();
+/** The codecs of the schema's types. It interprets the types that have no generated code. */
+export class Codecs {
+  readonly #generated: ReadonlyMap<string, MessageCodec>;
+  readonly #made = new Map<Type, TypeCodec>();
+
+  constructor(generated: ReadonlyMap<string, MessageCodec>) {
+    this.#generated = generated;
+  }
+
+  of(type: Type): MessageCodec & Codec<Message> {
+    let codec = this.#made.get(type);
+    if (!codec) {
+      codec = new TypeCodec(type, this, this.#generated.get(type.fullName));
+      this.#made.set(type, codec);
+    }
+    return codec;
+  }
+}
+
+const codecs = new Codecs(recordCodecs);
 
 /** The codec of a type of the schema. */
 export function codecOf<T>(type: Type): Codec<T> {
-  return typeCodecOf(type) as unknown as Codec<T>;
-}
-
-function typeCodecOf(type: Type): TypeCodec {
-  let codec = codecs.get(type);
-  if (!codec) codecs.set(type, codec = new TypeCodec(type));
-  return codec;
-}
-
-/**
- * Additional data of a decoded message. The key is a symbol, so that spreading a message copies it.
- */
-interface Unknowns {
-  [unknownFields]?: Uint8Array[];
+  return codecs.of(type) as unknown as Codec<T>;
 }
 
 /**
@@ -70,75 +83,77 @@ interface Unknowns {
  * themselves.
  */
 class TypeCodec implements MessageCodec {
+  lengthBytes = 1;
   readonly #type: Type;
+  readonly #codecs: Codecs;
+  readonly #generated: MessageCodec | undefined;
   #plan: Plan | undefined;
 
-  constructor(type: Type) {
+  constructor(type: Type, codecs: Codecs, generated: MessageCodec | undefined) {
     this.#type = type;
+    this.#codecs = codecs;
+    this.#generated = generated;
   }
 
-  encode(message: Message): Uint8Array {
+  encode(message: object): Uint8Array {
     if (message instanceof Serialized) return message.bytes;
-    const writer = new WireWriter();
+    const writer = this.#generated ? WireWriter.borrow() : new WireWriter();
     try {
-      this.write(writer, message);
+      this.write(writer, message as Message);
     } catch (error) {
       throw error instanceof BadValue ? this.#refusal(error) : error;
     }
-    return writer.finish();
+    return this.#generated ? writer.release() : writer.finish();
   }
 
   decode(bytes: Uint8Array): Message {
-    const message: Message = {};
-    this.read(new WireReader(bytes), message, 0);
-    return message;
+    return this.read(new WireReader(bytes), 0);
   }
 
   write(writer: WireWriter, message: Message): void {
-    // A Date or an array has none of the fields, and would be sent as an empty message.
-    if (
-      typeof message !== "object" || message === null ||
-      Array.isArray(message) || message instanceof Date
-    ) {
-      throw new BadValue(
-        `must be a message of type ${this.#type.name}`,
-        message,
-      );
+    if (!this.#generated) return this.#writeFields(writer, message);
+    try {
+      this.#generated.write(writer, message);
+    } catch (error) {
+      // Generated code spends no time on paths. The interpreter finds the value again, and names it.
+      if (error instanceof BadValue) this.#writeFields(writer, message);
+      throw error;
     }
-    const { fields, oneofs } = this.#plan ??= planOf(this.#type);
+  }
+
+  read(reader: WireReader, depth: number, earlier?: Message): Message {
+    if (this.#generated) return this.#generated.read(reader, depth, earlier);
+    const { fields, byNumber } = this.#planned();
+    const message = earlier ?? {};
+    for (const field of fields) field.prepare(message);
+    while (reader.pos < reader.end) {
+      const start = reader.pos;
+      const tag = reader.tag();
+      const field = byNumber.get(tag >>> 3);
+      if (field?.accepts(tag & 7)) field.read(reader, tag & 7, message, depth);
+      else readUnknown(reader, tag, start, message);
+    }
+    return message;
+  }
+
+  #writeFields(writer: WireWriter, message: Message): void {
+    requireMessage(message, this.#type.name);
+    const { fields, oneofs } = this.#planned();
     for (const oneof of oneofs) checkOneof(oneof, message);
     for (const field of fields) {
       const value = message[field.name];
-      if (value === undefined || value === null) continue;
+      if (!isSet(value)) continue;
       try {
         field.write(writer, value);
       } catch (error) {
         throw error instanceof BadValue ? error.within(field.name) : error;
       }
     }
-    const unknown = (message as Unknowns)[unknownFields];
-    if (unknown) { for (const bytes of unknown) writer.raw(bytes); }
+    writeUnknown(writer, message[unknownFields]);
   }
 
-  read(reader: WireReader, message: Message, depth: number): void {
-    if (depth > messageDepthMax) {
-      throw new WireError("nested_too_deep", reader.pos);
-    }
-    const { fields, byNumber } = this.#plan ??= planOf(this.#type);
-    for (const field of fields) field.prepare(message);
-    while (reader.pos < reader.end) {
-      const start = reader.pos;
-      const tag = reader.tag();
-      const field = byNumber.get(tag >>> 3);
-      if (field?.accepts(tag & 7)) {
-        field.read(reader, tag & 7, message, depth);
-      } else {
-        reader.skip(tag & 7, tag >>> 3);
-        ((message as Unknowns)[unknownFields] ??= []).push(
-          reader.buf.slice(start, reader.pos),
-        );
-      }
-    }
+  #planned(): Plan {
+    return this.#plan ??= planOf(this.#type, this.#codecs);
   }
 
   #refusal(bad: BadValue): ConveyorError {
@@ -160,25 +175,12 @@ interface Plan {
   readonly oneofs: readonly (readonly string[])[];
 }
 
-function planOf(type: Type): Plan {
+function planOf(type: Type, codecs: Codecs): Plan {
   const fields = type.fields.toSorted((a, b) => a.id - b.id)
-    .map((field) => fieldCodec(field, typeCodecOf));
+    .map((field) => fieldCodec(field, (held) => codecs.of(held)));
   return {
     fields,
     byNumber: new Map(fields.map((field) => [field.number, field])),
     oneofs: type.oneofs.filter((names) => names.length > 1),
   };
-}
-
-function checkOneof(names: readonly string[], message: Message): void {
-  const set = names.filter((name) =>
-    message[name] !== undefined && message[name] !== null
-  );
-  if (set.length > 1) {
-    throw new BadValue(
-      `at most one of them may be set: ${names.join(", ")}`,
-      set.join(", "),
-    )
-      .within(set[1]!);
-  }
 }

@@ -2,22 +2,20 @@
  * One field of a message: singular, repeated or a map, of scalars or of messages.
  */
 import { Enum, type Field, Type } from "./declarations.ts";
+import {
+  enter,
+  type Message,
+  type MessageCodec,
+  readNested,
+  requireDepth,
+  requireEntries,
+  requireList,
+  setEntry,
+  writeNested,
+} from "./message_codec.ts";
 import { BadValue, isDefault, type Scalar, scalarOf } from "./scalar.ts";
 import type { WireReader } from "./wire.ts";
 import type { WireWriter } from "./wire_writer.ts";
-
-/** A message as fields by name. */
-export interface Message {
-  [field: string]: unknown;
-}
-
-/** Reads and writes the messages in a field. */
-export interface MessageCodec {
-  /** Reads fields into `into` up to the reader's end, and fills in the defaults. */
-  read(reader: WireReader, into: Message, depth: number): void;
-  /** Appends the fields of `message`. */
-  write(writer: WireWriter, message: Message): void;
-}
 
 /** Reads and writes one field. */
 export interface FieldCodec {
@@ -138,13 +136,17 @@ class MessageFieldCodec extends BaseField implements FieldCodec {
     depth: number,
   ): void {
     this.clearOthers(message);
-    const nested = (message[this.name] ??= {}) as Message;
-    readNested(this.#codec, reader, nested, depth);
+    message[this.name] = readNested(
+      this.#codec,
+      reader,
+      depth,
+      message[this.name],
+    );
   }
 
   write(writer: WireWriter, value: unknown): void {
     writer.uint32(this.#tag);
-    writeNested(this.#codec, writer, value as Message);
+    writeNested(this.#codec, writer, value);
   }
 }
 
@@ -168,15 +170,14 @@ class MessageListCodec extends BaseField implements FieldCodec {
     message: Message,
     depth: number,
   ): void {
-    const nested: Message = {};
-    readNested(this.#codec, reader, nested, depth);
+    const nested = readNested(this.#codec, reader, depth);
     (message[this.name] as Message[]).push(nested);
   }
 
   write(writer: WireWriter, value: unknown): void {
     eachOf(value, (element) => {
       writer.uint32(this.#tag);
-      writeNested(this.#codec, writer, element as Message);
+      writeNested(this.#codec, writer, element);
     });
   }
 }
@@ -266,21 +267,19 @@ class MapFieldCodec extends BaseField implements FieldCodec {
       } else if (this.#scalar) {
         value = this.#scalar.read(reader);
       } else {
-        readNested(this.#codec!, reader, (value ??= {}) as Message, depth);
+        value = readNested(this.#codec!, reader, depth, value);
       }
     }
     if (value === undefined) {
-      this.#codec!.read(reader, (value = {}) as Message, depth + 1);
+      requireDepth(reader, depth + 1);
+      value = this.#codec!.read(reader, depth + 1);
     }
     reader.end = outer;
     setEntry(message[this.name] as Message, String(key), value);
   }
 
   write(writer: WireWriter, value: unknown): void {
-    if (typeof value !== "object") {
-      throw new BadValue("must be an object of entries", value);
-    }
-    for (const [key, element] of Object.entries(value as Message)) {
+    for (const [key, element] of Object.entries(requireEntries(value))) {
       writer.uint32(this.#tag).fork().uint32(this.#keyTag);
       try {
         this.#key.write(
@@ -289,25 +288,13 @@ class MapFieldCodec extends BaseField implements FieldCodec {
         );
         writer.uint32(this.#valueTag);
         if (this.#scalar) this.#scalar.write(writer, element);
-        else writeNested(this.#codec!, writer, element as Message);
+        else writeNested(this.#codec!, writer, element);
       } catch (error) {
         throw error instanceof BadValue ? error.within(`[${key}]`) : error;
       }
       writer.ldelim();
     }
   }
-}
-
-/** A key such as "__proto__" must become an entry like any other. */
-function setEntry(map: Message, key: string, value: unknown): void {
-  if (key === "__proto__") {
-    Object.defineProperty(map, key, {
-      value,
-      enumerable: true,
-      configurable: true,
-      writable: true,
-    });
-  } else map[key] = value;
 }
 
 function scalarIn({ resolvedType, type }: Field): Scalar {
@@ -334,36 +321,8 @@ function tagOf(number: number, wireType: number): number {
   return ((number << 3) | wireType) >>> 0;
 }
 
-function readNested(
-  codec: MessageCodec,
-  reader: WireReader,
-  into: Message,
-  depth: number,
-): void {
-  const outer = enter(reader);
-  codec.read(reader, into, depth + 1);
-  reader.end = outer;
-}
-
-/** Limits the reader to the next value. Returns the previous end, to restore it. */
-function enter(reader: WireReader): number {
-  const outer = reader.end;
-  reader.end = reader.delimited();
-  return outer;
-}
-
-function writeNested(
-  codec: MessageCodec,
-  writer: WireWriter,
-  message: Message,
-): void {
-  writer.fork();
-  codec.write(writer, message);
-  writer.ldelim();
-}
-
-function eachOf(list: unknown, write: (element: unknown) => void): void {
-  if (!Array.isArray(list)) throw new BadValue("must be an array", list);
+function eachOf(value: unknown, write: (element: unknown) => void): void {
+  const list = requireList(value);
   for (let i = 0; i < list.length; i++) {
     try {
       write(list[i]);

@@ -1,5 +1,6 @@
 /**
  * Generates code from the `.proto` files: proto/messages/*.ts with the interfaces and enums,
+ * proto/record_codecs.ts with the codecs of the messages that carry records,
  * proto/descriptor_set.ts with the descriptors for the schema and for reflection, and proto/texts.ts
  * for `conveyor proto`. `deno task proto` runs it. Only the descriptors need protoc.
  */
@@ -14,6 +15,7 @@ import {
   Service,
   Type,
 } from "protobufjs";
+import { codecsText } from "./generate_codecs.ts";
 import { parseContract, protoFiles } from "./proto_files.ts";
 
 const folder = new URL("./", import.meta.url);
@@ -51,6 +53,11 @@ export async function messageModules(
     ] as const
   );
   return new Map(await Promise.all(modules));
+}
+
+/** The module with the codecs of the messages that carry records. */
+export async function codecsModule(root: Root): Promise<string> {
+  return await formatted(codecsText(root));
 }
 
 /** The module with the descriptors. `protoc` is the name or path of the program. */
@@ -337,9 +344,14 @@ function comment(text: string | null | undefined, indent = 0): string {
 }
 
 if (import.meta.main) {
-  for (const [name, text] of await messageModules(parseContract())) {
+  const root = parseContract();
+  for (const [name, text] of await messageModules(root)) {
     await Deno.writeTextFile(new URL(`messages/${name}`, folder), text);
   }
+  await Deno.writeTextFile(
+    new URL("record_codecs.ts", folder),
+    await codecsModule(root),
+  );
   await Deno.writeTextFile(new URL("texts.ts", folder), textsModule());
   await Deno.writeTextFile(
     new URL("descriptor_set.ts", folder),

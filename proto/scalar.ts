@@ -139,10 +139,12 @@ const scalars: { readonly [type: string]: Scalar } = {
 /** The scalar named `type`. Enums are int32 on the wire, and unknown numbers are accepted. */
 export function scalarOf(type: string): Scalar {
   const scalar = scalars[type];
-  invariant(
-    scalar,
-    `the schema uses the scalar type "${type}", which has no codec`,
-  );
+  if (!scalar) {
+    invariant(
+      false,
+      `the schema uses the scalar type "${type}", which has no codec`,
+    );
+  }
   return scalar;
 }
 

@@ -38,7 +38,8 @@ export function cachedText(
     return texts[slot]!;
   }
   const found = textIn(buf, start, end);
-  keys[slot] = buf.slice(start, end);
+  // The `slice` of a Buffer is a view, whose bytes may change.
+  keys[slot] = new Uint8Array(buf.subarray(start, end));
   texts[slot] = found;
   return found;
 }

@@ -124,13 +124,19 @@ export class WireReader {
   }
 
   uint64(): bigint {
-    this.varint();
-    if (this.high === 0) return BigInt(this.low);
-    return BigInt(this.high) << 32n | BigInt(this.low);
+    return this.#long().getBigUint64(0, true);
   }
 
   int64(): bigint {
-    return BigInt.asIntN(64, this.uint64());
+    return this.#long().getBigInt64(0, true);
+  }
+
+  /** A view makes a bigint faster than `BigInt()` and shifts do. */
+  #long(): DataView {
+    this.varint();
+    scratch.setUint32(0, this.low, true);
+    scratch.setUint32(4, this.high, true);
+    return scratch;
   }
 
   bool(): boolean {

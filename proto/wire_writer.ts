@@ -11,6 +11,9 @@ const fourBytes = eightBytes.subarray(0, 4);
 /** Longer strings are encoded separately, to avoid reserving three bytes for each character. */
 const inPlaceStringMax = 1024;
 
+/** Up to this length, a loop copies ASCII faster than the encoder does. */
+const shortStringMax = 48;
+
 /** Large enough for most messages. */
 const smallBytes = 128;
 /** A stored message keeps its whole block in memory, so blocks are small. */
@@ -19,13 +22,19 @@ let block = new Uint8Array(0);
 let blockUsed = 0;
 
 /** A part of a shared block, as creating a buffer for each message costs more than writing it. */
-function smallBuffer(): Uint8Array {
-  if (blockUsed === block.length) {
+function smallBuffer(size: number): Uint8Array {
+  if (blockUsed + size > block.length) {
     block = new Uint8Array(blockBytes);
     blockUsed = 0;
   }
-  return block.subarray(blockUsed, blockUsed += smallBytes);
+  return block.subarray(blockUsed, blockUsed += size);
 }
+
+/** A released message up to this size is a part of a block. */
+const sharedBytesMax = blockBytes / 8;
+/** A writer with a larger buffer is not kept for the next message. */
+const spareBytesMax = 2 * 1024 * 1024;
+let spare: WireWriter | undefined;
 
 /**
  * Appends items to a growing buffer. For a nested message, call `fork()`, write its fields, and
@@ -40,18 +49,32 @@ export class WireWriter {
   /** With a known `capacity`, the buffer is allocated only once. */
   constructor(capacity?: number) {
     this.#buf = capacity === undefined
-      ? smallBuffer()
+      ? smallBuffer(smallBytes)
       : new Uint8Array(capacity);
+  }
+
+  /** A writer whose buffer has grown for earlier messages. End it with `release()`. */
+  static borrow(): WireWriter {
+    const writer = spare ?? new WireWriter(sharedBytesMax);
+    spare = undefined;
+    return writer;
+  }
+
+  /** The result of a borrowed writer, which then serves the next message. */
+  release(): Uint8Array {
+    const written = this.finish();
+    if (this.#buf.length > spareBytesMax) return written;
+    this.#pos = 0;
+    spare = this;
+    if (written.length > sharedBytesMax) return written.slice();
+    const copy = smallBuffer(written.length);
+    copy.set(written);
+    return copy;
   }
 
   uint32(value: number): this {
     this.#reserve(5);
-    let rest = value >>> 0;
-    while (rest > 127) {
-      this.#buf[this.#pos++] = rest & 127 | 128;
-      rest >>>= 7;
-    }
-    this.#buf[this.#pos++] = rest;
+    this.#pos = putVarint(this.#buf, this.#pos, value >>> 0);
     return this;
   }
 
@@ -67,14 +90,13 @@ export class WireWriter {
       ? BigInt.asUintN(64, value) === value
       : value >= 0 && Number.isSafeInteger(value);
     if (!exact) invariant(false, `${value} is no uint64`); // text is slow
-    if (typeof value === "bigint") {
-      return this.#varint64(Number(value & 0xffff_ffffn), Number(value >> 32n));
-    }
+    if (typeof value === "bigint") return this.int64(value);
     return this.#varint64(value >>> 0, Math.floor(value / 0x1_0000_0000));
   }
 
   int64(value: bigint | number): this {
-    return this.uint64(BigInt.asUintN(64, BigInt(value)));
+    scratch.setBigInt64(0, typeof value === "bigint" ? value : BigInt(value));
+    return this.#varint64(scratch.getUint32(4), scratch.getUint32(0));
   }
 
   bool(value: boolean): this {
@@ -102,6 +124,7 @@ export class WireWriter {
       return this.bytes(encoder.encode(value));
     }
     this.#reserve(5 + 3 * value.length);
+    if (value.length <= shortStringMax && this.#ascii(value)) return this;
     this.fork();
     this.#pos += encoder.encodeInto(value, this.#buf.subarray(this.#pos))
       .written;
@@ -123,8 +146,7 @@ export class WireWriter {
 
   /** Starts a nested message. Everything up to its `ldelim()` is its content. */
   fork(): this {
-    this.#reserve(1);
-    this.#open.push(++this.#pos);
+    this.#open.push(this.leaveRoom(1));
     return this;
   }
 
@@ -132,22 +154,47 @@ export class WireWriter {
   ldelim(): this {
     const start = this.#open.pop();
     invariant(start !== undefined, "ldelim() without fork()");
+    this.fillLength(start, 1);
+    return this;
+  }
+
+  /** As `fork()`, for a length that will probably take `room` bytes. Returns the start of the content. */
+  leaveRoom(room: number): number {
+    this.#reserve(room);
+    return this.#pos += room;
+  }
+
+  /** Writes the length before `start`, and returns its size. The content moves if that is not `room`. */
+  fillLength(start: number, room: number): number {
     const length = this.#pos - start;
-    const more = varintSize(length) - 1;
-    if (more > 0) {
+    const size = varintSize(length), more = size - room;
+    if (more !== 0) {
       this.#reserve(more);
       this.#buf.copyWithin(start + more, start, this.#pos);
+      this.#pos += more;
     }
-    this.#pos = start - 1;
-    this.uint32(length);
-    this.#pos += length;
-    return this;
+    putVarint(this.#buf, start - room, length);
+    return size;
   }
 
   /** The result, as a view of the writer's buffer. The writer must not be used again. */
   finish(): Uint8Array {
     invariant(this.#open.length === 0, "finish() inside a nested message");
     return this.#buf.subarray(0, this.#pos);
+  }
+
+  /** Writes a short string into reserved room, or returns false if it is not ASCII. */
+  #ascii(value: string): boolean {
+    const buf = this.#buf;
+    let pos = this.#pos;
+    buf[pos++] = value.length;
+    for (let i = 0; i < value.length; i++) {
+      const code = value.charCodeAt(i);
+      if (code > 127) return false;
+      buf[pos++] = code;
+    }
+    this.#pos = pos;
+    return true;
   }
 
   #varint64(low: number, high: number): this {
@@ -164,11 +211,24 @@ export class WireWriter {
 
   #reserve(size: number): void {
     const needed = this.#pos + size;
-    if (needed <= this.#buf.length) return;
+    if (needed > this.#buf.length) this.#grow(needed);
+  }
+
+  #grow(needed: number): void {
     // Adds some reserve. Otherwise, closing the messages around one large field would double the
     // buffer.
     const grown = new Uint8Array(Math.max(needed + 64, this.#buf.length * 2));
     grown.set(this.#buf.subarray(0, this.#pos));
     this.#buf = grown;
   }
+}
+
+/** Writes an unsigned 32-bit integer at `pos`, and returns its end. */
+function putVarint(buf: Uint8Array, pos: number, value: number): number {
+  while (value > 127) {
+    buf[pos++] = value & 127 | 128;
+    value >>>= 7;
+  }
+  buf[pos] = value;
+  return pos + 1;
 }

@@ -16,6 +16,7 @@ import {
   descriptorSetDigest,
 } from "../../proto/descriptor_set.ts";
 import {
+  codecsModule,
   descriptorModule,
   messageModules,
   protoDigest,
@@ -41,6 +42,14 @@ Deno.test("messageModules() generates exactly the files in proto/messages", asyn
   for (const [name, text] of made) {
     assertEquals(text, committed.get(name), `${name}: run deno task proto`);
   }
+});
+
+Deno.test("codecsModule() generates proto/record_codecs.ts", async () => {
+  assertEquals(
+    await codecsModule(parseContract()),
+    Deno.readTextFileSync(new URL("../record_codecs.ts", folder)),
+    "run deno task proto",
+  );
 });
 
 Deno.test("messageModules() generates the right type for each kind of field", async () => {
