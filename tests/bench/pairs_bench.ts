@@ -6,6 +6,7 @@
 import { parseArgs } from "node:util";
 import { assert, assertEquals } from "@std/assert";
 import { print } from "../../lib/base/platform.ts";
+import { chosen } from "./chosen.ts";
 import { median } from "./load.ts";
 import { sources, type Target, targets } from "./pairs/ends.ts";
 import { Site } from "./pairs/site.ts";
@@ -51,17 +52,6 @@ for (const [pair, cost] of costs) {
   if (cost <= timesMedianMax * usual) continue;
   print("stdout", `${pair}: ${(cost / usual).toFixed(1)} times the median\n`);
   Deno.exitCode = 1;
-}
-
-function chosen<T>(
-  all: Readonly<Record<string, T>>,
-  list: string | undefined,
-): (readonly [string, T])[] {
-  const known = Object.keys(all);
-  return (list?.split(",") ?? known).map((name) => {
-    assert(known.includes(name), `"${name}" is none of ${known.join(", ")}`);
-    return [name, all[name]!];
-  });
 }
 
 function printRow(head: string, cells: readonly string[]): void {

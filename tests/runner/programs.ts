@@ -20,6 +20,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       flow: run("tests/bench/flow_bench.ts"),
       function: run("tests/bench/function_bench.ts"),
       jobs: run("tests/bench/jobs_bench.ts"),
+      library: run("tests/bench/library_bench.ts"),
       looking: run("tests/bench/looking_bench.ts"),
       memory: run("tests/bench/flow_memory.ts"),
       micro: ["bench", "-A", "tests/bench"],
