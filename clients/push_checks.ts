@@ -11,9 +11,21 @@ import type { Record, RecordId } from "../proto/messages/common.ts";
 import { recordCodec } from "../proto/shared_codecs.ts";
 import type { PushedRecords } from "./push_queue.ts";
 import { randomKey } from "./fresh_events.ts";
+import {
+  optionNames,
+  warnOfUnknownOptions,
+} from "../lib/base/unknown_options.ts";
 
 type Given = MessageInit<Record>;
 type GivenId = MessageInit<RecordId>;
+
+const idNames = optionNames<RecordId>({
+  sourceId: true,
+  partition: true,
+  sequenceNumber: true,
+  idempotencyKey: true,
+  tag: true,
+});
 
 /** Copies of the records, with the name of the source in each id, and a key for each fresh event. Throws InvalidArgument. */
 export function checkedRecords(
@@ -69,6 +81,8 @@ function checked(
       id?.sequenceNumber,
     );
   }
+  // With "idempotency_key", each retry would get a new key.
+  warnOfUnknownOptions("the id of a record", id, idNames);
   const record = { ...given, id: { ...id, sourceId } };
   if (record.metadata) record.metadata = definedEntries(record.metadata);
   if (id !== undefined || !hasOnlyBytes(record)) {

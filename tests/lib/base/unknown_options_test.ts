@@ -5,6 +5,7 @@ import { onLine } from "../../../lib/base/log.ts";
 import { serveSink } from "../../../lib/kit/serve_sink.ts";
 import { resolveRouterOptions } from "../../../lib/router/router_options.ts";
 import { resolveSidecarOptions } from "../../../lib/sidecar/sidecar_options.ts";
+import { checkedRecords } from "../../../clients/push_checks.ts";
 
 /** Each unknown option that `work` warns of, with the advised name. */
 async function advised(work: () => unknown): Promise<string[]> {
@@ -70,4 +71,11 @@ Deno.test("clients warn of unknown options, and not of their own", async () => {
     );
   });
   assertEquals(found, ["bearer_token bearerToken", "timeout timeoutMs"]);
+});
+
+Deno.test("a push warns of a misspelled field of an id", async () => {
+  const id = { partition: 0, idempotency_key: "a" };
+  assertEquals(await advised(() => checkedRecords([{ id }], "a")), [
+    "idempotency_key idempotencyKey",
+  ]);
 });
