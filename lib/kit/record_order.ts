@@ -7,6 +7,7 @@
  */
 import { systemClock } from "../base/clock.ts";
 import { invalidArgument } from "../base/errors.ts";
+import { ByteWriter } from "../data/byte_writer.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
 import type { Record } from "../../proto/messages/common.ts";
 
@@ -51,45 +52,55 @@ export interface BatchWork {
 export async function workInOrder<R>(
   records: readonly Record[],
   { concurrency, order, acceptsNotTried, call }: BatchWork,
-  work: (record: Record) => Promise<R>,
+  work: (record: Record) => R | Promise<R>,
   isOpen: (result: R) => boolean,
 ): Promise<(R | undefined)[]> {
   const results = new Array<R | undefined>(records.length).fill(undefined);
   // Records can be held back only if the caller understands "not tried".
   const isKeyed = order === "key" && acceptsNotTried;
-  const lines = isKeyed ? records.map(lineOf) : records.map((_, at) => at);
+  const lines = isKeyed ? new BatchLines(records) : undefined;
+  const lineAt = (at: number): Line => lines?.of(at) ?? at;
   const { signal, timeLeftMs = Infinity } = call;
   const startMs = systemClock.monotonicMs();
   const isLate = (): boolean =>
     acceptsNotTried && systemClock.monotonicMs() - startMs > timeLeftMs / 2;
   const held = new Set<Line>();
   let thrown: { readonly error: unknown } | undefined;
-  const attempt = async (at: number): Promise<void> => {
-    if (thrown || signal.aborted || held.has(lines[at]!)) return;
+  const keep = (at: number, result: R): void => {
+    results[at] = result;
+    if (isKeyed && isOpen(result)) held.add(lineAt(at));
+  };
+  const stop = (error: unknown): void => {
+    thrown ??= { error };
+  };
+  const attempt: Attempt = (at) => {
+    if (thrown || signal.aborted) return;
+    if (held.size > 0 && held.has(lineAt(at))) return;
     // At least one record is tried. Otherwise a slow one never would be.
     if (at > 0 && isLate()) return;
+    lines?.begin(at);
     try {
-      const result = results[at] = await work(records[at]!);
-      if (isKeyed && isOpen(result)) held.add(lines[at]!);
-    } catch (error) {
-      thrown ??= { error };
-    }
-  };
-  const { from, waiting } = isKeyed
-    ? await untilOneWaits(records.length, attempt)
-    : { from: 0, waiting: undefined };
-  const groups = groupsOf(lines, from);
-  let next = 0;
-  const worker = async (): Promise<void> => {
-    while (next < groups.length) {
-      for (const at of groups[next++]!) {
-        await (at === from && waiting || attempt(at));
+      const result = work(records[at]!);
+      if (result instanceof Promise) {
+        return result.then((value) => keep(at, value), stop);
       }
+      keep(at, result);
+    } catch (error) {
+      stop(error);
     }
   };
-  await Promise.all(
-    Array.from({ length: Math.min(concurrency, groups.length) }, worker),
-  );
+  let open = untilPromise(0, records.length, attempt);
+  if (open && isKeyed) {
+    open = await untilOneWaits(open, records.length, attempt);
+  }
+  if (open) {
+    const { at: from, ended } = open;
+    await inParallel(
+      groupsOf(from, records.length, lineAt),
+      concurrency,
+      (at) => at === from ? ended : attempt(at),
+    );
+  }
   const isOfUse = acceptsNotTried &&
     results.some((result) => result !== undefined);
   if (thrown && !isOfUse) throw thrown.error;
@@ -129,16 +140,66 @@ export function orderOption(order: unknown): RecordOrder {
 /** The records of a line run one after the other. */
 type Line = string | number;
 
-/**
- * Attempts the records one after the other, until one takes longer than this turn of the event loop.
- * Resolves with its index and its attempt, or with `count` if none did.
- */
-async function untilOneWaits(
+/** Names the lines of a batch only when a record waits or fails. Until then, the records run in turn. */
+class BatchLines {
+  readonly #records: readonly Record[];
+  #lines: readonly string[] | undefined;
+  #current = 0;
+  /** The current record as it was before its function, which can change it. */
+  readonly #key = new ByteWriter();
+  #id: Record["id"];
+
+  constructor(records: readonly Record[]) {
+    this.#records = records;
+  }
+
+  /** Call this before the function gets the record. */
+  begin(at: number): void {
+    if (this.#lines) return;
+    const { key, id } = this.#records[at]!;
+    this.#current = at;
+    this.#id = id && { ...id };
+    this.#key.length = 0;
+    this.#key.raw(key);
+  }
+
+  /** The line of the current record, or of a later one. */
+  of(at: number): string {
+    this.#lines ??= [
+      { key: this.#key.written, id: this.#id },
+      ...this.#records.slice(this.#current + 1),
+    ].map(lineOf);
+    return this.#lines[at - this.#current]!;
+  }
+}
+
+/** Works on the record with this index. Returns a promise if the work has not ended yet. Never fails. */
+type Attempt = (at: number) => Promise<void> | undefined;
+
+interface OpenAttempt {
+  readonly at: number;
+  readonly ended: Promise<void>;
+}
+
+/** Attempts the records from `from` on, until one returns a promise. */
+function untilPromise(
+  from: number,
   count: number,
-  attempt: (at: number) => Promise<void>,
-): Promise<{ from: number; waiting: Promise<void> | undefined }> {
-  let from = 0;
-  let waiting: Promise<void> | undefined;
+  attempt: Attempt,
+): OpenAttempt | undefined {
+  for (let at = from; at < count; at++) {
+    const ended = attempt(at);
+    if (ended) return { at, ended };
+  }
+}
+
+/** Attempts the records after `first` one after the other, until one takes longer than this turn of the event loop. */
+async function untilOneWaits(
+  first: OpenAttempt,
+  count: number,
+  attempt: Attempt,
+): Promise<OpenAttempt | undefined> {
+  let open: OpenAttempt | undefined = first;
   let isTurnOver = false;
   const { promise, resolve } = Promise.withResolvers<void>();
   const turn = setImmediate(() => {
@@ -146,26 +207,46 @@ async function untilOneWaits(
     resolve();
   });
   const attemptAll = async (): Promise<void> => {
-    for (; from < count; from++) {
-      await (waiting = attempt(from));
+    while (open) {
+      await open.ended;
       if (isTurnOver) return;
+      open = untilPromise(open.at + 1, count, attempt);
     }
     clearImmediate(turn);
   };
   await Promise.race([attemptAll(), promise]);
-  return { from, waiting };
+  return open;
+}
+
+/** Runs up to `concurrency` groups at a time, each in its order. */
+async function inParallel(
+  groups: readonly (readonly number[])[],
+  concurrency: number,
+  attempt: Attempt,
+): Promise<void> {
+  let next = 0;
+  const worker = async (): Promise<void> => {
+    while (next < groups.length) {
+      for (const at of groups[next++]!) await attempt(at);
+    }
+  };
+  await Promise.all(
+    Array.from({ length: Math.min(concurrency, groups.length) }, worker),
+  );
 }
 
 /** Groups the indexes from `from` on by their line, in the order of each line's first record. */
 function groupsOf(
-  lines: readonly Line[],
   from: number,
+  count: number,
+  lineAt: (at: number) => Line,
 ): readonly (readonly number[])[] {
   const groups = new Map<Line, number[]>();
-  for (let at = from; at < lines.length; at++) {
-    const group = groups.get(lines[at]!);
+  for (let at = from; at < count; at++) {
+    const line = lineAt(at);
+    const group = groups.get(line);
     if (group) group.push(at);
-    else groups.set(lines[at]!, [at]);
+    else groups.set(line, [at]);
   }
   return [...groups.values()];
 }
@@ -173,7 +254,7 @@ function groupsOf(
 /** Converts bytes to a string, one character per byte, so that any key can be a map key. */
 const latin1 = new TextDecoder("latin1");
 
-function lineOf({ key, id }: Record): string {
+function lineOf({ key, id }: Pick<Record, "key" | "id">): string {
   return key.length > 0
     ? `key ${latin1.decode(key)}`
     : `${id?.partition} ${id?.sourceId}`;

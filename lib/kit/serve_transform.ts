@@ -28,6 +28,7 @@ import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
 import { holdWaiting, throwIfOfCall, throwIfWaiting } from "./call_errors.ts";
 import { type CallHeaders, headersOf } from "./call_headers.ts";
+import { outcomeOfCall } from "./call_outcome.ts";
 import { encodableResults } from "./encodable_results.ts";
 import { asStageInput, type PlainRecord } from "../data/plain_views.ts";
 import { heldBack, KeyedWork, notTried, workInOrder } from "./record_order.ts";
@@ -251,18 +252,17 @@ function oneByOne(
     const results = await workInOrder<Result>(
       records,
       { concurrency, order, acceptsNotTried, call },
-      async (record) => {
-        try {
-          const viewed = asStageInput(record);
-          const output = await transform(viewed, context);
+      (record) => {
+        const viewed = asStageInput(record);
+        return outcomeOfCall(() => transform(viewed, context), (output) => {
           if (output instanceof Error) throwIfWaiting(output, acceptsNotTried);
           return resultOf(record, output, viewed);
-        } catch (error) {
+        }, (error) => {
           throwIfWaiting(error, acceptsNotTried);
           // Every caller of a transform understands this code for a whole call.
           if (hasCode(error, Code.Unavailable)) throw error;
           return errorOf(record, error);
-        }
+        });
       },
       ({ status }) => status === TransformStatus.Error,
     );

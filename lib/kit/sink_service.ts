@@ -22,6 +22,7 @@ import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import { overlapped } from "../net/rpc/overlapped.ts";
 import { holdWaiting, throwIfOfCall, throwIfWaiting } from "./call_errors.ts";
 import { type CallHeaders, headersOf } from "./call_headers.ts";
+import { outcomeOfCall } from "./call_outcome.ts";
 import {
   type BatchWork,
   heldBack,
@@ -211,15 +212,15 @@ async function writeEach(
   const outcomes = await workInOrder<Outcome>(
     records,
     how,
-    async (record) => {
-      try {
-        await write(record as FunctionRecord, context);
-        return written(record);
-      } catch (error) {
-        throwIfWaiting(error, how.acceptsNotTried);
-        return failed(record, error);
-      }
-    },
+    (record) =>
+      outcomeOfCall(
+        () => write(record as FunctionRecord, context),
+        () => written(record),
+        (error) => {
+          throwIfWaiting(error, how.acceptsNotTried);
+          return failed(record, error);
+        },
+      ),
     ({ success, retryable }) => !success && retryable === true,
   );
   return outcomes.map((outcome, i) => outcome ?? leftOut(records[i]!));

@@ -314,3 +314,36 @@ Deno.test("serveSink() keeps the order of each key if a function begins to wait 
   assertEquals([answers[0], answers[4]], ["failed", "not tried"]);
   assertEquals(written.filter((number) => number !== 6), [2, 3, 4]);
 });
+
+Deno.test("serveSink() keeps the order if a function returns values, promises and other thenables", async () => {
+  const written: number[] = [];
+  const answers = await answersOf((record) => {
+    const number = numberOf(record);
+    const write = (): void => {
+      if (number === 7) throw new Error("the disk is full");
+      written.push(number);
+    };
+    if (number === 2) return Promise.resolve().then(write);
+    if (number !== 5 && number !== 7) return write();
+    const query: PromiseLike<void> = {
+      then: (onDone, onError) => uneven(1).then(write).then(onDone, onError),
+    };
+    return query as Promise<void>;
+  }, keyed(...Array(8).fill("a")));
+  assertEquals(written, [1, 2, 3, 4, 5, 6]);
+  assertEquals(answers.slice(5), ["written", "failed", "not tried"]);
+});
+
+Deno.test("serveSink() holds a key back even if the function has overwritten it", async () => {
+  const write = (record: Record): void => {
+    record.key.fill(0);
+    if (numberOf(record) === 2) throw new Error("the disk is full");
+  };
+  const slowly = (record: Record) => uneven(1).then(() => write(record));
+  for (const sink of [write, slowly]) {
+    assertEquals(
+      await answersOf(sink, keyed("a", "a", "a", "b")),
+      ["written", "failed", "not tried", "written"],
+    );
+  }
+});
