@@ -61,3 +61,7 @@ export const lazyTimerMs = 1_000;
 
 /** Unknown options of which a process warns. It ignores further ones in silence. */
 export const unknownOptionsWarnedMax = 100;
+/** A block that the small JSON outputs of a transform service share until they are sent. */
+export const outputBlockBytes = 16 * 1024;
+/** Different warnings about the records of a program. Further ones are not logged. */
+export const recordWarningsMax = 32;

@@ -37,7 +37,7 @@ export class JsonDocument {
       (odd ??= []).push({ holder, name, text });
       return value;
     }, members);
-    members?.keep(source, start, end, this.value);
+    members?.keep(this.value);
     if (members?.isFlat) {
       this.#names = members.names;
       this.#values = members.values;

@@ -3,13 +3,13 @@
  * unchanged and in order, and a copy of their bytes is much faster than encoding them again. The values
  * of a document with a known layout are cut from its text, which takes half the time of `JSON.parse`.
  */
+import { Buffer } from "node:buffer";
 import { ByteWriter } from "./byte_writer.ts";
 import {
   type Holder,
   JsonFlag,
   type JsonLayout,
   JsonParts,
-  type JsonSource,
   surplusBytes,
 } from "./json_scan.ts";
 import { slicedDocumentCharsMax } from "./limits.ts";
@@ -32,12 +32,26 @@ export class JsonMembers extends JsonParts {
   isInUse = false;
   /** A copy of the document, because a function can overwrite its payload. */
   readonly #text: ByteWriter = new ByteWriter();
+  /** The memory of `#text`. It decodes a range in half the time of a TextDecoder. */
+  #buffer: Buffer = Buffer.alloc(0);
   #template: Template | undefined;
   /** The last object that was made from the template. */
   #made: Holder | undefined;
   #start = 0;
   #kept = 0;
   #next = 0;
+
+  /** Copies the document that was just scanned. Returns its text, if that is ASCII. */
+  take(view: DataView, start: number, end: number): string | undefined {
+    this.#start = start;
+    this.#kept = this.#text.length = 0;
+    const { bytes, length } = this.#text.range(view, start, end);
+    if (this.flags & JsonFlag.NonAscii) return undefined;
+    if (this.#buffer.length !== bytes.length) {
+      this.#buffer = Buffer.from(bytes.buffer);
+    }
+    return this.#buffer.toString("latin1", 0, length);
+  }
 
   /** The value of the text that was just scanned. Undefined if it has no known layout. */
   read(text: string, view: DataView, start: number): Holder | undefined {
@@ -66,14 +80,14 @@ export class JsonMembers extends JsonParts {
       if (!isAscii) shift += surplusBytes(view, from, to);
       values[i] = view.getUint8(from) === 0x22
         ? text.slice(first + 1, to - shift - 1)
-        : integerIn(view, from, to) ?? valueOf(text.slice(first, to - shift));
+        : decimalIn(view, from, to) ?? valueOf(text.slice(first, to - shift));
     }
     return values;
   }
 
   /** `value` is the result of the `readJson` that has filled these parts. */
-  keep(source: JsonSource, start: number, end: number, value: unknown): void {
-    this.#kept = this.#next = this.#text.length = 0;
+  keep(value: unknown): void {
+    this.#kept = this.#next = 0;
     this.isFlat = false;
     if (value === undefined || !this.#isPlain()) return;
     if (value !== this.#made) this.#list(value as Holder);
@@ -83,9 +97,7 @@ export class JsonMembers extends JsonParts {
       if (isNested(values[i])) isFlat = false;
     }
     this.isFlat = isFlat;
-    if (!this.#isInOrder(names)) return;
-    this.#text.range(source.view, this.#start = start, end);
-    this.#kept = names.length;
+    if (this.#isInOrder(names)) this.#kept = names.length;
   }
 
   #list(value: Holder): void {
@@ -152,17 +164,21 @@ function valueOf(text: string): unknown {
   return text.charCodeAt(0) <= 0x39 ? Number(text) : JSON.parse(text);
 }
 
-/** Undefined unless the range has only digits. */
-function integerIn(
+/** Undefined unless the range has only digits and a point. Up to 15 digits, the division gives the nearest double. */
+function decimalIn(
   view: DataView,
   start: number,
   end: number,
 ): number | undefined {
   let value = 0;
+  let divisor = 0;
   for (let at = start; at < end; at++) {
-    const digit = view.getUint8(at) - 0x30;
-    if (digit >>> 0 > 9) return undefined;
-    value = value * 10 + digit;
+    const byte = view.getUint8(at);
+    if (byte - 0x30 >>> 0 <= 9) {
+      value = value * 10 + byte - 0x30;
+      divisor *= 10;
+    } else if (byte === 0x2e) divisor = 1;
+    else return undefined;
   }
-  return value;
+  return divisor > 0 ? value / divisor : value;
 }

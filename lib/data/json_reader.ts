@@ -36,7 +36,8 @@ export function readJson(
   const flags = scanJson(view, start, end, members, odd);
   if (members) members.flags = flags;
   if (flags === 0) return undefined;
-  const text = decoder.decode(bytes.subarray(start, end));
+  const text = members?.take(view, start, end) ??
+    decoder.decode(bytes.subarray(start, end));
   if (odd.length === 0) {
     return members?.read(text, view, start) ?? JSON.parse(text);
   }

@@ -23,5 +23,3 @@ export const watchedReadsMin = 16;
 export const watchedBytesMax = 1024 * 1024;
 /** The buffer that the marked payloads of such watches share. A larger payload gets its own. */
 export const markedBufferBytes = 8 * 1024;
-/** Different warnings about the records of a program. Further ones are not logged. */
-export const recordWarningsMax = 32;

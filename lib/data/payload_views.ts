@@ -42,6 +42,8 @@ export type Output = {
 export type Payload = Uint8Array | string | ByteWriter;
 
 const spare = { out: new ByteWriter() };
+/** Each getter of a payload sets this. */
+let hasGetterRun = false;
 
 /** Its subclass adds private fields to `target`. */
 class Extension {
@@ -52,11 +54,18 @@ class Extension {
 
 /** Leads from a part of a record, such as its payload, to its views. A WeakMap would take 0.4 µs a record. */
 export class ViewsLink extends Extension {
-  #viewed: ViewedRecord | undefined;
+  #viewed: ViewedRecord;
+
+  /** Faster than `add`, but `part` must have no link yet. */
+  constructor(part: object, viewed: ViewedRecord) {
+    super(part);
+    this.#viewed = viewed;
+  }
 
   static add(part: unknown, viewed: ViewedRecord): void {
     if (typeof part !== "object" || part === null) return;
-    (#viewed in part ? part : new ViewsLink(part)).#viewed = viewed;
+    if (#viewed in part) part.#viewed = viewed;
+    else new ViewsLink(part, viewed);
   }
 
   static of(part: unknown): ViewedRecord | undefined {
@@ -86,7 +95,6 @@ export class ViewedRecord implements Record, PayloadViews {
   declare metadata: Record["metadata"];
   declare eventTime: Record["eventTime"];
   declare ingestionTime: Record["ingestionTime"];
-  #hasGetter = false;
   readonly #bytes: Uint8Array;
   #text: string | undefined;
   #document: JsonDocument | undefined;
@@ -94,7 +102,7 @@ export class ViewedRecord implements Record, PayloadViews {
   readonly #source: JsonSource | undefined;
   readonly #start: number;
 
-  /** Only the record of a function or a closure has a `source`. Its payload begins there at `start`. */
+  /** Only the record of a function or a closure has a `source`. Its payload begins there at `start`, and its parts are new. */
   constructor(record: Record, source?: JsonSource, start = 0) {
     this.#source = source;
     this.#start = start;
@@ -102,7 +110,7 @@ export class ViewedRecord implements Record, PayloadViews {
     this.recordType = record.recordType;
     this.key = record.key;
     this.#bytes = record.payload;
-    if (source && ViewedRecord.#beginsWithGetter) this.#addGetter(record);
+    if (source && ViewedRecord.#beginsWithGetter) this.#beginWithGetter(record);
     else this.payload = record.payload;
     this.metadata = record.metadata;
     this.eventTime = record.eventTime;
@@ -142,11 +150,11 @@ export class ViewedRecord implements Record, PayloadViews {
     record: Record,
     getter: PropertyDescriptor,
   ): void {
-    viewed.#watch ??= new CopyWatch(
-      viewed.#bytes,
-      record.payload === viewed.#bytes &&
-        Reflect.defineProperty(record, "payload", getter),
-    );
+    if (viewed.#watch) return;
+    hasGetterRun = false;
+    const seesReads = record.payload === viewed.#bytes &&
+      (hasGetterRun || Reflect.defineProperty(record, "payload", getter));
+    viewed.#watch = new CopyWatch(viewed.#bytes, seesReads);
   }
 
   /** The result of the getter of `record.payload`. `isSent` is true if a client sends the changes of the record. */
@@ -155,6 +163,7 @@ export class ViewedRecord implements Record, PayloadViews {
     record: Record,
     isSent: boolean,
   ): Uint8Array {
+    hasGetterRun = true;
     const watch = viewed.#watch;
     if (!watch?.countRead()) return watch?.marked ?? viewed.#bytes;
     const isChanged = isAssigned(record, "json") ||
@@ -183,22 +192,19 @@ export class ViewedRecord implements Record, PayloadViews {
   #watchItself(): void {
     if (this.#watch || !this.#source) return;
     ViewedRecord.#beginsWithGetter = true;
-    const bytes = this.#bytes;
-    const hasOwnPayload = this.payload === bytes;
-    if (hasOwnPayload && !this.#hasGetter) this.#addGetter(this);
-    this.#watch = new CopyWatch(bytes, hasOwnPayload && this.#hasGetter);
-    // The empty payloads of a batch are one object.
-    if (bytes.length > 0) ViewsLink.add(bytes, this);
+    ViewedRecord.watch(this, this, ViewedRecord.#getter);
+    if (hasGetterRun) return;
+    ViewsLink.add(this.id, this);
+    ViewsLink.add(this.metadata, this);
+    if (this.#bytes.length > 0) ViewsLink.add(this.#bytes, this);
   }
 
-  #addGetter({ id, metadata }: Record): void {
-    this.#hasGetter = Reflect.defineProperty(
-      this,
-      "payload",
-      ViewedRecord.#getter,
-    );
-    ViewsLink.add(id, this);
-    ViewsLink.add(metadata, this);
+  #beginWithGetter({ id, metadata, payload }: Record): void {
+    Object.defineProperty(this, "payload", ViewedRecord.#getter);
+    new ViewsLink(id!, this);
+    new ViewsLink(metadata, this);
+    // The empty payloads of a batch are one object.
+    if (payload.length > 0) new ViewsLink(payload, this);
   }
 
   #watchedPayload(): Payload | undefined {

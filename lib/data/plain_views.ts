@@ -11,12 +11,14 @@
  *
  * A deep copy has another payload. copy_watch.ts recognizes it.
  */
+import { unknownFields } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { sameBytes } from "../base/same_bytes.ts";
 import { ByteWriter } from "./byte_writer.ts";
 import { markAfter } from "./cell_marks.ts";
 import { hasCopiedParts, lostChange, markOf, unwatched } from "./copy_watch.ts";
 import { wireEventTime } from "./event_date.ts";
+import { outputBlockBytes } from "../base/limits.ts";
 import {
   defineField,
   fieldsOf,
@@ -51,6 +53,10 @@ class SentViews extends ViewedRecord {}
 
 /** The last SentViews whose record was copied after a change. */
 let lastCopied: ViewedRecord | undefined;
+/** To replace a field by a getter makes an object slow. So once a record has needed the getter, all begin with it. */
+let beginsWithGetter = false;
+/** Holds the latest outputs of a transform, because a buffer for each costs more than its bytes. No program sees it. */
+let block = new ByteWriter();
 
 /** A copy of `given` with views. They are not enumerable, so a spread or a comparison does not see them. */
 export function withViews(given: Record): PlainRecord {
@@ -63,13 +69,26 @@ export function asStageInput(given: Record): PlainRecord {
 }
 
 function viewedBy(Views: typeof ViewedRecord, given: Record): PlainRecord {
-  const record = { ...given };
   // A shared empty payload could not lead to the views of this record.
-  if (record.payload?.length === 0) record.payload = new Uint8Array();
-  Object.defineProperty(record, views, { value: new Views(record) });
+  const fields = given.payload?.length === 0
+    ? { ...given, payload: new Uint8Array() }
+    : given;
+  const record = beginsWithGetter ? copyWithGetter(fields) : { ...fields };
+  Object.defineProperty(record, views, { value: new Views(fields) });
   Object.defineProperty(record, "bytes", bytes);
   Object.defineProperty(record, "text", text);
   return Object.defineProperty(record, "json", json) as PlainRecord;
+}
+
+/** As `{ ...given }` for a decoded record. */
+function copyWithGetter(given: Record): object {
+  const record: { [name: string | symbol]: unknown } = {};
+  for (const name in given) {
+    if (name === "payload") Object.defineProperty(record, name, watchedPayload);
+    else record[name] = given[name as keyof Record];
+  }
+  if (unknownFields in given) record[unknownFields] = given[unknownFields];
+  return record;
 }
 
 /** Makes the changed view of an output its payload. The output of a batch can be a copy of any of its inputs. */
@@ -92,7 +111,8 @@ function withChangedView(
   const output = own && ViewsLink.of(record.payload) ? { ...record } : record;
   const viewed = own ? Object.assign(own, output) : output;
   const input = batch && inputOf(output, origin, batch) || origin[views];
-  const payload = encoded(ViewedRecord.payloadOf(viewed, input));
+  const made = ViewedRecord.payloadOf(viewed, input);
+  const payload = made instanceof ByteWriter ? inBlock(made) : encoded(made);
   const key = encoded(output.key);
   const eventTime = wireEventTime(output.eventTime);
   const isSame = payload === output.payload && key === output.key &&
@@ -158,6 +178,7 @@ function accessorOf(name: "text" | "json"): PropertyDescriptor {
       ViewsLink.add(viewed.payload, viewed);
       // A stage sees a changed text in the copy itself.
       if (name === "json" || viewed instanceof SentViews) {
+        beginsWithGetter = true;
         ViewedRecord.watch(viewed, this, watchedPayload);
       }
       return viewed[name];
@@ -179,6 +200,15 @@ function isDeepCopy(output: Output, viewed: ViewedRecord): boolean {
 function isSameId(a: Record["id"], b: Record["id"]): boolean {
   return a?.sequenceNumber === b?.sequenceNumber &&
     a?.partition === b?.partition && a?.sourceId === b?.sourceId;
+}
+
+function inBlock({ bytes, view, length }: ByteWriter): Uint8Array {
+  if (length > outputBlockBytes / 2) return bytes.slice(0, length);
+  if (block.length + length > block.bytes.length) {
+    block = new ByteWriter(new Uint8Array(outputBlockBytes));
+  }
+  const start = block.length;
+  return block.range(view, 0, length).bytes.subarray(start, start + length);
 }
 
 function encoded(value: unknown): unknown {

@@ -1,6 +1,6 @@
 /** Warns about the records of a program. A program makes the same mistake for each record, so one line is enough. */
 import { log } from "../base/log.ts";
-import { recordWarningsMax } from "./limits.ts";
+import { recordWarningsMax } from "../base/limits.ts";
 
 const warned = new Set<string>();
 

@@ -114,6 +114,7 @@ const atStages: readonly Row[] = [
   ...everywhere,
   ...withBuffer.flatMap((copy) => both(copy)),
   ...both(sliced, failed),
+  [`it.payload = it.payload; ${mask}; return structuredClone(it)`, masked],
   [`${mask}; return [it, structuredClone(it)]`, `${masked},${masked}`],
   [
     `it.json; for (let n = 0; n < 1e5; n++) it.payload; ${mask}; return structuredClone(it)`,

@@ -52,8 +52,8 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "an empty payload",
   edits: [{
     file: "lib/data/plain_views.ts",
-    from: "record.payload = new Uint8Array();",
-    to: "void 0;",
+    from: "given.payload?.length === 0",
+    to: "false",
   }],
 }, {
   name: "deep copy drops the change in a stage",

@@ -91,3 +91,14 @@ Deno.test("JsonDocument reads a stream with few layouts as JSON.parse does", () 
     }
   }
 });
+
+Deno.test("JsonMembers reads decimals as JSON.parse does", () => {
+  const random = seededRandom(1);
+  for (let round = 0; round < 20_000; round++) {
+    const number = random() * 10 ** (round % 17 - 4);
+    const text = `{"n":${number.toFixed(random() * 15)}}`;
+    const source = new ByteWriter().text(text);
+    const { value } = new JsonDocument(source, 0, source.length);
+    assertEquals(value, JSON.parse(text));
+  }
+});
