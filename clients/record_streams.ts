@@ -7,8 +7,12 @@ import { Code, ConveyorError, invalidArgument } from "../lib/base/errors.ts";
 import { isProxyReset, reopened } from "../lib/net/reopening.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
-import type { Record } from "../proto/messages/common.ts";
-import { passingBytes, uncommittedBytesMax } from "./limits.ts";
+import type { Record, RecordId } from "../proto/messages/common.ts";
+import {
+  passingBytes,
+  sharedBlockBytes,
+  uncommittedBytesMax,
+} from "./limits.ts";
 import { pushedBytes } from "./record_bytes.ts";
 import {
   exchangeRecords,
@@ -17,12 +21,31 @@ import {
 } from "./record_stream.ts";
 import { type RecordInput, withPayload } from "./records.ts";
 import { Resent } from "./resent.ts";
+import { bytesWrittenBy } from "./small_bytes.ts";
 import { keyOf } from "./unanswered_records.ts";
 
 interface Entry {
   readonly record: MessageInit<Record>;
   /** A repeated record gets a second result, which the caller does not see. */
   isYielded: boolean;
+}
+
+/** The entries that wait for a result. Results may come in any order, and records may share an id. */
+class OpenEntries {
+  readonly #byId = new Map<string, Entry[]>();
+
+  add(entry: Entry): void {
+    const key = keyOf(entry.record.id!), entries = this.#byId.get(key);
+    if (entries) entries.push(entry);
+    else this.#byId.set(key, [entry]);
+  }
+
+  /** Removes the oldest entry with this id. The stream has checked that there is one. */
+  take(id: RecordId): Entry {
+    const key = keyOf(id), entries = this.#byId.get(key)!;
+    if (entries.length === 1) this.#byId.delete(key);
+    return entries.shift()!;
+  }
 }
 
 /** Sends `records` and yields one result for each. Leaving the loop cancels the call. */
@@ -37,7 +60,7 @@ export async function* streamRecords<I, O, R>(
   let bytesMax = Infinity;
   let progressed = false;
   async function* stream(call: CallOptions): AsyncGenerator<R, void, void> {
-    const uncommitted: Entry[] = [], open: Entry[] = [];
+    const uncommitted: Entry[] = [], open = new OpenEntries();
     let bytes = 0;
     const keeps = () => protocol.commits && bytes <= uncommittedBytesMax;
     async function* requests(): AsyncGenerator<MessageInit<Record>> {
@@ -47,7 +70,7 @@ export async function* streamRecords<I, O, R>(
         const more = pushedBytes(entry.record ?? {});
         if (bytes > 0 && bytes + more > bytesMax) return;
         bytes += more;
-        open.push(entry);
+        open.add(entry);
         yield entry.record;
         if (--left === 0) return;
       }
@@ -61,9 +84,7 @@ export async function* streamRecords<I, O, R>(
           call,
         )
       ) {
-        const key = keyOf(id!);
-        const at = open.findIndex(({ record }) => keyOf(record.id!) === key);
-        const entry = open.splice(at, 1)[0]!;
+        const entry = open.take(id!);
         if (keeps()) uncommitted.push(entry);
         else input.kept.delete(entry);
         if (entry.isYielded) continue;
@@ -122,12 +143,17 @@ async function* entriesOf(
 ): AsyncGenerator<Entry> {
   for await (const given of records) {
     const record = { ...withPayload(given), id: { ...given?.id } };
-    for (const field of ["payload", "key"] as const) {
-      const bytes = record[field];
-      if (bytes instanceof Uint8Array) record[field] = new Uint8Array(bytes);
-    }
+    const { key, payload } = record;
+    if (key instanceof Uint8Array) record.key = copyOf(key);
+    if (payload instanceof Uint8Array) record.payload = copyOf(payload);
     yield { record, isYielded: false };
   }
+}
+
+function copyOf(bytes: Uint8Array): Uint8Array {
+  return bytes.length > sharedBlockBytes / 8
+    ? new Uint8Array(bytes)
+    : bytesWrittenBy((out) => out.raw(bytes), bytes);
 }
 
 function requireRecords(records: unknown): void {
