@@ -4,6 +4,8 @@
  */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { ConveyorRecord } from "../../clients/records.ts";
+import { bytesWrittenBy } from "../../clients/small_bytes.ts";
+import { setEntry } from "../../proto/message_codec.ts";
 import {
   type LookupResponse,
   type LookupServiceMethods,
@@ -18,6 +20,7 @@ import { withViews } from "../data/plain_views.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
 import { throwIfWaiting } from "./call_errors.ts";
 import { type CallHeaders, headersOf } from "./call_headers.ts";
+import { outcomeOfCall } from "./call_outcome.ts";
 import { checkOptionNames } from "./option_names.ts";
 import { workInOrder } from "./record_order.ts";
 import { RecordSchema, SchemaMismatch } from "./record_schema.ts";
@@ -171,63 +174,76 @@ function handlersOf(
   };
 }
 
+/** What the function's result means for a record. */
+type Finding =
+  & Pick<
+    MessageInit<LookupResponse>,
+    "lookupData" | "errorMessage" | "recordAtFault"
+  >
+  & { readonly status: LookupStatus };
+
 type Answered = MessageInit<LookupResponse> & {
   readonly status: LookupStatus;
   readonly latencyUs: bigint;
 };
 
 /**
- * Answers one record. Rejects if the service cannot work now and the caller understands that
+ * Answers one record. Fails if the service cannot work now and the caller understands that
  * (`throwsOutage`).
  */
-async function answerOf(
+function answerOf(
   { find, blamesRecords }: Lookup,
   record: ConveyorRecord,
   call: LookupCall,
   throwsOutage = false,
-): Promise<Answered> {
+): Answered | Promise<Answered> {
   const startMs = systemClock.monotonicMs();
-  const answered = (
-    status: LookupStatus,
-    more: MessageInit<LookupResponse>,
-  ): Answered => ({
-    ...more,
+  const answered = (finding: Finding): Answered => ({
     originalId: record.id,
-    status,
+    status: finding.status,
+    lookupData: finding.lookupData,
+    errorMessage: finding.errorMessage,
+    recordAtFault: finding.recordAtFault,
     latencyUs: BigInt(
       Math.round((systemClock.monotonicMs() - startMs) * 1_000),
     ),
   });
-  try {
-    const found = await find(withViews(record), ...call);
-    if (found === null || found === undefined) {
-      return answered(LookupStatus.NotFound, {});
-    }
-    if (typeof found !== "object") {
-      throw new TypeError(
-        `a lookup must return an object or null, but returned ${quote(found)}`,
-      );
-    }
-    const lookupData = Object.fromEntries(
-      Object.entries(found).map(([name, value]) => [name, bytesOf(value)]),
-    );
-    return answered(LookupStatus.Found, { lookupData });
-  } catch (error) {
-    throwIfWaiting(error, throwsOutage);
-    const mayBlame = blamesRecords || error instanceof SchemaMismatch;
-    const errorMessage = messageOf(error);
-    return answered(LookupStatus.Error, {
-      errorMessage,
-      ...mayBlame && blamesRecord(error) && { recordAtFault: true },
-    });
-  }
+  return outcomeOfCall(
+    () => find(withViews(record), ...call),
+    (found) => answered(findingOf(found)),
+    (error) => {
+      throwIfWaiting(error, throwsOutage);
+      const mayBlame = blamesRecords || error instanceof SchemaMismatch;
+      return answered({
+        status: LookupStatus.Error,
+        errorMessage: messageOf(error),
+        ...mayBlame && blamesRecord(error) && { recordAtFault: true },
+      });
+    },
+  );
 }
 
-const encoder = new TextEncoder();
+function findingOf(found: unknown): Finding {
+  if (found === null || found === undefined) {
+    return { status: LookupStatus.NotFound };
+  }
+  if (typeof found !== "object") {
+    throw new TypeError(
+      `a lookup must return an object or null, but returned ${quote(found)}`,
+    );
+  }
+  const lookupData = {};
+  for (const [name, value] of Object.entries(found)) {
+    setEntry(lookupData, name, bytesOf(value));
+  }
+  return { status: LookupStatus.Found, lookupData };
+}
 
 function bytesOf(value: string | Uint8Array): Uint8Array {
   if (value instanceof Uint8Array) return value;
-  if (typeof value === "string") return encoder.encode(value);
+  if (typeof value === "string") {
+    return bytesWrittenBy((out, text) => out.text(text), value);
+  }
   throw new TypeError(
     `a lookup must return strings and bytes, but returned ${quote(value)}`,
   );
