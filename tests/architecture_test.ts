@@ -73,7 +73,7 @@ const namedOutside: readonly (readonly [path: string, text: RegExp])[] = [
   // Mirrors store and send the types of columns by their names in PostgreSQL.
   ["lib/", /\/postgres_types\.ts"/],
   // The name of a library.
-  ["lib/pack/command_bundle.ts", /\|postgres\|/],
+  ["lib/pack/bundling.ts", /\|postgres\|/],
   // Other uses of a product or a protocol: Deno KV's file, the first bytes of a file, the router's own spans.
   ["lib/metadata/store/", /node:sqlite/],
   ["lib/formats/encoding.ts", /SQLite/],
@@ -84,6 +84,7 @@ const reExporters = [
   "clients/mod.ts",
   "lib/net/runtime/grpc.ts",
   "lib/connector/connector.ts",
+  "lib/pack/client/mod.ts",
   "lib/router/mod.ts",
 ];
 /** The files and folders that tasks write. */

@@ -93,6 +93,20 @@ export class ConveyorError extends Error {
     this.retryDelayMs = options.retryDelayMs;
     this.problem = options.problem;
   }
+
+  // `instanceof` also accepts the errors of another copy of this class, as in another package or version.
+  static {
+    const mark = Symbol.for("@conveyor/grpc error");
+    const base = this.prototype;
+    Object.defineProperty(base, mark, { value: true });
+    Object.defineProperty(this, Symbol.hasInstance, {
+      value(this: { readonly prototype: object }, value: object): boolean {
+        return this.prototype === base
+          ? mark in Object(value)
+          : Object.prototype.isPrototypeOf.call(this.prototype, value);
+      },
+    });
+  }
 }
 
 /**

@@ -42,7 +42,15 @@ const exactJson = ["parse", "raw-json", "is-raw-json", "stringify"].map((
   name,
 ) => `modules/es.json.${name}`);
 
-const entries = Object.values(manifest.exports).map(posix.normalize);
+const exported = Object.values(manifest.exports).map(posix.normalize);
+
+interface CompileOptions {
+  /** The modules that load core-js. By default, the exports of `@conveyor/grpc`. */
+  readonly entries?: readonly string[];
+  readonly transformer?: (
+    program: ts.Program,
+  ) => ts.TransformerFactory<ts.SourceFile>;
+}
 
 /** `deno check` checks the types, so the compiler only writes. */
 const options: ts.CompilerOptions = {
@@ -59,7 +67,10 @@ const options: ts.CompilerOptions = {
 };
 
 /** The `.js` and `.d.ts` files of these modules and of their imports, by path. */
-export function compile(modules: readonly string[]): Map<string, string> {
+export function compile(
+  modules: readonly string[],
+  { entries = exported, transformer }: CompileOptions = {},
+): Map<string, string> {
   const files = new Map([
     ["manifest.js", `export default ${JSON.stringify(manifest)};\n`],
     ["no_builtins.js", ""],
@@ -69,12 +80,16 @@ export function compile(modules: readonly string[]): Map<string, string> {
   const roots = [...modules, ...standIns.values()].map((path) =>
     resolve(checkout, path)
   );
-  const { diagnostics } = ts.createProgram(roots, options).emit(
+  const sources = ts.createProgram(roots, options);
+  const { diagnostics } = sources.emit(
     undefined,
     (file, text) => {
       const path = relative(checkout, file).replaceAll(sep, "/");
-      files.set(path, headOf(path) + relinked(path, text));
+      files.set(path, headOf(path, entries) + relinked(path, text));
     },
+    undefined,
+    false,
+    transformer && { before: [transformer(sources)] },
   );
   if (diagnostics.length > 0) {
     throw new Error(
@@ -89,7 +104,7 @@ function importsOf(parts: readonly string[]): string {
 }
 
 /** The first lines of an export or a program. package.json says what the names with "#" are under each runtime. */
-function headOf(path: string): string {
+function headOf(path: string, entries: readonly string[]): string {
   const source = path.replace(/\.(js|d\.ts)$/, ".ts");
   const isEntry = entries.includes(source) || source.startsWith("clients/ctl/");
   if (!isEntry) return "";

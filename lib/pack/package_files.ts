@@ -8,6 +8,9 @@ export const checkout: string = resolve(import.meta.dirname!, "../..");
 /** The installed command starts from this module, whose graph is much smaller than that of the export. */
 export const program = "clients/ctl/conveyor.ts";
 
+/** The exports of `@conveyor/client`. */
+export const clientEntry = "lib/pack/client/mod.ts";
+
 /** The source files that users get. Stand-ins for JSR packages are not among them. */
 export function sourceFiles(): string[] {
   return ["mod.ts", "server.ts", "clients", "lib", "proto"].flatMap(filesAt);

@@ -4,12 +4,13 @@
  */
 export async function runStaged(
   prepare: (stage: string) => readonly string[] | Promise<readonly string[]>,
+  stdout: "inherit" | "null" = "inherit",
 ): Promise<void> {
   const stage = await Deno.makeTempDir({ prefix: "conveyor-" });
   try {
     const [tool, ...args] = await prepare(stage);
     Deno.exitCode =
-      (await new Deno.Command(tool!, { args }).spawn().status).code;
+      (await new Deno.Command(tool!, { args, stdout }).spawn().status).code;
   } finally {
     await Deno.remove(stage, { recursive: true });
   }
