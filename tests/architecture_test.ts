@@ -314,6 +314,34 @@ Deno.test("architecture clients, ctl and the kit reach Deno through one file, so
   );
 });
 
+Deno.test("architecture at their start, the clients and the kit load no library but grpc-js, and nothing that reads pipelines", () => {
+  const loaded = new Set([
+    "clients/mod.ts",
+    "lib/connector/connector.ts",
+    "lib/pack/client/mod.ts",
+  ]);
+  for (const path of loaded) {
+    const imports = sources.find((source) => source.path === path)?.imports;
+    for (const { target, typeOnly, isLate } of imports ?? []) {
+      if (!typeOnly && !isLate) loaded.add(target);
+    }
+  }
+  const needed = [
+    /^(node:|@grpc\/grpc-js|@std\/log)/,
+    /^(proto\/|clients\/\w+\.ts|lib\/(base|data|kit|net|connector\/cursor)\/)/,
+    /\/limits\.ts$/,
+    /^lib\/(apply\/admin_client|connector\/connector|pack\/client\/mod)\.ts$/,
+    // Rules that a client shares with the router.
+    /^lib\/metadata\/\w+\/(pull_shares|rendezvous|rules)\.ts$/,
+    /^lib\/records\/.*(credits|large_record|offers|rejection)\.ts$/,
+  ];
+  assert(loaded.has("@grpc/grpc-js"));
+  assertEquals(
+    [...loaded].filter((path) => !needed.some((each) => each.test(path))),
+    [],
+  );
+});
+
 Deno.test("architecture only entry points re-export", () => {
   assertEquals(
     faults(({ path, text }) =>

@@ -72,7 +72,9 @@ Deno.test("the manual names the libraries of deno.json, its tarball, and the Den
       assertEquals(`npm:${found}`, imports[name!], page);
       named.add(name!);
     }
-    for (const [, version] of text.matchAll(/conveyor-grpc-(\S+)\.tgz/g)) {
+    for (
+      const [, version] of text.matchAll(/conveyor-(?:grpc|client)-(\S+)\.tgz/g)
+    ) {
       assertEquals(version, manifest.version, page);
     }
   }

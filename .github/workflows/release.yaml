@@ -38,7 +38,7 @@ jobs:
         with:
           persist-credentials: false
       - run: npm install -g deno@2.9.6
-      # npm accepts the upload only if the package names the repository of this workflow.
+      # npm accepts a package only if it names the repository of this workflow. Both packages get this field.
       - if: matrix.part == 'npm'
         run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: .ci/release make ${{ matrix.part }}

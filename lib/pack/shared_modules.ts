@@ -23,7 +23,8 @@ export const firstCopyModule = "lib/pack/first_copy.ts";
 
 /** These modules of the clients are shared, with all that they import. record_order.ts has the symbol `notTried`. */
 const roots = /^lib\/(data\/|base\/log\.ts|kit\/record_order\.ts)/;
-const exported =
+const listed = /^export \{ (\w+(?:, \w+)*),? \};/gm;
+const declared =
   /^export (?=(?:class|const|var|(?:async )?function\*?) (\w+))/gm;
 
 /** Rewrites the shared modules among the compiler's output. */
@@ -39,8 +40,10 @@ export function shareModules(files: Map<string, string>): void {
 }
 
 function shared(path: string, text: string, version: string): string {
-  const names = Array.from(text.matchAll(exported), ([, name]) => name);
-  const body = text.replace(exported, "");
+  const names = [...text.matchAll(declared), ...text.matchAll(listed)].flatMap((
+    [, list],
+  ) => list!.split(", "));
+  const body = text.replace(declared, "").replace(listed, "");
   const [other] = /^export (?!\{\}).*/m.exec(body) ?? [];
   if (other) {
     throw new Error(

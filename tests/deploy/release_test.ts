@@ -30,9 +30,14 @@ async function upload(
   return `${code} ${stdout}${stderr}`;
 }
 
-Deno.test("release: the upload to npm passes only if npm then has this tarball", () =>
+Deno.test("release: the upload to npm passes only if npm then has both tarballs", () =>
   inFolder(async (folder) => {
-    writeFile(`${folder}/release/conveyor-grpc-${version}.tgz`, "ours");
+    const [client, grpc] = ["client", "grpc"].map((name) =>
+      `conveyor-${name}-${version}.tgz`
+    );
+    for (const name of [client, grpc]) {
+      writeFile(`${folder}/release/${name}`, "ours");
+    }
     const withNpm = (view: string, publish: string) =>
       upload(
         folder,
@@ -41,7 +46,14 @@ Deno.test("release: the upload to npm passes only if npm then has this tarball",
         `case $1 in view) ${view};; publish) ${publish};; esac`,
       );
     const having = (text: string) => `echo ${hash("sha1", text)}`;
-    assertEquals(await withNpm("false", "echo sent"), "0 sent\n");
+    assertEquals(
+      await withNpm("false", "basename $2"),
+      `0 ${client}\n${grpc}\n`,
+    );
+    const havingClient = `[ $2 = @conveyor/client@${version} ] && ${
+      having("ours")
+    }`;
+    assertEquals(await withNpm(havingClient, "basename $2"), `0 ${grpc}\n`);
     assertMatch(await withNpm("false", "false"), /^1 .*The first release/);
     assertEquals(await withNpm(having("ours"), "false"), "0 ");
     assertMatch(await withNpm(having("other"), "true"), /^1 .*other contents/);

@@ -24,6 +24,7 @@ import {
 } from "../connectors/servers/postgres.ts";
 import { blockUnder } from "../fixtures/manual/manual_blocks.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
+import { nodeOf } from "../fixtures/package/installed_client.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { type Job, Shell } from "../fixtures/process/shell.ts";
@@ -85,6 +86,11 @@ testOrSkip(
             flow(user, name, runtime),
         );
       }
+      await t.step({
+        name: "both packages understand each other in one process",
+        ignore: Deno.args.includes("git"),
+        fn: () => useBoth(user, Object.values(runtimes)),
+      });
       await t.step("a router hosts connectors and functions", () =>
         host(user, runtimes.node20));
       await t.step("programs run and apply the short form", () =>
@@ -158,12 +164,6 @@ async function installIn(folder: string): Promise<Shell> {
     `${source} typescript@${packageJson.devDependencies.typescript}`;
   await user.output(`mkdir home\n${steps.replace(/\S+\.tgz/, packages)}`);
   return user;
-}
-
-async function nodeOf(major: number): Promise<string> {
-  return (await developer.output(
-    `npx -y --prefer-offline node@${major} -p process.execPath`,
-  )).trim();
 }
 
 function serve(user: Shell, runtime: string): Promise<Job> {
@@ -283,6 +283,18 @@ END`);
     stderr: 'Cannot read "absent.yaml": No such file or directory\n',
   });
   assertEquals((await router.end("SIGTERM")).code, 0);
+}
+
+async function useBoth(
+  user: Shell,
+  runtimes: readonly string[],
+): Promise<void> {
+  await user.output(`npm install ./conveyor-client-*.tgz
+    cp ${checkout}/tests/fixtures/package/both_packages.mjs .`);
+  for (const runtime of runtimes) {
+    await user.output(`${runtime} both_packages.mjs @conveyor/{client,grpc}`);
+    await user.output(`${runtime} both_packages.mjs @conveyor/{grpc,client}`);
+  }
 }
 
 async function host(user: Shell, runtime: string): Promise<void> {

@@ -36,6 +36,12 @@ const manifest = {
   exports: { ".": "./index.js", "./package.json": "./package.json" },
 };
 
+const indexTypes = [
+  '/// <reference lib="es2022" />',
+  '/// <reference lib="esnext.disposable" />',
+  `export * from "./types/${entry}.js";`,
+];
+
 export async function writeClient(folder: string): Promise<void> {
   const write = (path: string, text: string): void =>
     writeFile(resolve(folder, path), text);
@@ -59,10 +65,7 @@ export async function writeClient(folder: string): Promise<void> {
   write("index.js", indexOf(Object.keys(await import("./mod.ts"))));
   write(
     "index.d.ts",
-    `/// <reference lib="es2022" />
-/// <reference lib="esnext.disposable" />
-export * from "./types/${entry}.js";
-`,
+    indexTypes.join("\n"),
   );
   for (const [path, text] of publicTypes(files, `${entry}.d.ts`)) {
     write(`types/${path}`, text);

@@ -61,3 +61,23 @@ Deno.test("quote() formats any value briefly", () => {
     ],
   );
 });
+
+Deno.test("instanceof accepts a ConveyorError of another copy, and keeps subclasses apart", async () => {
+  const other = await import(
+    `${import.meta.resolve("../../../lib/base/errors.ts")}?copy`
+  );
+  class Special extends ConveyorError {}
+  const values = [
+    new other.ConveyorError(Code.Aborted, ""),
+    new Special(Code.Aborted, ""),
+    new Error(),
+    null,
+    "text",
+  ];
+  assertEquals(other.ConveyorError === ConveyorError, false);
+  assertEquals(
+    values.filter((it) => it instanceof ConveyorError),
+    values.slice(0, 2),
+  );
+  assertEquals(values.filter((it) => it instanceof Special), [values[1]]);
+});

@@ -1,0 +1,94 @@
+/** The package `@conveyor/client`, installed from its tarball. The shop's test runs it with a router. */
+import { assert, assertEquals } from "@std/assert";
+import { checkout } from "../../lib/pack/package_files.ts";
+import packageJson from "../../package.json" with { type: "json" };
+import { installClient, nodeOf } from "../fixtures/package/installed_client.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { Shell } from "../fixtures/process/shell.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+
+const arrived =
+  '5000 {"card":"*","id":9007199254740993,"price":1.10,"rate":0.12345678901234567890} InvalidArgument\n';
+const { esbuild, typescript } = packageJson.devDependencies;
+
+testOrSkip(
+  await new Shell(checkout).lacks("npm"),
+  "the small package works in each kind of project",
+  (t) =>
+    inFolder(async (folder) => {
+      const user = await installClient(folder);
+      const node = await nodeOf(20);
+      await t.step(
+        "it is small, and brings no other package and no script",
+        async () => {
+          assert(parseInt(await user.output("du -sk node_modules")) < 3_000);
+          const { packages } = JSON.parse(
+            await user.output("cat package-lock.json"),
+          );
+          const own = "node_modules/@conveyor/client";
+          assertEquals(Object.keys(packages), ["", own]);
+          assertEquals(packages[own].hasInstallScript, undefined);
+        },
+      );
+      await user.output(
+        `npm install --prefer-offline esbuild@${esbuild} typescript@${typescript}
+      cp ${checkout}/tests/fixtures/package/{small_flow.ts,watch_builtins.mjs} .
+      cp small_flow.ts flow.mts; cp small_flow.ts flow.cts`,
+      );
+      await t.step(
+        "its types compile under each module resolution",
+        async () => {
+          for (
+            const flags of [
+              "--module node16 flow.mts flow.cts",
+              "--module nodenext --noEmit flow.mts flow.cts",
+              "--module esnext --moduleResolution bundler --noEmit small_flow.ts",
+              "--module commonjs --moduleResolution node10 --ignoreDeprecations 6.0 --noEmit small_flow.ts",
+            ]
+          ) {
+            await user.output(
+              `node_modules/.bin/tsc --strict --skipDefaultLibCheck --target es2020 ${flags} >&2`,
+            );
+          }
+        },
+      );
+      await t.step(
+        "by import and require, numbers keep their digits and no built-in changes",
+        async () => {
+          const watched = `${node} --import ./watch_builtins.mjs`;
+          assertEquals(await user.output(`${watched} flow.mjs`), arrived);
+          assertEquals(
+            await user.output(
+              `${watched} --no-experimental-require-module flow.cjs`,
+            ),
+            arrived,
+          );
+          assertEquals(
+            await user.output(
+              `echo 'Set.prototype.has2 = Map.prototype.forEach = () => {}' > patch.cjs; ${watched} patch.cjs`,
+            ),
+            "changed globalThis.Map.prototype.forEach\nchanged globalThis.Set.prototype.has2\n",
+          );
+        },
+      );
+      await t.step("it runs under Deno", async () => {
+        assertEquals(await user.output("deno run -A flow.mts"), arrived);
+      });
+      for (
+        const [format, file] of [["esm", "../bundle.mjs"], [
+          "cjs",
+          "../bundle.cjs",
+        ]]
+      ) {
+        await t.step(`a bundle as ${format} needs no other file`, async () => {
+          assertEquals(
+            await user.output(
+              `node_modules/.bin/esbuild small_flow.ts --bundle --minify --platform=node --format=${format} --outfile=${file}
+          ${node} ${file}`,
+            ),
+            arrived,
+          );
+        });
+      }
+    }),
+);
