@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { configureLog } from "../../../lib/base/log.ts";
-import { recordWarningsMax } from "../../../lib/data/limits.ts";
+import { recordWarningsMax } from "../../../lib/base/limits.ts";
 
 Deno.test("warnOnce() logs each warning once, and a limited number of them", async () => {
   // The test uses up the limit, so it takes its own instance of the module.
