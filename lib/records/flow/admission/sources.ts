@@ -14,6 +14,7 @@ import type { CreditResponse } from "../../../../proto/messages/source.ts";
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { FlowContext, Producer } from "../flow_context.ts";
 import type { SourceEntry, TakenSource } from "../pipelines/pipelines.ts";
+import { partitionStarts } from "./partition_starts.ts";
 
 /** Partitions below this number are stored in an array. */
 const densePartitions = 65_536;
@@ -132,12 +133,11 @@ export class Sources {
     pipelineId: string,
     claimant: Producer | undefined,
   ): readonly PartitionWindow[] | undefined {
-    const { count, sourceIds, partitions } = ids;
+    const { sourceIds, partitions } = ids;
     const windows: PartitionWindow[] = [];
     let lastId: string | undefined;
     let source: Source | undefined;
-    let last: PartitionWindow | undefined;
-    for (let place = 0; place < count; place++) {
+    for (const place of partitionStarts(ids)) {
       const sourceId = sourceIds[place]!;
       if (sourceId !== lastId) {
         if (sourceId === "") continue;
@@ -148,8 +148,6 @@ export class Sources {
       if (window === undefined) {
         return this.#hasTooMany(ids) ? windows : undefined;
       }
-      if (window === last) continue;
-      last = window;
       if (claimant === undefined || window.producer !== claimant) {
         windows.push(window);
       }

@@ -9,8 +9,10 @@ import { notedPartitionsMax } from "../../limits.ts";
 import type { PartitionWindow } from "../acks/partition_window.ts";
 import { Turn, type TurnStart, type TurnStream } from "../acks/turn.ts";
 import { doubts, type OfferMatch } from "./offers.ts";
+import { partitionStarts } from "./partition_starts.ts";
 import type { SourceListener } from "./source_listener.ts";
 import type { SessionHost, SourceSession } from "./source_session.ts";
+import type { Source } from "./sources.ts";
 import type { WaitingBatch } from "./waiting_batches.ts";
 
 export class StreamTurns implements TurnStream {
@@ -73,22 +75,17 @@ export class StreamTurns implements TurnStream {
   areBegun({ view, rivals }: WaitingBatch): boolean {
     const { sources, pipelineId, turns } = this.#host;
     if (this.#waits > 0 || turns.haveEnded) return false;
-    const { count, sourceIds, partitions } = view.ids;
-    for (let place = 0; place < count;) {
-      const sourceId = sourceIds[place]!;
-      const source = sourceId ? sources.get(sourceId, pipelineId) : undefined;
-      for (
-        let last = -1;
-        place < count && sourceIds[place] === sourceId;
-        place++
-      ) {
-        if (partitions[place] === last) continue;
-        last = partitions[place]!;
-        const window = source && sources.window(source, last);
-        if (window === undefined || window.turnMark === this.#mark) continue;
-        const start = this.#startOf(window, view, place);
-        if (!rivals?.has(window.producer!)) this.#begin(start);
+    const { sourceIds, partitions } = view.ids;
+    let sourceId = "", source: Source | undefined;
+    for (const place of partitionStarts(view.ids)) {
+      if (sourceIds[place] !== sourceId) {
+        sourceId = sourceIds[place]!;
+        source = sourceId ? sources.get(sourceId, pipelineId) : undefined;
       }
+      const window = source && sources.window(source, partitions[place]!);
+      if (window === undefined || window.turnMark === this.#mark) continue;
+      const start = this.#startOf(window, view, place);
+      if (!rivals?.has(window.producer!)) this.#begin(start);
     }
     return this.#waits === 0;
   }

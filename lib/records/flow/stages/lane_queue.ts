@@ -14,6 +14,8 @@ interface Piece {
   readonly buffer: RecordBuffer;
   readonly records: Records;
   readonly sinceMs: number;
+  /** The size of all its records, with those that were removed. */
+  readonly bytes: number;
   /** Number of records that were removed. */
   taken: number;
 }
@@ -60,19 +62,20 @@ export class LaneQueue {
     buffer.retain();
     buffer.queuedMs ??= nowMs;
     this.#noteArrival(nowMs);
-    this.#pieces.push({ buffer, records, sinceMs: nowMs, taken: 0 });
+    const piece = pieceOf(buffer, records, nowMs);
+    this.#pieces.push(piece);
     this.#count += count;
-    this.#bytes += bytesOf(buffer, records);
+    this.#bytes += piece.bytes;
   }
 
   /** Queues records before all others. */
   putBack(buffer: RecordBuffer, records: Uint32Array, nowMs: number): void {
     buffer.retain();
     this.#noteArrival(nowMs);
-    const piece = { buffer, records, sinceMs: nowMs, taken: 0 };
+    const piece = pieceOf(buffer, records, nowMs);
     this.#pieces.splice(this.#first, 0, piece);
     this.#count += records.length;
-    this.#bytes += bytesOf(buffer, records);
+    this.#bytes += piece.bytes;
   }
 
   /** Time until a batch is due, in ms. 0 or less if it is due now, Infinity if the queue is empty. */
@@ -101,6 +104,11 @@ export class LaneQueue {
       const last = buffer.countOf(records);
       const end = Math.min(last, taken + countMax - count);
       let to = taken;
+      // Most pieces fit as a whole, and their size is known.
+      if (end - taken === last && bytes + piece.bytes <= bytesMax) {
+        to = last;
+        bytes += piece.bytes;
+      }
       for (; to < end; to++) {
         const index = records === "all" ? to : records[to]!;
         const length = ends[index]! - starts[index]!;
@@ -161,13 +169,13 @@ export class LaneQueue {
       const others = records.filter((index) => !isTaken(buffer, index));
       if (others.length === 0) return;
       buffer.retain();
-      left.push({ buffer, records: others, sinceMs, taken: 0 });
+      left.push(pieceOf(buffer, others, sinceMs));
     });
     this.#pieces = left;
     this.#first = 0;
-    for (const { buffer, records } of left) {
+    for (const { records, bytes } of left) {
       this.#count += records.length;
-      this.#bytes += bytesOf(buffer, records);
+      this.#bytes += bytes;
     }
     return taken;
   }
@@ -207,6 +215,15 @@ export class LaneQueue {
       this.#first = 0;
     }
   }
+}
+
+function pieceOf(
+  buffer: RecordBuffer,
+  records: Records,
+  sinceMs: number,
+): Piece {
+  const bytes = bytesOf(buffer, records);
+  return { buffer, records, sinceMs, bytes, taken: 0 };
 }
 
 function bytesOf({ view }: RecordBuffer, records: Records): number {
