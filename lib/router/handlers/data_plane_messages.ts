@@ -43,7 +43,7 @@ export function pushAckMessage(
   noPipeline?: string,
 ): Uint8Array {
   const { batchId, fresh, freshCount, outcomes } = intake;
-  const writer = new WireWriter(32 + batchId.length + freshCount * 40);
+  const writer = WireWriter.borrow();
   writer.uint32(0x0a).fork();
   if (batchId !== "") writer.uint32(0x0a).string(batchId);
   if (allSucceeded(outcomes, fresh, freshCount)) writer.uint32(0x10).bool(true);
@@ -51,7 +51,7 @@ export function pushAckMessage(
     ? undefined
     : { reason: Rejection.NoPipeline, text: noPipeline };
   writeRecordAcks(writer, 0x1a, intake, statusOf, told);
-  return writer.ldelim().finish();
+  return writer.ldelim().release();
 }
 
 /** Writes a grant. Credit of a sidecar does not expire. */
@@ -90,7 +90,7 @@ export function pushWarningMessage(usedNumbers: string): Uint8Array {
 export function receivedMessage(intake: InboundBatch): Uint8Array {
   const { count, ids, outcomes, reasons } = intake;
   const all = firstPositions(count);
-  const writer = new WireWriter(32 + count * 40);
+  const writer = WireWriter.borrow();
   if (allSucceeded(outcomes, all, count)) writer.uint32(0x08).bool(true);
   writeRecordAcks(
     writer,
@@ -98,7 +98,7 @@ export function receivedMessage(intake: InboundBatch): Uint8Array {
     { ids, outcomes, reasons, fresh: all, freshCount: count },
     statusOf,
   );
-  return writer.finish();
+  return writer.release();
 }
 
 /** Reads the records and the target stage of a serialized ReceiveRecordsRequest. */

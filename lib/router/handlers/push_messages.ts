@@ -13,12 +13,12 @@ const codec = codecNamed<PushResponse>("conveyor.source.PushResponse");
 
 /** Writes the acks of records in `intake` whose result has become known. */
 export function ackMessage(intake: InboundBatch): Uint8Array {
-  const { batchId, freshCount } = intake;
-  const writer = new WireWriter(32 + batchId.length + freshCount * 40);
+  const { batchId } = intake;
+  const writer = WireWriter.borrow();
   writer.uint32(0x0a).fork();
   if (batchId !== "") writer.uint32(0x0a).string(batchId);
   writeRecordAcks(writer, 0x12, intake);
-  return writer.ldelim().finish();
+  return writer.ldelim().release();
 }
 
 /** Writes a grant of credit. */

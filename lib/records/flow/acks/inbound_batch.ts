@@ -65,7 +65,7 @@ export interface FreshRanges {
   readonly refused: Rejection | undefined;
 }
 
-const noReasons = new Uint8Array(64);
+const noReasons = new Uint8Array(4_096);
 
 /** Its public fields are changed only by AckTracker, except for `arrival`. */
 export class InboundBatch {

@@ -50,7 +50,7 @@ export function writeRecordAcks(
     const i = fresh[n]!;
     if (ids.sourceIds[i] !== source) {
       source = ids.sourceIds[i]!;
-      name = encoder.encode(source);
+      name = nameOf(source);
       isShort = tag < 128 && source !== "" && name.length <= shortNameBytesMax;
       if (isShort) shortName.set(name);
     }
@@ -73,6 +73,16 @@ export function writeRecordAcks(
     writer.ldelim();
   }
   flush(writer, at);
+}
+
+/** Most acks have the source of the one before. */
+let latest = { source: "", name: noText };
+
+function nameOf(source: string): typeof noText {
+  if (source !== latest.source) {
+    latest = { source, name: encoder.encode(source) };
+  }
+  return latest.name;
 }
 
 function sameNumber(outcome: Outcome): number {
