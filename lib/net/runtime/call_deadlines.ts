@@ -38,6 +38,7 @@ interface ServedCall {
 const delayed = new PassingMap<number, () => void>();
 let count = 0;
 let delay: NodeJS.Timeout | undefined;
+let willAdjust = false;
 
 /** Patches all calls that servers receive from now on. Idempotent. */
 export function installCallDeadlines(): void {
@@ -73,12 +74,11 @@ export function afterTimeout(ms: number, expire: () => void): () => void {
       const leftMs = Math.ceil(endMs - systemClock.monotonicMs());
       timer = setTimeout(expire, Math.max(0, leftMs));
     });
-    delay ??= setTimeout(startDelayed, deadlineTimerDelayMs);
+    if (!delay) adjustSoon();
   }
   return () => {
     if (!delayed.delete(number)) clearTimeout(timer);
-    // The next call often starts in the same turn.
-    else if (delayed.size === 0) atTurnEnd(stopIfIdle);
+    else if (delayed.size === 0) adjustSoon();
   };
 }
 
@@ -90,9 +90,19 @@ function startDelayed(): void {
   }
 }
 
+/** A server often answers within the turn, and a client often starts its next call in it. */
+function adjustSoon(): void {
+  if (!willAdjust) atTurnEnd(adjustDelay);
+  willAdjust = true;
+}
+
 /** No timer may outlive the calls: it would delay the end of a program, and fail its tests. */
-function stopIfIdle(): void {
-  if (delayed.size > 0) return;
-  clearTimeout(delay);
-  delay = undefined;
+function adjustDelay(): void {
+  willAdjust = false;
+  if (delayed.size > 0) {
+    delay ??= setTimeout(startDelayed, deadlineTimerDelayMs);
+  } else if (delay) {
+    clearTimeout(delay);
+    delay = undefined;
+  }
 }

@@ -49,7 +49,7 @@ interface Subchannel {
   getRealSubchannel(): Subchannel;
   /** Throws if the connection takes no more calls. */
   createCall(
-    metadata: grpc.Metadata,
+    metadata: Pick<grpc.Metadata, "toHttp2Headers">,
     host: string,
     path: string,
     listener: CallListener,
@@ -84,14 +84,11 @@ export function startDirectCall(
     return undefined;
   }
   if (codingOption in channel.options) return undefined;
-  metadata.set("grpc-accept-encoding", "identity,deflate,gzip");
-  metadata.set("accept-encoding", "identity");
-  metadata.set("grpc-timeout", timeoutHeader(timeoutMs));
   const reader = new AnswerReader(channel.options, listener, (status) => {
     cancelTimeout();
     channel.onCallEnd(status);
   });
-  const call = openCall(channel, path, metadata, reader);
+  const call = openCall(channel, path, metadata, timeoutMs, reader);
   if (call === undefined) return undefined;
   reader.call = call;
   channel.onCallStart();
@@ -111,12 +108,18 @@ function openCall(
   channel: InternalChannel,
   path: string,
   metadata: grpc.Metadata,
+  timeoutMs: number,
   listener: CallListener,
 ): ConnectionCall | undefined {
   const subchannel = channel.doPick(metadata).subchannel?.getRealSubchannel();
+  // `Metadata.set` would check and convert the same texts for each call.
+  const headers = metadata.toHttp2Headers();
+  headers["grpc-accept-encoding"] = "identity,deflate,gzip";
+  headers["accept-encoding"] = "identity";
+  headers["grpc-timeout"] = timeoutHeader(timeoutMs);
   try {
     return subchannel?.createCall(
-      metadata,
+      { toHttp2Headers: () => headers },
       channel.defaultAuthority,
       path,
       listener,
@@ -147,6 +150,8 @@ class AnswerReader implements CallListener {
   }
 
   onReceiveMetadata(metadata: grpc.Metadata): void {
+    // The filter would parse this list, although the request is sent already.
+    metadata.remove("grpc-accept-encoding");
     this.#listener.onReceiveMetadata(
       this.#compression.receiveMetadata(metadata),
     );

@@ -1,11 +1,14 @@
+import { createHook } from "node:async_hooks";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { timeoutMsMax } from "../../../../lib/base/limits.ts";
+import { atTurnEnd } from "../../../../lib/base/scheduler.ts";
 import { Channel } from "../../../../lib/net/channel.ts";
 import { createServer } from "../../../../lib/net/http2/server.ts";
 import { deadlineTimerDelayMs } from "../../../../lib/net/limits.ts";
+import { afterTimeout } from "../../../../lib/net/runtime/call_deadlines.ts";
 import { http2 } from "../../../fixtures/net/guarded_http2.ts";
 import {
   identityHandlers,
@@ -104,4 +107,24 @@ Deno.test("afterTimeout() lets a client end a call that the server ignores", asy
   assert(performance.now() - startMs > distantMs - roundingMs);
   await channel.close();
   await once(server.close(), "close");
+});
+
+Deno.test("afterTimeout() sets a timer only for a call that outlasts its turn", async () => {
+  const turnEnd = () => new Promise<void>((resolve) => atTurnEnd(resolve));
+  await turnEnd();
+  let timers = 0;
+  const hook = createHook({
+    init: (_id, type) => {
+      if (type === "Timeout") timers++;
+    },
+  }).enable();
+  afterTimeout(distantMs, () => {})();
+  await turnEnd();
+  const afterQuickCall = timers;
+  const end = afterTimeout(distantMs, () => {});
+  await turnEnd();
+  end();
+  await turnEnd();
+  hook.disable();
+  assertEquals([afterQuickCall, timers], [0, 1]);
 });
