@@ -69,10 +69,8 @@ export function asStageInput(given: Record): PlainRecord {
 }
 
 function viewedBy(Views: typeof ViewedRecord, given: Record): PlainRecord {
-  // A shared empty payload could not lead to the views of this record.
-  const fields = given.payload?.length === 0
-    ? { ...given, payload: new Uint8Array() }
-    : given;
+  // The payload leads to the views. The given one may be shared, and its batch would keep the views in memory.
+  const fields = { ...given, payload: given.payload?.subarray() };
   const record = beginsWithGetter ? copyWithGetter(fields) : { ...fields };
   Object.defineProperty(record, views, { value: new Views(fields) });
   Object.defineProperty(record, "bytes", bytes);
@@ -117,7 +115,9 @@ function withChangedView(
   const eventTime = wireEventTime(output.eventTime);
   const isSame = payload === output.payload && key === output.key &&
     eventTime === output.eventTime;
-  return isSame ? output : { ...output, payload, key, eventTime };
+  if (isSame) return output;
+  // The result outlives its record, and needs no parsed value.
+  return { ...output, payload, key, eventTime, json: undefined };
 }
 
 function inputOf(

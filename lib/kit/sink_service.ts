@@ -33,7 +33,7 @@ import {
 import type { BatchFunction, RecordSchema } from "./record_schema.ts";
 import { requireId } from "./require_id.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
-import type { ServedSink, SinkContext, SinkFunction } from "./serve_sink.ts";
+import type { ServedSink, SinkContext } from "./serve_sink.ts";
 import type { FunctionRecord } from "./serve_transform.ts";
 import { SinkFlush } from "./sink_flush.ts";
 
@@ -66,18 +66,19 @@ export function sinkHandlers<Json>(
   const writeOne = schema?.guard(storeOne) ?? storeOne;
   const writeAll = schema?.guardBatch(storeAll) ?? storeAll;
   const write = (
-    given: readonly Record[],
+    records: readonly Record[],
     options: WriteOptions | undefined,
     call: CallContext,
   ): Promise<Outcome[]> => {
-    const records = given.map(viewed);
     const context = { options, signal: call.signal, headers: headersOf(call) };
     if (sink.writeBatch) {
-      return flushes.during(writeTogether(writeAll, records, context));
+      const all = records.map(viewed);
+      return flushes.during(writeTogether(writeAll, all, context));
     }
     const acceptsNotTried = options?.acceptsNotTried ?? false;
     const how = { concurrency, order, acceptsNotTried, call };
-    return flushes.during(writeEach(writeOne, records, context, how));
+    const one = (record: Record) => writeOne(viewed(record), context);
+    return flushes.during(writeEach(one, records, how));
   };
   /** The calls that need a flush. */
   const calls = { begun: 0, ended: 0 };
@@ -204,9 +205,8 @@ function explained(result: unknown): unknown {
 }
 
 async function writeEach(
-  write: SinkFunction<FunctionRecord, Context>,
-  records: readonly FunctionRecord[],
-  context: Context,
+  write: (record: Record) => unknown,
+  records: readonly Record[],
   how: BatchWork,
 ): Promise<Outcome[]> {
   const outcomes = await workInOrder<Outcome>(
@@ -214,7 +214,7 @@ async function writeEach(
     how,
     (record) =>
       outcomeOfCall(
-        () => write(record as FunctionRecord, context),
+        () => write(record),
         () => written(record),
         (error) => {
           throwIfWaiting(error, how.acceptsNotTried);

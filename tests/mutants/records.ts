@@ -52,8 +52,8 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "an empty payload",
   edits: [{
     file: "lib/data/plain_views.ts",
-    from: "given.payload?.length === 0",
-    to: "false",
+    from: "given.payload?.subarray()",
+    to: "given.payload",
   }],
 }, {
   name: "deep copy drops the change in a stage",
