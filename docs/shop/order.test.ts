@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { testRecord } from "@conveyor/grpc/connector";
+import { testRecord } from "@conveyor/client";
 import { addPrice, Order } from "./order.ts";
 
 test("two teas cost 900 cents", () => {

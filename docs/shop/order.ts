@@ -1,4 +1,4 @@
-import type { FunctionRecord } from "@conveyor/grpc/connector";
+import type { FunctionRecord } from "@conveyor/client";
 import { z } from "zod";
 
 export const Order = z.object({

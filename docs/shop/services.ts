@@ -4,7 +4,7 @@ import {
   ConveyorError,
   serveSink,
   serveTransform,
-} from "@conveyor/grpc/connector";
+} from "@conveyor/client";
 import postgres from "postgres";
 import { addPrice, Order, PricedOrder } from "./order.ts";
 import { router, tokenIn } from "./router.ts";

@@ -1,5 +1,5 @@
 import process from "node:process";
-import { SourceClient } from "@conveyor/grpc/clients";
+import { SourceClient } from "@conveyor/client";
 import { serve } from "@hono/node-server";
 import { Hono } from "hono";
 import { z } from "zod";

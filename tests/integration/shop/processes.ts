@@ -29,7 +29,7 @@ export class ShopProcesses implements AsyncDisposable {
       DATABASE_URL: database,
       PORT: `${web}`,
     });
-    this.#conveyor = `${node24} node_modules/.bin/conveyor`;
+    this.#conveyor = `${node24} ../bin/conveyor`;
     this.#starts = {
       router: [`${this.#conveyor} serve --tokens-file tokens`, "is ready"],
       services: [`${run} services.ts`, "are ready"],

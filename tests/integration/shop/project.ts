@@ -1,4 +1,4 @@
-/** The manual's shop in a folder outside the checkout, with the packed npm package. */
+/** The manual's shop in a folder outside the checkout, with `@conveyor/client`. The command is installed beside it. */
 import { checkout } from "../../../lib/pack/package_files.ts";
 import packageJson from "../../../package.json" with { type: "json" };
 import { blockUnder } from "../../fixtures/manual/manual_blocks.ts";
@@ -7,7 +7,7 @@ import { Shell } from "../../fixtures/process/shell.ts";
 export const page = "docs/tasks/shop.md";
 
 export interface Runtime {
-  /** The npm package that has the runtime, unless the shop has it already. */
+  /** The npm package that has the runtime, unless it runs this test. */
   readonly from?: string;
   readonly program: string;
   /** The arguments that run a file together with `probe.js`. */
@@ -58,15 +58,22 @@ console.log("pid " + process.pid);`;
 /** Follows the page's steps in `folder`, adds a compiler, and returns the shop's folder. */
 export async function install(folder: string): Promise<string> {
   await new Shell(checkout).output(`deno task pack ${folder}/conveyor
-    cp -r docs ${folder}/conveyor`);
+    cp -r docs ${folder}/conveyor
+    npm install -g --no-audit --prefix ${folder} ${folder}/conveyor/conveyor-grpc-*.tgz`);
   const shop = `${folder}/shop`;
   await Deno.mkdir(shop);
-  await new Shell(shop, { npm_config_audit: "false" }).output(
-    `${await blockUnder(page, "Install")}
-    npm install typescript@${packageJson.devDependencies.typescript}`,
-  );
+  await new Shell(shop, { npm_config_audit: "false", PATH: pathOf(shop) })
+    .output(
+      `${await blockUnder(page, "Install")}
+    npm install @types/node@20 typescript@${packageJson.devDependencies.typescript}`,
+    );
   await Deno.writeTextFile(`${shop}/probe.js`, probe);
   return shop;
+}
+
+/** The variable PATH, with the installed command first. */
+export function pathOf(shop: string): string {
+  return `${shop}/../bin:${Deno.env.get("PATH")}`;
 }
 
 /** Installs the runtime, and returns its command. */

@@ -21,7 +21,14 @@ import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { testSeed } from "../../fixtures/test_seed.ts";
 import { Customers } from "./customers.ts";
 import { parts, ShopProcesses } from "./processes.ts";
-import { commandOf, install, page, type Runtime, runtimes } from "./project.ts";
+import {
+  commandOf,
+  install,
+  page,
+  pathOf,
+  type Runtime,
+  runtimes,
+} from "./project.ts";
 import { causeFaults, checkMemory, outlastTimers } from "./trial.ts";
 
 const named = Deno.args.filter((name) => name in runtimes);
@@ -66,6 +73,7 @@ async function followPage(folder: string): Promise<void> {
   const output = await new Shell(folder, {
     CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}`,
     DATABASE_URL: database.url,
+    PATH: pathOf(folder),
     PORT: `${web}`,
   }).output(`trap 'kill -9 $(jobs -p)' ERR
     ${run}${await blockUnder(page, "Shut down")}`);
