@@ -67,12 +67,23 @@ async function* inReach<T>(
     });
   const onAbort = (): void => interrupt();
   signal.addEventListener("abort", onAbort, { once: true });
+  // A timer for each record would cost more than the record. So only a wait that outlasts its turn gets one.
+  let turn: ReturnType<typeof setImmediate> | undefined;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let isWaiting = false;
+  const onTurnEnd = (): void => {
+    turn = undefined;
+    if (isWaiting) timer = setTimeout(() => interrupt(), 0);
+  };
   try {
     while (!signal.aborted) {
       const next = iterator.next();
-      const timer = setTimeout(() => interrupt(), 0);
+      turn ??= setImmediate(onTurnEnd);
+      isWaiting = true;
       let first = await interruptible(next);
+      isWaiting = false;
       clearTimeout(timer);
+      timer = undefined;
       if (first === pause) {
         yield pause;
         first = await interruptible(next);
@@ -81,6 +92,8 @@ async function* inReach<T>(
       yield first.value;
     }
   } finally {
+    clearImmediate(turn);
+    clearTimeout(timer);
     signal.removeEventListener("abort", onAbort);
     // Not awaited, as an iterator that waits for its next record returns only after it.
     iterator.return?.().catch(() => {});
