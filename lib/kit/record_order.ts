@@ -20,7 +20,7 @@ export type RecordOrder = "key" | "none";
  * Result for a record that a batch function has held back because an earlier record of its key
  * failed. The router sends both again in order, and counts no attempt for this one.
  */
-export const notTried: unique symbol = Symbol("not tried");
+export const notTried: unique symbol = Symbol.for("not tried");
 
 /** Error of a held-back record for routers that do not know `notTried`. */
 export const heldBack: Error = new Error(
@@ -78,8 +78,8 @@ export async function workInOrder<R>(
     if (held.size > 0 && held.has(lineAt(at))) return;
     // At least one record is tried. Otherwise a slow one never would be.
     if (at > 0 && isLate()) return;
-    lines?.begin(at);
     try {
+      lines?.begin(at);
       const result = work(records[at]!);
       if (result instanceof Promise) {
         return result.then((value) => keep(at, value), stop);

@@ -24,5 +24,6 @@ export function testRecord<Json = any>(
   const record = withPayload(requiredObject("record", fields));
   const id = { sourceId: "test", sequenceNumber: 1n, ...record.id };
   const bytes = batchCodec.encode({ records: [{ ...record, id }] });
-  return asStageInput(batchCodec.decode(bytes).records[0]!);
+  // Small messages share a buffer, which the tested function could transfer.
+  return asStageInput(batchCodec.decode(bytes.slice()).records[0]!);
 }

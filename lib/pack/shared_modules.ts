@@ -21,8 +21,8 @@ import { clientEntry, readSource } from "./package_files.ts";
 /** A package must compile this module too. */
 export const firstCopyModule = "lib/pack/first_copy.ts";
 
-/** These modules of the clients are shared, with all that they import. record_order.ts has the symbol `notTried`. */
-const roots = /^lib\/(data\/|base\/log\.ts|kit\/record_order\.ts)/;
+/** These modules of the clients are shared, with all that they import. */
+const roots = /^lib\/(data\/|base\/log\.ts)/;
 const listed = /^export \{ (\w+(?:, \w+)*),? \};/gm;
 const declared =
   /^export (?=(?:class|const|var|(?:async )?function\*?) (\w+))/gm;

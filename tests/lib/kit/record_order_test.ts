@@ -347,3 +347,26 @@ Deno.test("serveSink() holds a key back even if the function has overwritten it"
     );
   }
 });
+
+Deno.test("serveSink() keeps its results if a function moves the buffer of the batch to a Worker", async () => {
+  const payload = new Uint8Array(100_000);
+  const records = keyed("a", "b").map((record) => ({ ...record, payload }));
+  const sizes: number[] = [];
+  const answers = await answersOf(({ payload }) => {
+    const transfer = [payload.buffer as ArrayBuffer];
+    sizes.push(structuredClone(payload, { transfer }).length);
+  }, records);
+  assertEquals([answers, sizes], [["written", "not tried"], [100_000]]);
+});
+
+Deno.test("serveSink() understands notTried from another copy of the library", async () => {
+  const other = await import(
+    `${import.meta.resolve("../../../lib/kit/record_order.ts")}?copy`
+  );
+  const writeBatch = () =>
+    Promise.resolve([new Error("the disk is full"), other.notTried]);
+  assertEquals(
+    await answersOf({ writeBatch }, keyed("a", "a")),
+    ["failed", "not tried"],
+  );
+});

@@ -16,3 +16,10 @@ Deno.test("testRecord() has the fields and views of a record from the wire", () 
 Deno.test("testRecord() refuses what a client refuses", () => {
   assertThrows(() => testRecord({ json: { n: NaN } }), ConveyorError, "json.n");
 });
+
+Deno.test("testRecord() keeps its payload if the buffer of another one is transferred", () => {
+  const text = "a".repeat(200);
+  const [before, moved, after] = [1, 2, 3].map(() => testRecord({ text }));
+  (moved!.payload.buffer as ArrayBuffer).transfer();
+  assertEquals([before!.text, after!.text], [text, text]);
+});
