@@ -1,5 +1,5 @@
 /** The package `@conveyor/client`, installed from its tarball. The shop's test runs it with a router. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { checkout } from "../../lib/pack/package_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { installClient, nodeOf } from "../fixtures/package/installed_client.ts";
@@ -30,6 +30,12 @@ testOrSkip(
           assertEquals(packages[own].hasInstallScript, undefined);
         },
       );
+      await t.step("it has the license of each bundled package", async () => {
+        const path = "node_modules/@conveyor/client/LICENSES.txt";
+        const text = await user.output(`cat ${path}`);
+        assertMatch(text, /# @grpc\/grpc-js .*\s+Apache License/);
+        assertMatch(text, /# @js-sdsl\/ordered-map .*\s+MIT License/);
+      });
       await user.output(
         `npm install --prefer-offline esbuild@${esbuild} typescript@${typescript}
       cp ${checkout}/tests/fixtures/package/{small_flow.ts,watch_builtins.mjs} .
