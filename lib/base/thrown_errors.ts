@@ -3,7 +3,7 @@
  * rules. They differ only for other errors: a service's record is retried, and a function's fails.
  */
 import { Code, ConveyorError, messageOf } from "./errors.ts";
-import { blame } from "./retry.ts";
+import { blame } from "./blame.ts";
 
 const tooManyRequests = 429;
 

@@ -1,7 +1,7 @@
 /** Reports the failures of a sink in the form that the flow reads from all sinks. */
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import { ConveyorError, messageOf } from "../../base/errors.ts";
-import { blame } from "../../base/retry.ts";
+import { blame } from "../../base/blame.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { Failure } from "../../connector/contract.ts";
 

@@ -19,7 +19,7 @@ import {
   quote,
 } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
-import { blame } from "../../base/retry.ts";
+import { blame } from "../../base/blame.ts";
 import type {
   FailedRecord,
   ServiceDirectory,

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { blame } from "../../../lib/base/blame.ts";
 import {
   backoffMs,
-  blame,
   isTransient,
   resolveRetryPolicy,
 } from "../../../lib/base/retry.ts";
