@@ -83,11 +83,18 @@ function checked(
   }
   // With "idempotency_key", each retry would get a new key.
   warnOfUnknownOptions("the id of a record", id, idNames);
+  if (id === undefined && hasOnlyBytes(given)) {
+    // A later copy is much faster if it adds no field.
+    const own = {
+      sourceId,
+      idempotencyKey: randomKey(),
+      sequenceNumber: undefined,
+    };
+    return { id: own, key: given.key, payload: given.payload };
+  }
   const record = { ...given, id: { ...id, sourceId } };
   if (record.metadata) record.metadata = definedEntries(record.metadata);
-  if (id !== undefined || !hasOnlyBytes(record)) {
-    requireEncodable(record, field);
-  }
+  requireEncodable(record, field);
   if (isFresh && !id?.idempotencyKey?.length) {
     record.id.idempotencyKey = randomKey();
   }

@@ -22,6 +22,7 @@ import type { RouterNotice } from "./wait_for_router.ts";
 
 const { getSourceOffset } = checkpointService.methods;
 const { requestCredits } = pushService.methods;
+const numberMax = 2n ** 64n - 1n;
 const retries = resolveRetryPolicy();
 
 type Batch = readonly MessageInit<Record>[];
@@ -46,6 +47,8 @@ export class RecordNumbers {
   readonly #asked = new Set<number>();
   /** Keeps pushes in the order of their calls while the router is asked. */
   #turn: Promise<unknown> = Promise.resolve();
+  /** The pushes that wait for their turn. */
+  #waiting = 0;
 
   constructor(client: NumberedPush) {
     this.#client = client;
@@ -80,12 +83,14 @@ export class RecordNumbers {
 
   /** Numbers records that have keys, and pushes them. */
   async settle(records: Batch): Promise<readonly RecordOutcome[]> {
-    const sending = this.#turn.then(() => this.#send(records));
-    this.#turn = sending.then(() => {}, () => {});
-    const outcomes = [...await (await sending).outcomes];
-    if (outcomes.every(({ status }) => status === AckStatus.Accepted)) {
-      return outcomes;
+    const isReady = this.#waiting === 0 &&
+      records.every(({ id }) => this.#asked.has(id?.partition ?? 0));
+    const first =
+      await (isReady ? this.#send(records) : this.#askAndSend(records));
+    if (first.every(({ status }) => status === AckStatus.Accepted)) {
+      return first;
     }
+    const outcomes = [...first];
     const rejected = outcomes.filter(({ status }) =>
       status === AckStatus.Rejected
     );
@@ -104,16 +109,29 @@ export class RecordNumbers {
     return outcomes;
   }
 
-  /** Resolves when the records are queued. */
-  async #send(
-    records: Batch,
-  ): Promise<{ outcomes: Promise<readonly RecordOutcome[]> }> {
-    const unknown = partitionsOf(records).filter((it) => !this.#asked.has(it));
-    for (const partition of unknown) await this.#ask(partition, true);
+  async #askAndSend(records: Batch): Promise<readonly RecordOutcome[]> {
+    const earlier = this.#turn;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#turn = promise;
+    this.#waiting++;
+    try {
+      await earlier;
+      for (const partition of partitionsOf(records)) {
+        if (!this.#asked.has(partition)) await this.#ask(partition, true);
+      }
+      // The next push waits until these records are queued, and not for their acks.
+      return this.#send(records);
+    } finally {
+      this.#waiting--;
+      resolve();
+    }
+  }
+
+  #send(records: Batch): Promise<readonly RecordOutcome[]> {
     const numbered = records.map((record) => {
       const partition = record.id?.partition ?? 0;
       const sequenceNumber = (this.#last.get(partition) ?? 0n) + 1n;
-      if (sequenceNumber >= 2n ** 64n) {
+      if (sequenceNumber > numberMax) {
         throw invalidArgument(
           "id.partition",
           "must have sequence numbers left",
@@ -123,7 +141,7 @@ export class RecordNumbers {
       this.#last.set(partition, sequenceNumber);
       return { ...record, id: { ...record.id, sequenceNumber } };
     });
-    return { outcomes: this.#client.push(numbered) };
+    return this.#client.push(numbered);
   }
 
   /** The indexes of duplicates whose numbers another producer may have used. */

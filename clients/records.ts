@@ -66,6 +66,12 @@ type Input = RecordInput<string>;
 /** The record with the payload that its `json` or `text` stands for, and with its key and time as on the wire. Later checks report what is no record. */
 export function withPayload(record: Input): RecordInit {
   if (typeof record !== "object" || record === null) return record;
+  if (hasOnlyJsonAndKey(record)) {
+    const payload = unwatched(() => jsonBytes(record.json));
+    return record.key === undefined
+      ? { payload }
+      : { key: wireKey(record.key), payload };
+  }
   const sent = unwatched(() =>
     withWireFields(
       (record.payload ?? undefined) === undefined
@@ -81,6 +87,19 @@ export function withPayload(record: Input): RecordInit {
   return sent;
 }
 
+/** The usual record needs none of the copies below, which cost as much as its JSON. */
+function hasOnlyJsonAndKey(record: Input): boolean {
+  for (const name in record) {
+    if (name !== "json" && name !== "key") return false;
+  }
+  return Object.getPrototypeOf(record) === Object.prototype &&
+    record.json !== undefined;
+}
+
+function wireKey(key: Input["key"]): RecordInit["key"] {
+  return typeof key === "string" ? utf8Of("record.key", key) : key;
+}
+
 function withWireFields(record: Input): RecordInit {
   const isAsOnWire = typeof record.key !== "string" &&
     typeof record.id?.idempotencyKey !== "string" &&
@@ -90,9 +109,7 @@ function withWireFields(record: Input): RecordInit {
   // A spread alone would lose the fields that are inherited, or are getters of a class.
   const { recordType, payload, metadata, ingestionTime } = record;
   const kept = { id, recordType, payload, metadata, ingestionTime };
-  const key = typeof record.key === "string"
-    ? utf8Of("record.key", record.key)
-    : record.key;
+  const key = wireKey(record.key);
   try {
     return {
       ...record,
