@@ -16,6 +16,7 @@ import { repeatTest } from "./repeated_ids.ts";
 import type { PushAck } from "./push_wire.ts";
 import { pushedBytes } from "./record_bytes.ts";
 import { rangesOf, RefusedRecords } from "./refused_records.ts";
+import { isOfLargeBatch } from "../lib/records/flow/acks/rejection.ts";
 
 /** Result of one pushed record. */
 export interface RecordOutcome {
@@ -87,6 +88,7 @@ export class PushLedger {
   #waiting: string | undefined;
   /** It shrinks if a batch of several records was too large. */
   #batchBytes = pushBatchBytes;
+  #sharedBytes = sharedBatchBytes;
 
   /** `onAllSent` is called when `next` has taken the last record. It may add more. */
   constructor(sourceId: string, onAllSent: () => void = () => {}) {
@@ -186,7 +188,7 @@ export class PushLedger {
   #take(max: number, bytesMax: number): SentBatch {
     const batch: SentBatch = { records: [], pushes: [], places: [], left: 0 };
     const isRepeat = repeatTest();
-    const sharedBytes = Math.min(bytesMax, sharedBatchBytes);
+    const sharedBytes = Math.min(bytesMax, this.#sharedBytes);
     let bytes = 0;
     let ended = 0;
     for (const push of this.#unsent) {
@@ -325,7 +327,12 @@ export class PushLedger {
   #settle(batch: SentBatch, at: number, ack: PushAck): boolean {
     const push = batch.pushes[at]!;
     const place = batch.places[at]!;
-    const { status, errorMessage } = ack;
+    const { errorMessage } = ack;
+    // Each push may fit into the router's buffer alone.
+    const failsByShare = isOfLargeBatch(errorMessage) &&
+      batch.pushes[0] !== batch.pushes.at(-1);
+    if (failsByShare) this.#sharedBytes = 0;
+    const status = failsByShare ? "again" : ack.status;
     if (status === AckStatus.Unspecified) {
       throw unknownAck("without a status of its record");
     }

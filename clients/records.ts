@@ -125,7 +125,9 @@ function withWireFields(record: Input): RecordInit {
 function wireId(id: Input["id"]): RecordInit["id"] {
   if (typeof id?.idempotencyKey !== "string") return id as RecordInit["id"];
   const { sourceId, partition, sequenceNumber } = id;
-  const idempotencyKey = utf8Of("record.id.idempotencyKey", id.idempotencyKey);
+  // An outcome has the key, so it must not share a block with the payloads of other callers.
+  const idempotencyKey = utf8Of("record.id.idempotencyKey", id.idempotencyKey)
+    .slice();
   return { sourceId, partition, sequenceNumber, idempotencyKey };
 }
 

@@ -103,7 +103,7 @@ export function unwatched<Result>(work: () => Result): Result {
 
 /** 0 unless the payload was read or copied after a change. Positive if a client sends such changes. */
 export function markOf(payload: unknown): number {
-  if (marks === 0 || !(payload instanceof Uint8Array)) return 0;
+  if (!(payload instanceof Uint8Array)) return 0;
   if (payload.byteOffset < markBytes) return 0;
   const mark = new DataView(payload.buffer, payload.byteOffset - markBytes);
   const isMark = mark.getFloat64(lengthAt) === payload.length &&
@@ -113,7 +113,7 @@ export function markOf(payload: unknown): number {
 
 export function lostChange(): TypeError {
   return new TypeError(
-    'a deep copy of a record may lack the change of its "json" or "text". To keep the change, copy with { ...record }. To keep the old payload, write { ...record, payload: record.payload.slice() }',
+    'a deep copy of a record may lack the change of its "json" or "text". To keep the change, copy with { ...record }. To keep the old payload, write { ...record, payload: record.payload.slice() }. If the record is from another version of this library, write { ...record, payload: undefined, json: record.json }',
   );
 }
 

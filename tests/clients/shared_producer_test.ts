@@ -101,6 +101,18 @@ Deno.test("records above a client's message limit fail alone", async () => {
   assertEquals(stored, [1, 2, 3, 4]);
 });
 
+Deno.test("pushes that fit into a small buffer only alone all arrive", async () => {
+  await using setup = await RouterSetup.start({
+    flow: { bufferBytesMax: 32_768 },
+  });
+  const stored = await pipeline(setup);
+  const source = await setup.source();
+  await Promise.all(
+    range(50).map((n) => source.push({ text: `${n}`.padEnd(1_000) })),
+  );
+  assertEquals(stored, range(50));
+});
+
 for (const kind of ["fresh", "numbered"]) {
   Deno.test(`a producer of ${kind} records recovers when its token is good again`, async () => {
     const tokens = (token: string) =>

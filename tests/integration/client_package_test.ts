@@ -77,6 +77,18 @@ testOrSkip(
           );
         },
       );
+      await t.step(
+        "another copy of the library loses no change in silence",
+        async () => {
+          const program = `${checkout}/tests/fixtures/package/other_copy.ts`;
+          assertEquals(
+            await user.output(
+              `deno run -A --config ${checkout}/deno.json ${program}`,
+            ),
+            'refused\n{"card":"*"}\n',
+          );
+        },
+      );
       await t.step("it runs under Deno", async () => {
         assertEquals(await user.output("deno run -A flow.mts"), arrived);
       });

@@ -103,3 +103,8 @@ export function isOfOtherProducer(message: string): boolean {
   return message === sentences[Rejection.OtherProducer] ||
     message === sentences[Rejection.OtherRecord];
 }
+
+/** True if the text of a rejection says that a smaller batch can pass. Clients read it from all releases. */
+export function isOfLargeBatch(message: string): boolean {
+  return message === sentences[Rejection.TooLarge];
+}
