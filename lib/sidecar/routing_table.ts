@@ -153,7 +153,11 @@ export class RoutingTable implements ServiceDirectory {
 
   pick<Kind extends ServedKind>(request: InstanceRequest<Kind>): Picked<Kind> {
     const { kind, pipelineId, stageId, leaveOut } = request;
-    if (kind !== "relay") return this.#directory.pick(request);
+    if (kind !== "relay") {
+      return request.keepsPod
+        ? this.#directory.pickInOnePod(request, this.#parts.sidecarId)
+        : this.#directory.pick(request);
+    }
     const place = this.#routes.get(pipelineId)?.relays.get(stageId)
       ?.find(({ id }) => !leaveOut(id));
     if (place === undefined) return undefined;

@@ -102,6 +102,8 @@ export interface ServiceInstance<Kind extends ServedKind = ServedKind> {
   readonly firstRecords?: number | undefined;
   /** Batches of one lane that it takes at once, in any order. @default 1 */
   readonly batchesMax?: number;
+  /** True if the service has stated `any_order`. */
+  readonly anyOrder?: boolean;
   /** Defined if the service has stated the record types that it accepts. */
   readonly accepts?: ((recordType: string) => boolean) | undefined;
 }
@@ -140,6 +142,10 @@ export interface InstanceRequest<Kind extends ServedKind = ServedKind>
   readonly recordType?: string;
   /** After "busy", it is called when an instance has room. */
   readonly wake?: () => void;
+  /** True if a sidecar must send all calls of the stage to one pod. */
+  readonly keepsPod?: boolean;
+  /** An instance in that pod. Undefined if the sidecar may choose a pod. */
+  readonly keptId?: string | undefined;
 }
 
 /** The instances of a stage's service. */

@@ -76,6 +76,7 @@ export function stageSettings(
       ),
     ...followsReplicas(stage) && { followsReplicas: true },
     ...stage.parallelism > 0 && { hasFixedLanes: true },
+    ...givesBalance(stage) && { hasGivenBalance: true },
     parallelism: read.count(
       `${path}.parallelism`,
       stage.parallelism,
@@ -188,6 +189,10 @@ function followsReplicas(
   { autoParallelism, address, parallelism }: Stage,
 ): boolean {
   return autoParallelism ?? (address !== undefined && parallelism === 0);
+}
+
+function givesBalance({ address, serviceSelector }: Stage): boolean {
+  return ((address ?? serviceSelector)?.loadBalance ?? 0) > 0;
 }
 
 function checkAuto(

@@ -40,6 +40,8 @@ export interface StageSettings {
   readonly followsReplicas?: boolean;
   /** True if the pipeline names the number of lanes. Each then has one call open. */
   readonly hasFixedLanes?: boolean;
+  /** True if the pipeline sets `load_balance`. */
+  readonly hasGivenBalance?: boolean;
   /** The most records a second in the whole cluster. Undefined for no limit. */
   readonly rate?: number | undefined;
   /** Maximum number of records that wait before the stage. */

@@ -100,6 +100,10 @@ export class Replica implements ServiceInstance, Instance {
     return this.#isSingle ? this.recordsMax : 1;
   }
 
+  get anyOrder(): boolean {
+    return this.#stated.anyOrder === true;
+  }
+
   /** A service can keep state, so it must allow several. Single lookups overlap already. */
   get batchesMax(): number {
     return this.#stated.anyOrder && !this.#isSingle ? this.#callsMax : 1;

@@ -31,6 +31,7 @@ import { ReplicaSet } from "../../records/replicas/replica_set.ts";
 import type { Role } from "../../records/replicas/statement.ts";
 import { CallsInFlight } from "../calls_in_flight.ts";
 import { throughSidecar } from "./passed_call.ts";
+import { PodSets } from "./pod_sets.ts";
 
 export type ReplicaChannels = Pick<
   ChannelPool,
@@ -44,6 +45,9 @@ interface Selected extends Pick<Replicas, "absence"> {
   readonly near: ReplicaSet | undefined;
   /** The list from which they were selected. */
   readonly from: readonly Listing[];
+  readonly healthy: readonly Listing[];
+  /** Made at the first call of a stage that keeps its pod. */
+  pods?: PodSets;
 }
 
 export const roleTypes: Readonly<Record<Role, ServiceType>> = {
@@ -126,6 +130,27 @@ export class ReplicaDirectory {
     return picked && picked !== "unaccepted" ? picked : all.pick(request);
   }
 
+  /** As `pick`, for a stage that keeps its pod. `sidecarId` is that of the caller. */
+  pickInOnePod<Kind extends ServedKind>(
+    request: InstanceRequest<Kind>,
+    sidecarId: string,
+  ): Picked<Kind> {
+    const selected = this.#find(request);
+    selected.pods ??= new PodSets(
+      request,
+      sidecarId,
+      selected.healthy,
+      (inPod) => {
+        const set = new ReplicaSet(request.selector, this.#random);
+        set.set(inPod.map((each) => this.#replica(each, request.kind as Role)));
+        return set;
+      },
+    );
+    const picked = selected.pods.pick(request);
+    // A record waits if an unhealthy instance accepts its type.
+    return picked === "unaccepted" ? selected.all.pick(request) : picked;
+  }
+
   replicas(stage: ServedStage): Replicas {
     const { near, all, absence } = this.#find(stage);
     const preferred = near ?? all;
@@ -187,7 +212,7 @@ export class ReplicaDirectory {
     near?.set(own.map(replicaOf));
     const message = fitting.length === 0 && whyNone(role, selector, named);
     const absence = message ? { code: "UNAVAILABLE", message } : undefined;
-    const selected = { all, near, absence, from: this.#listed };
+    const selected = { all, near, absence, healthy, from: this.#listed };
     this.#selected.set(selector, selected);
     return selected;
   }

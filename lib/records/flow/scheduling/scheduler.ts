@@ -117,6 +117,10 @@ export class StageScheduler {
       );
   }
 
+  isHung(id: string): boolean {
+    return this.#models.get(id)?.state === "hung";
+  }
+
   modelOf({ id, firstRecords }: ServiceInstance): ReplicaModel {
     let model = this.#models.get(id);
     if (model) return model;

@@ -16,6 +16,7 @@ import {
 import type { LaneStage } from "./lane_stage.ts";
 import { Lanes } from "./lanes.ts";
 import { chooseFor } from "./next_call.ts";
+import { warnOfSplit } from "./split_partitions.ts";
 import type { StageService } from "./stage_service.ts";
 
 export class Dispatcher {
@@ -183,6 +184,7 @@ export class Dispatcher {
     const run = lane.begin(count);
     if (!this.working.includes(run)) this.working.push(run);
     this.#wait(run.send(nowMs, chosen));
+    if (chosen && lane.isShared) warnOfSplit(stage, lane, run, chosen.instance);
     return true;
   }
 

@@ -29,6 +29,12 @@ export function mayOverflow(stage: CompiledStage): boolean {
   return stage.kind !== "sink" && (isAutomatic(stage) || stage.parallelism > 1);
 }
 
+/** True if a sidecar sends all calls to one pod, whose service can keep state. One call at a time gains nothing from more pods. */
+export function keepsPod(stage: CompiledStage): boolean {
+  return stage.parallelism === 1 && !isAutomatic(stage) &&
+    !stage.hasGivenBalance;
+}
+
 /** True if each partition of a group has its own lane, so that it waits only for its own member. */
 export function isByPartition({ selector }: CompiledStage): boolean {
   return selector.loadBalance === "partition";

@@ -26,7 +26,8 @@ import { Refusals } from "../scheduling/refusals.ts";
 import type { Call, ReplicaModel } from "../scheduling/replica_model.ts";
 import { type NoCall, StageScheduler } from "../scheduling/scheduler.ts";
 import { type CallRecords, fencedCall } from "./fenced_call.ts";
-import { allowsOverlap, isByPartition } from "./lane_rules.ts";
+import { KeptReplica } from "./kept_replica.ts";
+import { allowsOverlap, isByPartition, keepsPod } from "./lane_rules.ts";
 import { type OverdueWatch, watchOverdue } from "./overdue_call.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { noteError } from "./stage_errors.ts";
@@ -69,6 +70,7 @@ export class StageService {
   readonly #stage: StageScope;
   readonly #served: ServedStage & { replicasWanted: number };
   readonly #overflow: Overflow;
+  readonly #kept: KeptReplica;
   #requests = 0;
   /** Why the latest choice has found no member of the group. */
   #noMember: string | undefined;
@@ -83,6 +85,7 @@ export class StageService {
 
   constructor(stage: StageScope, kind: ServedKind) {
     this.#stage = stage;
+    this.#kept = KeptReplica.of(stage);
     const { run: { pipeline, context }, settings } = stage;
     const served = this.#served = {
       kind,
@@ -103,7 +106,7 @@ export class StageService {
     const { pipelineId, stageId, selector, pulled } = served;
     this.scheduler = new StageScheduler(
       settings,
-      ({ keyHash, recordType }, leaveOut) =>
+      ({ keyHash, recordType, only }, leaveOut) =>
         this.#pick({
           kind,
           pipelineId,
@@ -115,6 +118,8 @@ export class StageService {
           recordType,
           leaveOut,
           wake,
+          keepsPod: keepsPod(settings) && !this.#overlap,
+          keptId: only ?? this.#kept.idIn(this.scheduler),
         }),
       context.ports.random,
     );
@@ -251,6 +256,7 @@ export class StageService {
     // Records at another sidecar are measured there.
     if (this.#served.kind !== "relay") counters.latency.observe(ms, records);
     model.passed(timed);
+    this.#kept.passed(call.instance.id);
     this.#overlap = this.#overlapAfter(call, ms);
     if (isBack) this.#stage.wake(true);
   }
@@ -263,11 +269,13 @@ export class StageService {
   ): void {
     const model = this.scheduler.modelOf(instance);
     if (model.away(this.#nowMs, leastMs)) this.#failures++;
+    if (this.#failures >= unavailableAfterFailures) this.#kept.leave();
     this.trouble = failure;
   }
 
   /** Notes that many records failed in a row and none passed, so the service is at fault. */
   markAtFault(failure: Failure): void {
+    this.#kept.leave();
     this.#countOutage();
     this.trouble = failure;
   }
