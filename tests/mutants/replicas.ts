@@ -203,4 +203,13 @@ export const replicaMutants: readonly Mutant[] = [{
     from: " && !checksWork",
     to: " && false",
   }],
+}, {
+  name: "a stage leaves the pod with its state after one failed call",
+  job: "integration/kept_pod",
+  filter: "busy call",
+  edits: [{
+    file: "lib/records/flow/stages/kept_replica.ts",
+    from: "this.#id = id;",
+    to: "void id;",
+  }],
 }];
