@@ -233,6 +233,7 @@ export type {
   StageLimit,
   StageStatus,
   TableStatus,
+  WayBack,
 } from "../proto/messages/router.ts";
 export type { Codec, MessageInit } from "../proto/codec.ts";
 export type { Method, MethodKind } from "../proto/service.ts";

@@ -1407,6 +1407,21 @@ export interface GetClusterStatusResponse {
   alert?: string | undefined;
   /** Set if the request asks for it, unless the router is too old. */
   problems?: ProblemReport | undefined;
+  /** Absent if the router is too old. */
+  wayBack?: WayBack | undefined;
+}
+
+/**
+ * Whether the previous release can read the log that the answering router has
+ * applied.
+ */
+export interface WayBack {
+  /** Commit of the previous release. */
+  release: string;
+  /** True if the routers can be restarted with that release. */
+  possible: boolean;
+  /** Why they cannot; else empty. */
+  reason: string;
 }
 
 /** A member of the cluster. */

@@ -121,6 +121,7 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.router.ReplayDeadLettersRequest",
     "conveyor.router.ReplayResult",
     "conveyor.router.ReplayStatus",
+    "conveyor.router.WayBack",
     "conveyor.sidecar.GetActivityRequest",
     "conveyor.sidecar.GetActivityResponse",
     // The question whether a source lies wholly in pods.

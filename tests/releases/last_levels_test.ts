@@ -15,6 +15,7 @@ import {
   commandLevel,
   type CommandPart,
   levelOf,
+  previousRelease,
 } from "../../lib/metadata/state/command_levels.ts";
 import { State } from "../../lib/metadata/state/state.ts";
 import type { SaveCheckpoint } from "../../proto/messages/state.ts";
@@ -35,6 +36,14 @@ const released = async (path: string) =>
   await import(await packageOf(lastRelease) + path);
 
 await testSettingLevels(lastRelease, level, "lib/builtin");
+
+testOrSkip(missing, "the way back leads to the last release", async () => {
+  const levels = await released("lib/metadata/state/command_levels.ts");
+  assertEquals(previousRelease, {
+    commit: lastRelease,
+    level: levels.commandLevel,
+  });
+});
 
 /** Each kind of command and each of its fields, with its number and type. */
 function partsOf(root: Root): Map<CommandPart, string> {

@@ -6,6 +6,7 @@ import {
   hasCode,
   invalidArgument,
 } from "../../base/errors.ts";
+import type { WayBack } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
 import type { ClusterClient } from "../../../clients/cluster_client.ts";
 import { type Form, writeForm } from "../../../clients/forms/write_form.ts";
@@ -66,7 +67,9 @@ function loadText(form: Form): string {
   ].join(", ");
 }
 
-export async function nodes({ session, show, note }: Call): Promise<void> {
+export async function nodes(
+  { session, flags, show, note }: Call,
+): Promise<void> {
   await using admin = await session.admin();
   const status = await admin.clusterStatus();
   noteAlert(status, note);
@@ -76,6 +79,16 @@ export async function nodes({ session, show, note }: Call): Promise<void> {
     ? [["NOTE", "note"]]
     : [];
   show({ forms: form, table: () => rowsOf([...nodeColumns, ...notes], rows) });
+  const isTable = (flags.text("output") ?? "table") === "table";
+  // Scripts count the lines of the table, so this line goes to standard error.
+  if (isTable && status.wayBack) note(wayBackText(status.wayBack));
+}
+
+export function wayBackText({ release, possible, reason }: WayBack): string {
+  const going = `Going back to release ${release}`;
+  return possible
+    ? `${going} is possible: restart the routers with it, one by one`
+    : `${going} needs a backup from before the upgrade: ${reason}`;
 }
 
 /** A new node gets no vote yet: it would count as a voter before it has the log. */

@@ -17,6 +17,9 @@
  * it with FAILED_PRECONDITION and names the members that must be updated. A new field is left out
  * until then, and all members apply the command as if the field was not set.
  *
+ * The first entry of a new level ends the way back to `previousRelease`. So write the new kind, or
+ * set the new field, only when a user asks for the new feature.
+ *
  * No row is needed for a field that the state only stores and returns, such as a label of a
  * service: earlier versions keep fields that they do not know. A label that routers act on needs a
  * row in `labels`. Without it, an earlier version would pull from each replica of a source.
@@ -43,6 +46,15 @@ export type CommandPart =
 
 /** The highest level that this version supports. */
 export const commandLevel = 7;
+
+/** A release, and the highest level that it supports. */
+export interface Release {
+  readonly commit: string;
+  readonly level: number;
+}
+
+/** A cluster can go back to this release until its log has an entry of a higher level. */
+export const previousRelease: Release = { commit: "a257a774", level: 7 };
 
 /** The level that introduced each kind or field. Kinds and fields without a row have level 0. */
 const introduced: Levels = {

@@ -42,6 +42,7 @@ import {
 } from "./pipeline_drain.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { shownStatus } from "./shown_calls.ts";
+import { wayBack } from "./way_back.ts";
 import { shownConfig, shownIds } from "../../plan/shown_ids.ts";
 import { PipelineEdits } from "../edits/pipeline_edits.ts";
 import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
@@ -282,7 +283,7 @@ export class AdminHandler implements AdminHandlers {
       clusterView(this.#replicated.metadata, this.#leader, signal),
       query && this.#leader?.problems?.(query, signal),
     ]);
-    return { ...view, problems };
+    return { ...view, problems, wayBack: wayBack(this.#replicated) };
   };
 
   getMetrics: AdminHandlers["getMetrics"] = ({ metricNames }) => {
