@@ -1,6 +1,6 @@
 /**
- * Goal: the remedies of docs/tasks/upgrade.md work. Method: a release from the Git history leaves the damage or the
- * old form, and the test takes the step of the page.
+ * Goal: the remedies of docs/tasks/upgrade.md and docs/reference/old-releases.md work. Method: a release from the Git
+ * history leaves the damage or the old form, and the test takes the step of the page.
  */
 import { gunzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
