@@ -87,7 +87,11 @@ test("the manual's one call pushes an event", async () => {
   await project.generateStubs(".");
   await using setup = await RouterSetup.start();
   const written: unknown[] = [];
-  await setup.sink("wall", ({ json }) => void written.push(json));
+  await setup.sink(
+    "wall",
+    ({ payload }) =>
+      void written.push(JSON.parse(new TextDecoder().decode(payload))),
+  );
   await (await setup.admin()).createPipeline(line("wall"));
   const script = (await block("Push events", "python", 0))
     .replace("127.0.0.1:50051", new URL(setup.url).host)
