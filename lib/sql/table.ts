@@ -102,6 +102,8 @@ export interface Table<C extends StoredColumn = StoredColumn>
   readonly mixesValues?: boolean | undefined;
   /** True if the columns take the new row of a change, and nothing that would show a delete. */
   readonly hidesDeletes: boolean;
+  /** True for the table of an earlier copy, whose rules give way to a refused row. */
+  readonly isFollowed?: boolean | undefined;
   /** True with `tombstones: delete`. */
   readonly deletesRows: boolean;
   /** False if a repeated record cannot conflict with its first row, or only if it has an id. */
@@ -176,6 +178,7 @@ export function tableOf<C extends StoredColumn>(
     matchesByName: !options.columns,
     unknownFields: options.unknown_fields,
     hidesDeletes: hidesDeletes(columns.map(({ field }) => field)),
+    isFollowed: options.copied?.isFollowed,
     deletesRows: options.tombstones === "delete",
     detectsRepeats: dataKeys.length > 0,
   };

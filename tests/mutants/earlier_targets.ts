@@ -90,8 +90,8 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   filter: "sqlite",
   edits: [{
     file: "lib/sql/upkeep/steps.ts",
-    from: "&& primary)",
-    to: "&& false)",
+    from: "return primary || ",
+    to: "return ",
   }],
 }, {
   name: "a query between SQLite files makes text of numbers",

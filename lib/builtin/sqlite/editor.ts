@@ -16,6 +16,7 @@ import {
   type FoundTable,
   hasValues,
   indexedColumns,
+  indexPart,
   keyPart,
   type Refused,
   type TableEditor,
@@ -189,7 +190,7 @@ function indexesOf(database: Database, table: string): readonly FoundPart[] {
     if (type !== "index" || /\bwhere\b/i.test(masked(sql))) return [];
     const columns = indexedColumns(definitionsOf(sql));
     const kind = /^create unique/i.test(sql) ? "unique index" : "index";
-    return columns ? { kind, name, columns } : [];
+    return columns ? indexPart(kind, name, columns) : [];
   });
 }
 

@@ -248,7 +248,7 @@ class Completion {
     target: Target,
     rules: readonly Rule[],
     known?: ReadonlySet<Rule>,
-  ) {
+  ): Promise<readonly Rule[]> {
     const { source } = target;
     const shares = ({ kind }: Rule) => kind === builder.sharesNames;
     const taken = rules.some(shares)
@@ -260,9 +260,11 @@ class Completion {
         name: freeName(target.bareName, rule, shares(rule) ? taken : undefined),
       }
     );
-    if (named.length > 1 && !await builder.add(target, named)) return;
+    if (named.length > 1 && !await builder.add(target, named)) return rules;
+    const added: Rule[] = [];
     for (const [n, rule] of named.entries()) {
       const reason = await builder.add(target, [rule]);
+      if (!reason) added.push(rules[n]!);
       if (!reason || known?.has(rules[n]!)) continue;
       const columns = columnsOf(rule);
       const kind = "isUnique" in rule && rule.isUnique
@@ -275,6 +277,7 @@ class Completion {
         }`,
       );
     }
+    return added;
   }
 
   /** Users know only their tables. */

@@ -13,10 +13,12 @@ import type { PlannedTable } from "./plan.ts";
 
 export interface CopiedTable extends TableName {
   readonly definition: PlannedTable;
-  /** Set if an earlier copy has created the table, so that each run brings it to the plan. */
+  /** Set if an earlier copy has created the table, so that `Upkeep` looks after it. */
   isFollowed?: boolean;
   /** The columns of that table which the source has dropped since. */
   lostColumns?: readonly string[];
+  /** The columns of that table whose types a draft must keep. */
+  keptTypes?: readonly string[];
   /** While it is set, `on_conflict: nothing` skips rows only by this key, and other unique indexes refuse them. */
   skippingKey?: readonly string[] | undefined;
   /** Set once the sink creates the table. */
@@ -54,7 +56,9 @@ export async function changedAtSource<
   columns: readonly C[],
   declare: (definition: PlannedTable) => Promise<readonly Declared[]>,
 ): Promise<readonly (C & Declared)[]> {
-  const marked = columns.filter(({ comment }) => comment.includes(copiedMark));
+  const marked = columns.filter(({ name, comment }) =>
+    comment.includes(copiedMark) && !copied?.keptTypes?.includes(name)
+  );
   if (!copied || marked.length === 0) return [];
   const declared = await declare(copied.definition);
   return copied.definition.columns.flatMap(({ name }, n) => {

@@ -99,3 +99,35 @@ export function keySql(
     deferral && `DEFERRABLE INITIALLY ${deferral}`,
   ].filter(Boolean).join(" ");
 }
+
+/** Says why the stored rows refuse a rule. It only reads, whereas a trial of the rule would lock the table. */
+export async function violationOf(
+  rules: readonly Rule[],
+  table: string,
+  select: (sql: string) => PromiseLike<readonly unknown[]>,
+  quoted: (name: string) => string = identifier,
+  tableSql: (table: string) => string = String,
+): Promise<string | undefined> {
+  const finds = async (test: string) =>
+    (await select(
+      `select 1 from ${tableSql(table)} as child where ${test} limit 1`,
+    )).length > 0;
+  for (const rule of rules) {
+    const own = columnsOf(rule).map((it) => `child.${quoted(it)}`);
+    const isFilled = own.map((it) => `${it} is not null`).join(" and ");
+    if (rule.kind === "not null") {
+      if (await finds(`${own} is null`)) return "a row has NULL";
+    } else if (rule.kind === "index" && rule.isUnique) {
+      const test = `${isFilled} group by ${own} having count(*) > 1`;
+      if (await finds(test)) return "two rows have the same value";
+    } else if (rule.kind === "foreign key") {
+      const parent = tableSql(rule.parent.current);
+      const others = rule.referenced.map((it) => `parent.${quoted(it)}`);
+      const test =
+        `${isFilled} and not exists (select 1 from ${parent} as parent where (${others}) = (${own}))`;
+      if (await finds(test)) {
+        return "a row refers to a row that the parent lacks";
+      }
+    }
+  }
+}

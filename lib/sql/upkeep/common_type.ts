@@ -23,6 +23,10 @@ export function commonType(found: string, wanted: string): string | undefined {
   const old = partsOf(found);
   const now = partsOf(wanted);
   if (found === "json" && wanted === "jsonb") return found;
+  if (
+    /^(long|medium)?text$/.test(old.name) &&
+    /^varchar$| varying$/.test(now.name)
+  ) return found;
   if (old.rest !== now.rest) return undefined;
   if (old.name in integerDigits && now.name in integerDigits) {
     return old.digits > now.digits ? found : wanted;

@@ -1,8 +1,8 @@
-/** A table that an earlier copy has left, and what a database must do to bring it to the plan. */
+/** A table that an earlier copy has left, and what a database must do to change it. */
 import type { DataType } from "../../table/data_type.ts";
 import type { Target } from "../definitions/completion.ts";
 import type { Declared } from "../definitions/copied_table.ts";
-import type { KeyRule } from "../definitions/rules.ts";
+import type { KeyRule, PlannedPart, Rule } from "../definitions/rules.ts";
 
 /** The reason, if the database refuses a change. */
 export type Refused = string | undefined;
@@ -77,11 +77,11 @@ export interface TablePart {
   readonly columns: readonly string[];
   /** The name of an index or a key, or the SQL of a default. Else empty. */
   readonly name: string;
+  /** Builds the part. Absent if this run cannot build it by a rule. */
+  readonly rule?: Rule | undefined;
 }
 
 export interface FoundPart extends TablePart {
-  /** Set for a foreign key. */
-  readonly key?: KeyRule;
   /** True if the part itself says that a copy has made it. */
   readonly isMarked?: boolean;
 }
@@ -98,7 +98,12 @@ export function columnParts(
 ): FoundPart[] {
   const parts: FoundPart[] = [];
   const columns = [column];
-  if (isNotNull) parts.push({ kind: "not null", columns, name: "" });
+  if (isNotNull) {
+    const kind = "not null";
+    const defined = { name: column, shown: "", isRequired: true };
+    const rule = { kind, name: column, column: defined } as const;
+    parts.push({ kind, columns, name: "", rule });
+  }
   if (isCounter) parts.push({ kind: "counter", columns, name: "" });
   else if (defaultSql) {
     parts.push({ kind: "default", columns, name: defaultSql });
@@ -114,20 +119,33 @@ export function keyPart(
   const kind = "foreign key";
   const parent = { table, current: table };
   const { name, columns } = key;
-  return { kind, name, columns, isMarked, key: { ...key, kind, parent } };
+  return { kind, name, columns, isMarked, rule: { ...key, kind, parent } };
 }
 
-/** The columns of an index, if each of its parts is a column or the start of one. */
+export function indexPart(
+  kind: TablePart["kind"],
+  name: string,
+  parts: readonly PlannedPart[],
+): FoundPart {
+  const isUnique = kind !== "index";
+  const rule = { kind: "index", name, isUnique, isPlain: true, parts } as const;
+  return { kind, name, columns: parts.map((it) => it.column), rule };
+}
+
+/** Reads the SQL of an index, if each of its parts is a column or the start of one. */
 export function indexedColumns(
-  parts: readonly string[],
-): readonly string[] | undefined {
-  const names = parts.flatMap((part) => {
+  texts: readonly string[],
+): readonly PlannedPart[] | undefined {
+  const parts = texts.flatMap((text) => {
     const [, quoted, plain] =
       /^\s*(?:substr\(+)?(?:"((?:[^"]|"")*)"|([^\s"(),:]+)(?=$|[\s),:]))/
-        .exec(part) ?? [];
-    return quoted?.replaceAll('""', '"') ?? plain ?? [];
+        .exec(text) ?? [];
+    const column = quoted?.replaceAll('""', '"') ?? plain;
+    const prefix = Number(/, 1, (\d+)\)( DESC)?$/.exec(text)?.[1] ?? 0);
+    const isDescending = text.endsWith(" DESC");
+    return column ? { column, prefix, isDescending, isCut: prefix > 0 } : [];
   });
-  return names.length === parts.length ? names : undefined;
+  return parts.length === texts.length ? parts : undefined;
 }
 
 /** The comment of a column, with a new mark in the place of its old one. */

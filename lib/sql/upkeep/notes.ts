@@ -14,6 +14,7 @@ interface Note {
 }
 
 const texts = {
+  added: "These are added, because the source has them",
   dropped:
     "These are dropped, because the source no longer has them in this form",
   broken: "Copied rules are dropped, because the rows no longer allow them",
@@ -70,7 +71,7 @@ export class Notes {
       this.#log.warn(
         texts[kind],
         { names: names.join("; ") },
-        kind === "dropped" ? undefined : leftOut,
+        kind === "dropped" || kind === "added" ? undefined : leftOut,
       );
     }
   }
@@ -84,6 +85,8 @@ export function oldTypeError(
 ): ConveyorError {
   const step = isLocked
     ? "End the transactions that use the table, and run again"
+    : /\bdenied\b/.test(reason)
+    ? "Run once with a login that may create, alter and drop tables"
     : "Drop what uses the column, run again, and then restore it";
   const { column, types: [wanted] } = task;
   return new ConveyorError(

@@ -4,6 +4,8 @@
  *
  *   - a part that the plan has too, and a foreign key with a mark;
  *   - the rules of a marked column that the source has lost.
+ *
+ * An entry whose part is gone shows that the user has dropped the part, unless a run has noted it as due.
  */
 import { ruleNameBytesMax } from "../limits.ts";
 import type {
@@ -25,6 +27,10 @@ import type { WantedColumn, WantedPart, WantedTable } from "./wanted_table.ts";
 
 export interface Pairing {
   readonly hasInventory: boolean;
+  /** False for a view or another table, which says nothing about the rules. */
+  readonly isOrigin: boolean;
+  /** The entries of the wanted parts that the user has dropped or changed. */
+  readonly declined: Inventory;
   /** The user's columns are not among them. */
   readonly columns: readonly ColumnPair[];
   readonly parts: readonly PartPair[];
@@ -51,6 +57,8 @@ export interface PartPair {
 const due = originOf("due");
 const refused = originOf("refused");
 const gone = originOf("gone");
+/** The entry that says from which table the copy was made. */
+const sourceId = entryId("source");
 
 /** True if a sink has created the table. */
 export function isOwnTable({ columns, comment }: FoundTable): boolean {
@@ -91,20 +99,12 @@ function hasCopiedRule({ columns, parts }: FoundTable): boolean {
   );
 }
 
-/** The copied columns that the source has dropped. */
-export function lostColumnsOf(
-  wanted: WantedTable,
-  found: FoundTable,
-): readonly string[] {
-  return columnPairs(wanted, found, inventoryIn(found.comment))
-    .filter((it) => !it.wanted).map((it) => it.found.name);
-}
-
 /** The foreign keys that a copy has made, as far as the table shows that without its source. */
 export function copiedKeysOf(table: FoundTable): readonly FoundPart[] {
   const inventory = inventoryIn(table.comment);
   return table.parts.filter((part) =>
-    part.key && (part.isMarked || inventory?.has(partId(part)))
+    part.kind === "foreign key" &&
+    (part.isMarked || inventory?.has(partId(part)))
   );
 }
 
@@ -115,7 +115,8 @@ export function placeOf({ kind, columns }: TablePart): string {
 export function pairingOf(wanted: WantedTable, found: FoundTable): Pairing {
   const inventory = inventoryIn(found.comment);
   const columns = columnPairs(wanted, found, inventory);
-  const lost = lostColumnsOf(wanted, found);
+  const lost = columns.filter((it) => !it.wanted).map((it) => it.found.name);
+  const isDue = (part: TablePart) => !!inventory?.has(dueId(part));
   const byPlace = Map.groupBy(wanted.parts, placeOf);
   const free = new Set(wanted.parts);
   const take = (part: FoundPart, fits: (it: WantedPart) => boolean) => {
@@ -134,9 +135,13 @@ export function pairingOf(wanted: WantedTable, found: FoundTable): Pairing {
         isOwn: true,
       };
     }
-    const mayBeOwn = !inventory || !!part.isMarked ||
-      inventory.get(entryId(placeOf(part))) === due;
-    const match = take(part, (it) => mayBeOwn && hasNameOf(part, it));
+    const isMade = wanted.isCreated || !!part.isMarked || isDue(part);
+    const match = take(
+      part,
+      (it) =>
+        hasNameOf(part, it) &&
+        (isMade || !inventory && !isOtherDefault(part, it)),
+    );
     const isOfLost = !inventory && !part.kind.endsWith("index") &&
       part.columns.some((name) => lost.includes(name));
     return {
@@ -145,26 +150,87 @@ export function pairingOf(wanted: WantedTable, found: FoundTable): Pairing {
       isOwn: !!match || !!part.isMarked || isOfLost,
     };
   });
+  const left = new Map(inventory);
+  for (const part of found.parts) left.delete(partId(part));
+  const declined = new Map<string, string>();
+  const settled = new Set<WantedPart>();
+  for (const part of free.values().filter((it) => !isDue(it))) {
+    // The id has the name that the target gave the part. Without the part, only its origin finds the entry.
+    const id = part.origin === originOf()
+      ? partId(part)
+      : left.keys().find((id) => left.get(id) === part.origin);
+    if (!id || !left.delete(id)) continue;
+    declined.set(id, part.origin);
+    settled.add(part);
+  }
   // A part of the user serves the plan too.
   const parts = pairs.map((pair) =>
     pair.isOwn ? pair : { ...pair, wanted: take(pair.found, () => true) }
   );
   const missing = Array.from(
-    free,
+    free.difference(settled),
     (part) => ({ part, wasRefused: !!inventory?.has(refusalId(part)) }),
   );
-  return { hasInventory: !!inventory, columns, parts, missing };
+  const isOrigin = isFromOrigin(wanted, parts, inventory);
+  return {
+    hasInventory: !!inventory,
+    isOrigin,
+    columns,
+    parts,
+    missing,
+    declined,
+  };
 }
 
-/** The text of the inventory while a run changes the table, or at its end. */
+/** A replace from a table with a primary key makes that table the origin. Older inventories name none. */
+function isFromOrigin(
+  wanted: WantedTable,
+  parts: readonly PartPair[],
+  inventory: Inventory | undefined,
+): boolean {
+  const hasKey = wanted.parts.some(({ kind }) => kind === "primary key");
+  if (wanted.isCreated || wanted.mode === "replace" && hasKey) return true;
+  const origin = inventory?.get(sourceId);
+  if (origin) return origin === wanted.origin;
+  if (wanted.isNamesake || parts.some((it) => it.isOwn && it.wanted?.name)) {
+    return true;
+  }
+  return inventory
+    ? parts.every((it) => !it.isOwn || it.wanted)
+    : wanted.parts.length > 0;
+}
+
+/** The inventory in which a part is due, or no longer. Undefined if the table has none. */
+export function inventoryWithDue(
+  { comment }: FoundTable,
+  part: TablePart,
+  isDue: boolean,
+): string | undefined {
+  const inventory = inventoryIn(comment);
+  if (!inventory) return undefined;
+  const entries = new Map(inventory).set(dueId(part), due);
+  if (!isDue) entries.delete(dueId(part));
+  return inventoryText(entries);
+}
+
+/** The text of the inventory while a run changes the table, or at its end. Only the origin changes it. */
 export function nextInventory(
   wanted: WantedTable,
   found: FoundTable,
   when: "during" | "end",
-): string {
-  const { columns, parts, missing } = pairingOf(wanted, found);
+): string | undefined {
+  const { columns, parts, missing, declined, isOrigin } = pairingOf(
+    wanted,
+    found,
+  );
+  if (!isOrigin) return undefined;
   const isEnd = when === "end";
-  const entries = new Map<string, string>();
+  const old = inventoryIn(found.comment);
+  const entries = new Map(isEnd ? declined : old);
+  // A change of the comment locks a table of MySQL, so an older inventory does not get this entry.
+  if (wanted.isCreated || (old?.has(sourceId) ?? wanted.isNamesake)) {
+    entries.set(sourceId, wanted.origin);
+  }
   for (const { found, wanted, origin } of columns) {
     // Such a column has its own comment, and MySQL has little room for the list.
     if (found.mark === "copied") continue;
@@ -172,13 +238,13 @@ export function nextInventory(
     entries.set(columnId(found), isEnd ? now : origin ?? now);
   }
   for (const { found, wanted, isOwn } of parts) {
-    if (isOwn) entries.set(partId(found), wanted?.origin ?? gone);
+    const id = partId(found);
+    if (isOwn) entries.set(id, wanted?.origin ?? old?.get(id) ?? gone);
   }
-  for (const { part, wasRefused } of missing) {
-    if (wasRefused || isEnd && (part.rule || part.kind !== "foreign key")) {
-      entries.set(refusalId(part), refused);
-    }
-    if (!isEnd) entries.set(entryId(placeOf(part)), due);
+  for (const { part } of missing) {
+    if (!part.rule && part.kind === "foreign key") continue;
+    entries.set(dueId(part), due);
+    if (isEnd) entries.set(refusalId(part), refused);
   }
   return inventoryText(entries);
 }
@@ -203,6 +269,24 @@ function columnPairs(
 function hasNameOf({ name }: FoundPart, wanted: WantedPart): boolean {
   return name.includes(wanted.name) ||
     new TextEncoder().encode(name).length >= ruleNameBytesMax;
+}
+
+/** True if the SQL of a default does not show the value of the source. */
+export function isOtherDefault(
+  { name }: FoundPart,
+  { rule }: WantedPart,
+): boolean {
+  if (rule?.kind !== "default") return false;
+  const given = rule.column.default!;
+  if (given === "now") return !/now|cur|local/i.test(name);
+  if (given === "uuid") return !name.includes("uuid");
+  const text = /'(.*?)\\?'[^']*$/s.exec(name)?.[1]?.replaceAll("''", "'") ??
+    name;
+  return text !== given.text && Number(text) !== Number(given.text);
+}
+
+function dueId(part: TablePart): string {
+  return entryId(placeOf(part));
 }
 
 function partId(part: TablePart): string {

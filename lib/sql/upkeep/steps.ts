@@ -1,14 +1,14 @@
 /**
- * Decides how a table of an earlier copy becomes what a fresh copy would create. Before the rows, it only gets
- * looser. After them, it gets what it lacks. Only a part in its inventory is ever dropped.
+ * Decides how the table of an earlier copy changes. Before the rows, it only gets looser. After them, it gets what is
+ * new at its origin. Only a part in its inventory is ever dropped.
  *
- *   found:   rate numeric(10,2), fax not null, a key to "banks", the user's index on (rate)
- *   wanted:  rate numeric(10,4), an index on (day), the same key, but "banks" is not in this run
- *   before:  lift the key, drop the NOT NULL of fax, retype rate
- *   after:   add the index. After a replace, also drop fax. The lifted key returns if the rows allow it.
+ *   found:    rate numeric(10,2) not null, an index on (rate), the user's index on (id, rate)
+ *   wanted:   rate numeric(10,4), an index on (day)
+ *   replace:  drop the NOT NULL and the copied index, retype rate, write the rows, add the new index
+ *   update:   retype rate, write the rows, add the new index. The NOT NULL is lifted if the table refuses a row,
+ *             and returns if the rows allow it.
  */
 import { copiedComment } from "../definitions/copied_table.ts";
-import type { Rule } from "../definitions/rules.ts";
 import { canChangeValues, commonType } from "./common_type.ts";
 import type {
   ColumnType,
@@ -20,9 +20,11 @@ import type {
 import { originOf } from "./inventory.ts";
 import {
   type ColumnPair,
+  isOtherDefault,
   type Pairing,
   pairingOf,
   type PartPair,
+  placeOf,
 } from "./pairing.ts";
 import type { WantedPart, WantedTable } from "./wanted_table.ts";
 
@@ -51,7 +53,8 @@ export type UpkeepStep =
 export interface LiftStep {
   readonly kind: "lift";
   readonly part: FoundPart;
-  readonly rule: Rule;
+  /** True if the source lacks the part, so the foreign keys that need it must give way too. */
+  readonly isLost?: boolean;
   /** True if the step waits until the table refuses a row. */
   readonly waits: boolean;
 }
@@ -73,7 +76,7 @@ export function stepsBefore(
       retypes.push({ kind: "retype", column, types: [pair.wanted!.type!] });
       continue;
     }
-    if (!isStale(pair)) continue;
+    if (!isStale(pair) || keepsType(pair, pairing)) continue;
     // In a draft, the values type a chosen column. A text holds them all.
     const followsRows = column.mark === "chosen"
       ? wanted.mode === "replace" || column.type === types.textType
@@ -103,7 +106,7 @@ export function stepsBefore(
 
 /**
  * `on_conflict: nothing` without `key` skips a row for any unique index. But a copied index must refuse a new row, so
- * that it is lifted. Until then, only the primary key of the source skips rows.
+ * that it is lifted. Until then, only the copied primary key skips rows.
  */
 export function skippingKeyOf(
   wanted: WantedTable,
@@ -111,7 +114,7 @@ export function skippingKeyOf(
 ): readonly string[] | undefined {
   if (wanted.mode !== "append" || wanted.usedKey?.length !== 0) return;
   const copied = pairingOf(wanted, found).parts
-    .filter((it) => it.isOwn && it.wanted).map((it) => it.found);
+    .filter((it) => it.isOwn).map((it) => it.found);
   if (!copied.some(({ kind }) => kind === "unique index")) return;
   return copied.find(({ kind }) => kind === "primary key")?.columns;
 }
@@ -120,7 +123,9 @@ export function stepsAfter(
   wanted: WantedTable,
   found: FoundTable,
 ): readonly UpkeepStep[] {
-  const { columns, missing } = pairingOf(wanted, found);
+  const pairing = pairingOf(wanted, found);
+  const { columns, missing, isOrigin } = pairing;
+  if (!isOrigin) return [];
   const isReplaced = wanted.mode === "replace";
   const takesKey = isReplaced && !wanted.usedKey &&
     !found.parts.some(({ kind }) => kind === "primary key");
@@ -129,7 +134,7 @@ export function stepsAfter(
   for (const pair of isReplaced ? columns : []) {
     const column = pair.found;
     if (!pair.wanted) steps.push({ kind: "drop column", column });
-    else if (isStale(pair)) {
+    else if (isStale(pair) && !keepsType(pair, pairing)) {
       steps.push({ kind: "retype", column, types: [pair.wanted.type!] });
     }
   }
@@ -150,6 +155,26 @@ function wouldBecomeText(
   if (hasStrictTypes || !wanted?.type || wanted.type.chosen) return false;
   return found.mark === "chosen" && found.type !== textType &&
     !wanted.source.type;
+}
+
+/** True if the column holds the source's values, and has its type from the user or from another source. */
+export function keepsType(
+  { found, wanted }: ColumnPair,
+  { isOrigin }: Pairing,
+): boolean {
+  const { type, mark, comment } = found;
+  const sql = wanted?.type?.sql;
+  if (!sql || sql === type) return false;
+  const spellings = [
+    type,
+    type.replace("character varying", "varchar"),
+    type.replace(/ character set \w+/, ""),
+  ];
+  const isEdited = mark === "copied" &&
+    !spellings.some((it) => comment.includes(copiedComment(it)));
+  const holds = /^(long)?text\b/.test(type) && !/text\b/.test(sql) ||
+    commonType(type, sql) === type;
+  return holds && (isEdited || !isOrigin);
 }
 
 /** True if the source has changed the type since the column got its own. */
@@ -180,7 +205,7 @@ function holdingTypes(
 
 function partStep(
   { found: part, wanted, isOwn }: PartPair,
-  { parts, hasInventory, columns: ownColumns }: Pairing,
+  { parts, missing, hasInventory, isOrigin, columns: ownColumns }: Pairing,
   { mode, usedKey }: WantedTable,
   changing: ReadonlySet<string>,
 ): UpkeepStep | undefined {
@@ -191,36 +216,62 @@ function partStep(
     const mayBeCopied = kind === "not null"
       ? !isInKey && ownColumns.some(({ found }) => found.name === columns[0])
       : kind === "unique index" || kind === "foreign key";
-    const isUnknown = !hasInventory && !wanted && mayBeCopied &&
+    const isUnknown = isOrigin && !hasInventory && !wanted && mayBeCopied &&
       !isSame(columns, usedKey);
     return isUnknown ? { kind: "keep unknown", part } : undefined;
   }
-  const losesKey = primary?.isOwn && !primary.wanted && !usedKey;
+  const losesKey = isOrigin && primary?.isOwn && !primary.wanted && !usedKey;
   if (kind === "not null" && isInKey && !losesKey) return undefined;
-  if (kind === "primary key" && usedKey) {
-    return wanted || usedKey.length > 0
-      ? undefined
-      : { kind: "keep key", part };
+  if (kind === "primary key" && !losesKey) {
+    const mayMerge = isOrigin && !wanted && usedKey?.length === 0;
+    return mayMerge ? { kind: "keep key", part } : undefined;
   }
   const findsRows = isSame(columns, usedKey) ||
     usedKey?.length === 0 && !primary;
   if (kind === "unique index" && findsRows) return undefined;
-  if (!wanted) return { kind: "drop", part };
+  const waits = mode !== "replace";
+  if (!wanted && isOrigin) {
+    const hasNewForm = missing.some(({ part: it }) =>
+      it.rule &&
+      (it.name ? it.name === part.name : placeOf(it) === placeOf(part))
+    );
+    // Each new row lacks a lost column, so these rules would refuse it or invent a value.
+    const needsValue =
+      (kind === "default" || kind === "not null" && !isInKey) &&
+      ownColumns.some((it) => !it.wanted && it.found.name === columns[0]);
+    if (!waits || hasNewForm || needsValue) return { kind: "drop", part };
+  }
 
-  const rule = part.key ?? wanted.rule;
-  if (!rule) return undefined;
-  const blocksChange = kind === "counter"
-    ? losesKey
-    : (kind === "default" || kind === "foreign key") &&
-      columns.some((name) => changing.has(name));
-  if (blocksChange) return { kind: "lift", part, rule, waits: false };
-  const waits = mode === "update";
-  if (wanted.mayRefuse) return { kind: "lift", part, rule, waits };
-  // Two rows can exchange their values, or a new row can take that of a deleted one.
-  // But without a primary key, only this index keeps a repeated append from doubling the rows.
-  return kind === "unique index" && (waits || mode === "append" && primary)
-    ? { kind: "lift", part, rule: { ...rule, name: part.name }, waits: true }
-    : undefined;
+  const rule = part.rule ?? wanted?.rule;
+  const lift = {
+    kind: "lift",
+    part: { ...part, rule },
+    waits,
+    isLost: !wanted,
+  } as const;
+  const blocksType = columns.some((name) => changing.has(name));
+  switch (kind) {
+    case "default":
+      return blocksType && wanted && !isOtherDefault(part, wanted)
+        ? { ...lift, waits: false }
+        : undefined;
+    case "foreign key":
+      if (blocksType) return { ...lift, waits: false };
+      return !wanted || wanted.mayRefuse ? lift : undefined;
+    case "unique index":
+      // Two rows can exchange their values, or a new row can take that of a deleted one.
+      // But without a primary key, only this index keeps a repeated append from doubling the rows.
+      if (mode === "append") {
+        return primary || isOrigin && !wanted ? lift : undefined;
+      }
+      return waits || !wanted ? lift : undefined;
+    case "counter":
+      return losesKey ? lift : undefined;
+    case "index":
+      return undefined;
+    default:
+      return wanted ? undefined : lift;
+  }
 }
 
 function isSame(

@@ -15,16 +15,18 @@ import {
   type TableEditor,
   type TablePart,
 } from "./editor.ts";
+import { inboundLifts } from "./inbound_keys.ts";
 import { Notes, oldTypeError, type Task } from "./notes.ts";
 import {
-  copiedKeysOf,
+  inventoryWithDue,
   isMadeFromValues,
   isOwnTable,
-  lostColumnsOf,
   nextInventory,
+  pairingOf,
   placeOf,
 } from "./pairing.ts";
 import {
+  keepsType,
   type LiftStep,
   skippingKeyOf,
   stepsAfter,
@@ -33,13 +35,13 @@ import {
 } from "./steps.ts";
 import { type WantedTable, wantedTable } from "./wanted_table.ts";
 
-/** Names the rules, and adds them. The user hears of a refusal, unless the rule is in `known`. */
+/** Names the rules, and adds them. Returns those that the table has got. The user hears of a refusal, unless the rule is in `known`. */
 export type AddRules = (
   builder: Builder,
   target: Target,
   rules: readonly Rule[],
   known: ReadonlySet<Rule>,
-) => Promise<void>;
+) => Promise<readonly Rule[]>;
 
 interface OwnTable {
   readonly target: Target;
@@ -86,13 +88,27 @@ export class Upkeep {
     for (const { target, wanted, found } of tables) {
       target.source.skippingKey = skippingKeyOf(wanted, found);
     }
-    tasks.push(...await this.#inboundLifts(editor, tables, tasks));
-    for (const task of tasks.sort((a, b) => rankOf(a) - rankOf(b))) {
+    const now: Task[] = [];
+    for (const task of tasks) {
       if (task.kind === "lift" && task.waits) this.#waiting.push(task);
-      else if (task.kind === "retype") await this.#widen(editor, task);
+      else now.push(task);
+    }
+    await this.#loosen(editor, tables, now);
+    this.#notes.report({ awaitsColumns: this.#mode === "replace" });
+  }
+
+  async #loosen(
+    editor: TableEditor,
+    tables: readonly OwnTable[],
+    tasks: readonly Task[],
+  ): Promise<void> {
+    const isReplaced = this.#mode === "replace";
+    const inbound = await inboundLifts(editor, tables, tasks, isReplaced);
+    const all = [...tasks, ...inbound];
+    for (const task of all.sort((a, b) => rankOf(a) - rankOf(b))) {
+      if (task.kind === "retype") await this.#widen(editor, task);
       else await this.#perform(editor, task);
     }
-    this.#notes.report({ awaitsColumns: this.#mode === "replace" });
   }
 
   /** If table `n` refuses a row, its waiting rules are lifted, and the row is written again. */
@@ -103,7 +119,8 @@ export class Upkeep {
     let isLifted = false;
     const lift = async () => {
       await using builder = await this.#open();
-      for (const task of tasks) await this.#perform(builder.editor, task);
+      const { editor } = builder;
+      await this.#loosen(editor, await this.#read(editor), tasks);
       if (tasks.every((it) => this.#lifted.has(it))) {
         this.#targets[n]!.source.skippingKey = undefined;
       }
@@ -112,7 +129,9 @@ export class Upkeep {
     return async (batch, call) => {
       if (isLifted) return await write(batch, call);
       const failures = await write(batch, call);
-      if (failures.length === 0) return failures;
+      if (!failures.some((it) => hasCode(it.error, Code.InvalidArgument))) {
+        return failures;
+      }
       if (!isLifted) {
         await (lifting ??= lift().finally(() => lifting = undefined));
       }
@@ -166,12 +185,15 @@ export class Upkeep {
           (it) => it.target,
         )
       ) {
-        await add(
+        const added = await add(
           builder,
           target,
           own.flatMap(({ part }) => part.rule ?? []),
           known,
         );
+        for (const task of own) {
+          if (added.includes(task.part.rule!)) this.#notes.add("added", task);
+        }
       }
     }
   }
@@ -187,7 +209,7 @@ export class Upkeep {
     if (this.#lifted.size === 0) return this.#notes.report();
     try {
       await using builder = await this.#open();
-      await this.#restore(builder, [...this.#lifted].reverse());
+      await this.#restore(builder, [...this.#lifted]);
     } catch {
       for (const task of this.#lifted) this.#notes.add("missing", task);
     }
@@ -215,56 +237,23 @@ export class Upkeep {
       );
       if (isMadeFromValues(wanted, found, editor)) continue;
       target.source.isFollowed = true;
-      target.source.lostColumns = lostColumnsOf(wanted, found);
+      const pairing = pairingOf(wanted, found);
+      target.source.lostColumns = pairing.columns
+        .filter((it) => pairing.isOrigin && !it.wanted).map((it) =>
+          it.found.name
+        );
+      target.source.keptTypes = pairing.columns
+        .filter((it) => keepsType(it, pairing)).map((it) => it.found.name);
       tables.push({ target, found, wanted });
     }
     return tables;
-  }
-
-  /** A copied foreign key gives way if its parent's key changes, or if the parent is replaced without the child. */
-  async #inboundLifts(
-    editor: TableEditor,
-    tables: readonly OwnTable[],
-    tasks: readonly Task[],
-  ): Promise<readonly Task<LiftStep>[]> {
-    const byName = new Map(tables.map((it) => [it.found.name, it]));
-    const isReplaced = this.#mode === "replace";
-    const changes = Map.groupBy(
-      tasks.filter((it) => it.kind === "drop" || it.kind === "retype"),
-      (it) => it.target,
-    );
-    const names = tables.flatMap(({ target, found }) =>
-      found.children.filter((name) =>
-        changes.has(target) || isReplaced && !byName.has(name)
-      )
-    );
-    const targets = Array.from(
-      new Set(names),
-      (name) => byName.get(name)?.target ?? outsideTarget(name),
-    );
-    return (await editor.read(targets)).flatMap((child, n) =>
-      (child ? copiedKeysOf(child) : []).flatMap((part) => {
-        const rule = part.key!;
-        const parent = byName.get(rule.parent.table);
-        if (!parent) return [];
-        const isDue = isReplaced && !byName.has(child!.name) ||
-          changes.get(parent.target)?.some((it) =>
-            rule.referenced.includes(
-              it.kind === "drop" ? it.part.columns[0]! : it.column.name,
-            )
-          );
-        return isDue
-          ? { kind: "lift", part, rule, waits: false, target: targets[n]! }
-          : [];
-      })
-    );
   }
 
   async #perform(editor: TableEditor, task: Task): Promise<void> {
     const { target } = task;
     switch (task.kind) {
       case "drop": {
-        const reason = await editor.drop(target, task.part).catch(asRefusal);
+        const reason = await drop(editor, task).catch(asRefusal);
         return this.#notes.add(reason ? "stuck" : "dropped", task, reason);
       }
       case "drop column": {
@@ -273,7 +262,7 @@ export class Upkeep {
         return this.#notes.add(reason ? kept : "dropped", task, reason);
       }
       case "lift":
-        if (!await editor.drop(target, task.part).catch(asRefusal)) {
+        if (!await drop(editor, task).catch(asRefusal)) {
           this.#lifted.add(task);
         }
         return;
@@ -288,7 +277,8 @@ export class Upkeep {
           target.table,
           task.part.columns,
         );
-        if (reason && !task.wasRefused) this.#notes.add("key", task, reason);
+        if (!reason) this.#notes.add("added", task);
+        else if (!task.wasRefused) this.#notes.add("key", task, reason);
         return;
       }
       case "keep unknown":
@@ -339,10 +329,18 @@ export class Upkeep {
     builder: Builder,
     tasks: readonly Task<LiftStep>[],
   ): Promise<void> {
-    for (const task of tasks) {
-      const reason = await builder.add(task.target, [task.rule]);
+    const { editor } = builder;
+    for (const task of tasks.toSorted((a, b) => rankOf(b) - rankOf(a))) {
+      const { target, part: { kind, columns, rule } } = task;
+      const reason = kind === "primary key"
+        ? await editor.addPrimaryKey(target.table, columns)
+        : rule
+        ? await builder.add(target, [rule])
+        : "the source lacks it";
       this.#lifted.delete(task);
       if (reason) this.#notes.add("broken", task, reason);
+      // A default can come back in another spelling, which only `record` notes.
+      else if (kind !== "default") await noteDue(editor, task, false);
     }
   }
 
@@ -361,34 +359,34 @@ async function save(
   const changed = new Map<string, string>();
   for (const { wanted, found } of tables) {
     const text = nextInventory(wanted, found, when);
-    if (!found.comment.includes(text)) changed.set(found.name, text);
+    if (text && !found.comment.includes(text)) changed.set(found.name, text);
   }
   if (changed.size > 0) await editor.save(changed).catch(asRefusal);
+}
+
+/** The note comes first, so that after a kill, the next run does not take the drop for the user's. */
+async function drop(
+  editor: TableEditor,
+  task: Task<{ part: TablePart }>,
+): Promise<Refused> {
+  await noteDue(editor, task, true);
+  return await editor.drop(task.target, task.part);
+}
+
+async function noteDue(
+  editor: TableEditor,
+  { target, part }: Task<{ part: TablePart }>,
+  isDue: boolean,
+): Promise<void> {
+  const [found] = await editor.read([target]);
+  const text = found && inventoryWithDue(found, part, isDue);
+  if (text) await editor.save(new Map([[found.name, text]]));
 }
 
 /** A reader can hold a lock for hours, and the rows need not wait for it. The next run tries the change again. */
 function asRefusal(error: unknown): string {
   if (hasCode(error, Code.Unavailable)) return messageOf(error);
   throw error;
-}
-
-/** A table that is not in the run, so nothing is known of its source. */
-function outsideTarget(table: string): Target {
-  const name = table.split(".").at(-1)!.replace(/["`]/g, "");
-  const definition = {
-    family: "",
-    columns: [],
-    indexes: [],
-    keys: [],
-    rules: [],
-    losses: [],
-  };
-  return {
-    table,
-    current: table,
-    bareName: name,
-    source: { schema: "", name, definition },
-  };
 }
 
 function rankOf(step: UpkeepStep): number {

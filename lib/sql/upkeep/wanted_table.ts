@@ -17,6 +17,12 @@ import type {
 import { originOf } from "./inventory.ts";
 
 export interface WantedTable {
+  /** Tells the source's table from other tables and views. */
+  readonly origin: string;
+  /** True if the source has the name of the target. */
+  readonly isNamesake: boolean;
+  /** True if this run has created the table. */
+  readonly isCreated: boolean;
   /** With "replace", the rows go to a draft. */
   readonly mode: "replace" | "update" | "append";
   /** Set if the run needs the table's key: the columns that the user has named, if any. */
@@ -35,8 +41,6 @@ export interface WantedColumn {
 export interface WantedPart extends TablePart {
   /** Changes with the part at the source. */
   readonly origin: string;
-  /** Absent if this run does not add the part by a rule. */
-  readonly rule?: Rule | undefined;
   /** True if the part can refuse a row of the source, as one that comes before its parent. */
   readonly mayRefuse?: boolean;
 }
@@ -56,7 +60,7 @@ export function wantedTable(
   declared: readonly Declared[],
   choose: TableEditor["choose"],
 ): WantedTable {
-  const { options, target: { source } } = table;
+  const { options, target: { source, bareName } } = table;
   const nameOf = namesIn(table);
   const columns = source.definition.columns.map((column, n) => {
     const { sql, isLoose } = declared[n] ?? {};
@@ -71,6 +75,9 @@ export function wantedTable(
   const rules = rulesOf({ ...source, created: { retyped: [], nameOf } });
   const usesKey = options.key || options.on_conflict !== "error";
   return {
+    origin: originOf(source.definition.family, source.schema, source.name),
+    isNamesake: source.name.toLowerCase() === bareName.toLowerCase(),
+    isCreated: !!source.created,
     mode,
     usedKey: usesKey ? options.key?.map(nameOf) ?? [] : undefined,
     columns,

@@ -57,7 +57,7 @@ testOrSkip(
         );
         await copy(released);
         for (const target of targets) {
-          await target.query("create index mine on t (id)");
+          await target.query("create index mine on t (code, id)");
         }
         await source.query(
           `drop index codes; alter table t alter code drop not null;

@@ -1,6 +1,7 @@
 /**
  * Goal: a nightly copy stays right while its source migrates. Method: a seed draws ten nights of migrations and stopped
  * runs, for each mode and target. After a replace, the target equals a fresh copy. In each mode, it has each row exactly.
+ * A user works with a further table by day, and no run may undo that.
  * MySQL and MariaDB share the situations between them, except with the argument `long`.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
@@ -13,6 +14,7 @@ import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { drawMigrations, newRows, schema, tables } from "./migrations.ts";
 import { mysqlSite, postgresSite, type Site, sqliteSite } from "./sites.ts";
+import { newOrders, User, userSchema } from "./user.ts";
 
 type Situation = (
   from: Site,
@@ -70,6 +72,9 @@ function tenNights(options: CopyOptions, seed: number): Situation {
   return async (from, to, newSite) => {
     const random = seededRandom(seed);
     const migrations = drawMigrations(random, !!options.key);
+    await from.query(userSchema);
+    const user = new User(from, to);
+    const renew = () => from.query(`${newRows}; ${newOrders}`);
     for (let night = 0; night < nights; night++) {
       const due = migrations.splice(
         0,
@@ -78,9 +83,10 @@ function tenNights(options: CopyOptions, seed: number): Situation {
       for (const sql of due) await from.query(sql);
       try {
         if (random() < 0.3) await stoppedRun(from, to, options);
-        if (options.append || random() < 0.5) await from.query(newRows);
+        if (options.append || random() < 0.5) await renew();
         await run(from, to, options);
         await assertRows(from, to, !!options.replace);
+        await user.spendDay(night);
         if (options.replace) {
           const fresh = await newSite();
           await run(from, fresh, options);
@@ -91,7 +97,7 @@ function tenNights(options: CopyOptions, seed: number): Situation {
           cause,
         });
       }
-      if (options.append) await from.query(newRows);
+      if (options.append) await renew();
     }
   };
 }

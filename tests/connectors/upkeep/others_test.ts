@@ -38,7 +38,7 @@ Deno.test("a copied key stays while the user's table refers to it", () =>
     await copy(from.url, to.url, update);
     await to.query("create table mine (code references t (code))");
     await from.query("drop index codes");
-    const { warnings } = await copy(from.url, to.url, update);
+    const { warnings } = await copy(from.url, to.url, replace);
     assertMatch(`${warnings}`, /a foreign key needs it/);
     await to.query("insert into mine values (7)");
   }));

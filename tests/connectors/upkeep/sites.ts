@@ -1,6 +1,11 @@
 /** Empty databases of each kind, and what a user can see of their tables. */
 import { DatabaseSync } from "node:sqlite";
-import { withDatabase } from "../../../lib/builtin/postgres/database.ts";
+import { Connection } from "../../../lib/builtin/mysql/connection.ts";
+import {
+  connect,
+  disconnect,
+  withDatabase,
+} from "../../../lib/builtin/postgres/database.ts";
 import { withoutInventory } from "../../../lib/sql/upkeep/inventory.ts";
 import type { MySqlServer } from "../servers/mysql.ts";
 import type { PostgresServer } from "../servers/postgres.ts";
@@ -10,6 +15,8 @@ export interface Site {
   query(sql: string): Promise<readonly Record<string, unknown>[]>;
   /** One line for each column, index and key. */
   shape(table: string): Promise<string[]>;
+  /** Reads the tables in a transaction that stays open. Absent for SQLite, which locks no single table. */
+  report?(tables: readonly string[]): Promise<AsyncDisposable>;
   /** Leaves the table as release 6 has created it. */
   forgetInventory(table: string): Promise<unknown>;
 }
@@ -38,6 +45,11 @@ export async function postgresSite(server: PostgresServer): Promise<Site> {
         union all select conname || pg_get_constraintdef(oid) from pg_constraint where conrelid = '${table}'::regclass
         union all select indexdef from pg_indexes where tablename = '${table}'`,
       ).then(linesOf),
+    async report(tables) {
+      const reader = connect({ url, tls: undefined });
+      await reader.unsafe(`begin; select from ${tables}`);
+      return { [Symbol.asyncDispose]: () => disconnect(reader) };
+    },
     forgetInventory: (table) => query(`comment on type ${table} is null`),
   };
 }
@@ -46,8 +58,15 @@ export async function mysqlSite(server: MySqlServer): Promise<Site> {
   const name = newName();
   await server.query(`create database ${name}`);
   const query = (sql: string) => server.query(`use ${name}`, sql);
+  const url = server.url.replace(/shop$/, name);
   return {
-    url: server.url.replace(/shop$/, name),
+    url,
+    async report(tables) {
+      const reader = new Connection({ url, tls: undefined }, {}, true);
+      await reader.ready();
+      await reader.query(`begin; select 1 from ${tables}`);
+      return { [Symbol.asyncDispose]: () => Promise.resolve(reader.close()) };
+    },
     query,
     async shape(table) {
       const [shown] = await query(`show create table ${table}`);

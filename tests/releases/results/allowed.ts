@@ -2,17 +2,37 @@
 import {
   fifthRelease,
   fourthRelease,
+  seventhRelease,
   sixthRelease,
 } from "../../fixtures/releases/released_source.ts";
 import type { Allowance } from "./differences.ts";
 
 export const allowed: readonly Allowance[] = [{
+  release: seventhRelease,
+  note: "What you add, drop or change at the target stays so",
+  wasWrong:
+    "A NOT NULL that the user had dropped came back in silence, and refused the user's writes.",
+  now: {
+    "user's removal 1 again: postgres items rules": "id not null, index id",
+  },
+}, {
+  release: seventhRelease,
+  note: "A view, a query or another table says nothing about its rules",
+  wasWrong:
+    "An update from a view dropped rules that the source still had, and that refused no row.",
+  now: {
+    "user's view 2: postgres items rules": null,
+    "user's view 1 again: postgres items rules": null,
+    "user's view 2 again: postgres items rules": null,
+  },
+}, {
   release: sixthRelease,
-  note: "It loses its rules. `--replace` drops it",
+  note: "It loses its `NOT NULL` and its default. `--replace` drops it",
   wasWrong:
     "The NOT NULL of a column that no longer existed refused each row of the source.",
   now: {
     "dropped column 1 again: exit code": "0",
+    "dropped column 1 again: postgres items rules": "id not null, index id",
     "dropped column 1 again: dead letters": null,
     "dropped column 1 again: postgres items types":
       "id integer, price numeric(5,2)",

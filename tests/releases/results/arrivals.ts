@@ -109,6 +109,13 @@ export async function postgresTables(sql: postgres.Sql): Promise<Readings> {
       `postgres ${name}`,
       rows.join("\n"),
     ]);
+    const rules = await sql`
+      select concat_ws(' ', attname, case when attnotnull then 'not null' end, pg_get_expr(adbin, adrelid))
+      from pg_attribute left join pg_attrdef on (adrelid, adnum) = (attrelid, attnum)
+      where attrelid = ${name}::text::regclass and attnum > 0 and (attnotnull or atthasdef)
+      union all select 'index ' || pg_get_indexdef(indexrelid, 1, true) from pg_index
+      where indrelid = ${name}::text::regclass order by 1`.values();
+    found.push([`postgres ${name} rules`, rules.join(", ")]);
   }
   return found;
 }

@@ -264,4 +264,32 @@ edges:
     $PG_URL: items,
     command: "copy $PG_URL $PG_URL --table app.items --into items --key id",
   }],
+}, {
+  name: "user's additions",
+  since: 6,
+  runs: [{
+    $PG_URL: items,
+    command: "copy $PG_URL $PG_URL --table app.items --into items --key id",
+  }, {
+    $PG_URL:
+      `alter table items add remark text default 'new', alter price set default 7;
+      create unique index mine on items (code)`,
+    command: "copy $PG_URL $PG_URL --table app.items --into items --key id",
+  }],
+}, {
+  name: "user's removal",
+  since: 6,
+  runs: [{
+    $PG_URL: items,
+    command: "copy $PG_URL $PG_URL --table app.items --into items --replace",
+  }],
+}, {
+  name: "user's view",
+  since: 6,
+  runs: [{
+    $PG_URL: `${items}; create view app.recent as table app.items`,
+    command: "copy $PG_URL $PG_URL --table app.items --into items --key id",
+  }, {
+    command: "copy $PG_URL $PG_URL --table app.recent --into items --key id",
+  }],
 }];

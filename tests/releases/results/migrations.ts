@@ -45,6 +45,9 @@ export const migrations: Readonly<Record<string, Sources>> = {
     $PG_URL:
       "alter table app.items drop code; insert into app.items values (2, 3)",
   },
+  "user's additions": { $PG_URL: "insert into app.items values (2, 'b', 3)" },
+  "user's removal": { $PG_URL: "alter table items alter code drop not null" },
+  "user's view": { $PG_URL: "insert into app.items values (2, 'b', 3)" },
   "more decimals": {
     $PG_URL:
       "alter table app.items alter price type numeric(9, 3); update app.items set price = 1.125",

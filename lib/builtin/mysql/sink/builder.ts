@@ -7,6 +7,7 @@ import {
   columnsOf,
   keySql,
   type Rule,
+  violationOf,
 } from "../../../sql/definitions/rules.ts";
 import type { Catalog } from "../../../sql/table.ts";
 import { Connection, quoted } from "../connection.ts";
@@ -53,6 +54,15 @@ export async function openBuilder(options: SinkOptions): Promise<Builder> {
       const catalog = await readCatalog(connection, { ...options, table })
         .catch(fail);
       try {
+        const reason = !source.created &&
+          await violationOf(
+            rules,
+            table,
+            (sql) => connection.query(sql),
+            quoted,
+            (name) => quoted(...partsOf(name)),
+          );
+        if (reason) return reason;
         await connection.query(
           `alter table ${catalog!.name} ${
             clausesOf(catalog!, rules, source.definition.family === mysqlFamily)

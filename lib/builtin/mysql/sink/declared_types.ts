@@ -52,6 +52,9 @@ export async function declaredTypes(
 export const typeAtStart =
   /^\w+(\(('[^']*'|[^)'])*\))?( unsigned)?( zerofill)?( CHARACTER SET \w+)?( COLLATE \w+)?/;
 
+/** The error for an index that has a long text without a prefix. */
+const longTextInIndex = 1170;
+
 /** Gives a new draft the types that its source has now. A column keeps its NOT NULL, its default and its counter. */
 export async function followSource(
   connection: Connection,
@@ -75,10 +78,15 @@ export async function followSource(
         sql ? copiedComment(sql) : commentOf({ type: unknownType }),
       )
       .replace(typeAtStart, () => sql ?? exactText("longtext", connection));
-    await connection.query(
-      `alter table ${draft} modify ${quoted(name)} ${definition}`,
-    );
-    reportFollowed(log, table, each);
+    try {
+      await connection.query(
+        `alter table ${draft} modify ${quoted(name)} ${definition}`,
+      );
+      reportFollowed(log, table, each);
+    } catch (error) {
+      // The column keeps its type, which upkeep has checked against the source.
+      if (Object(error).errno !== longTextInIndex) throw error;
+    }
   }
 }
 

@@ -17,6 +17,7 @@ import {
   type FoundPart,
   type FoundTable,
   hasValues,
+  indexPart,
   isInUse,
   keyPart,
   type Refused,
@@ -310,15 +311,10 @@ function foundTable(
         value === "NULL" ? null : value,
       );
     }),
-    ...indexes.map(({ name, isUnique, parts }): FoundPart => ({
-      kind: name === "PRIMARY"
-        ? "primary key"
-        : isUnique
-        ? "unique index"
-        : "index",
-      name,
-      columns: parts.map(({ column }) => column),
-    })),
+    ...indexes.map(({ name, isUnique, parts }) => {
+      const kind = isUnique ? "unique index" : "index";
+      return indexPart(name === "PRIMARY" ? "primary key" : kind, name, parts);
+    }),
     ...keys.map((key) =>
       keyPart(key, quoted(key.parent.schema, key.parent.name), false)
     ),

@@ -91,7 +91,7 @@ export function conflictClause(
 }
 
 function valuesOf(
-  { cells, refusals }: Rows,
+  { cells, refusals, table }: Rows,
   given: readonly Column<MySqlColumn>[],
   i: number,
   bytesMax: number,
@@ -108,6 +108,16 @@ function valuesOf(
         Math.abs(end),
       );
       const value = json === "null" ? json : column.literal(json);
+      // The server could store the current time in place of this NULL.
+      if (
+        json === "null" && table.isFollowed && column.isNotNull &&
+        column.type.startsWith("timestamp")
+      ) {
+        throw new ConveyorError(
+          Code.InvalidArgument,
+          `Column ${quoted(column.name)} cannot be null`,
+        );
+      }
       size += Math.abs(end) - start + value.length - json.length + 5;
       return value;
     });

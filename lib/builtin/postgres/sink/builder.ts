@@ -7,6 +7,7 @@ import {
   keySql,
   partSql,
   type Rule,
+  violationOf,
 } from "../../../sql/definitions/rules.ts";
 import type { TableEditor } from "../../../sql/upkeep/editor.ts";
 import { sequencesOf } from "../counters.ts";
@@ -79,6 +80,12 @@ class PostgresBuilder implements Builder {
     const { current: table, bareName } = place,
       clauses: string[] = [],
       statements: string[] = [];
+    if (!place.source.created) {
+      // If the query fails, the statements decide.
+      const select = (sql: string) => this.#sql.unsafe(sql).catch(() => []);
+      const reason = await violationOf(rules, table, select);
+      if (reason) return reason;
+    }
     for (const rule of rules) {
       const sql = identifier(rule.name);
       if (rule.kind === "index") {

@@ -15,6 +15,7 @@ import {
   type FoundTable,
   hasValues,
   indexedColumns,
+  indexPart,
   isInUse,
   keyPart,
   type Refused,
@@ -61,7 +62,8 @@ const tablesSql =
     to_json(array(
       select json_build_object('name', i.relname,
         'kind', case when indisprimary then 'primary key' when indisunique then 'unique index' else 'index' end,
-        'columns', array(select pg_get_indexdef(i.oid, n, true) from generate_series(1, indnkeyatts) n))
+        'columns', array(select pg_get_indexdef(i.oid, n, true) || repeat(' DESC', indoption[n - 1] & 1)
+          from generate_series(1, indnkeyatts) n))
       from pg_index join pg_class i on i.oid = indexrelid
       where indrelid = c.oid and indpred is null and indisvalid order by i.oid)) as indexes,
     to_json(array(
@@ -148,7 +150,7 @@ function foundTable({ columns, indexes, keys, ...rest }: Entry): FoundTable {
       ),
       ...indexes.flatMap((index) => {
         const columns = indexedColumns(index.columns);
-        return columns ? { ...index, columns } : [];
+        return columns ? indexPart(index.kind, index.name, columns) : [];
       }),
       ...keys.map((key) => keyPart(key, key.parent, key.comment === keyMark)),
     ],

@@ -59,6 +59,9 @@ function plan(
     { name, type: { sql }, source: { name, shown: sql, isRequired: false } }
   ));
   return {
+    origin,
+    isNamesake: true,
+    isCreated: false,
     mode,
     usedKey: mode === "update" ? ["id"] : undefined,
     columns,
@@ -75,7 +78,7 @@ function copied(...parts: WantedPart[]): FoundTable {
   const table = { name: "t", columns, parts, children: [], comment: "" };
   return {
     ...table,
-    comment: nextInventory(plan("replace", parts), table, "end"),
+    comment: nextInventory(plan("replace", parts), table, "end")!,
   };
 }
 
@@ -170,4 +173,24 @@ Deno.test("a table of SQLite is a copy only by a mark or a rule", () => {
   );
   assertEquals(isCopy("", required), true);
   assertEquals(isCopy(noInventoryYet), true);
+});
+
+Deno.test("a view drops no rule, and another table adds none", () => {
+  const other = { origin: originOf("other"), isNamesake: false };
+  assertEquals(
+    run({ ...plan("append", []), ...other }, copied(key, required)),
+    "lift not null, rows",
+  );
+  assertEquals(
+    run({ ...plan("append", [key, unique]), ...other }, copied(key)),
+    "rows",
+  );
+});
+
+Deno.test("a rule that the user has dropped stays away, without a new inventory", () => {
+  const wanted = plan("replace", [key, { ...unique, origin: originOf("one") }]);
+  const found = { ...copied(...wanted.parts), parts: [key] };
+  assertEquals(run(wanted, found), "rows");
+  assertEquals(nextInventory(wanted, found, "during"), found.comment);
+  assertEquals(nextInventory(wanted, found, "end"), found.comment);
 });

@@ -1,0 +1,149 @@
+/** Goal: a later run changes as little as it can. Method: each kind of database copies to its own kind. */
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { copy, type CopyOptions } from "../../../mod.ts";
+import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { flavors, mysqlMissing, MySqlServer } from "../servers/mysql.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { assertRefusesRows } from "./refused_run.ts";
+import { mysqlSite, postgresSite, type Site, sqliteSite } from "./sites.ts";
+
+const update = { table: "t", key: "id" };
+const view = { table: "v", into: "t" };
+
+async function edits(t: Deno.TestContext, from: Site, to: Site): Promise<void> {
+  const run = async (options: CopyOptions) =>
+    `${(await copy(from.url, to.url, options)).warnings}`;
+  const migrate = async (...statements: string[]) => {
+    for (const sql of statements) await from.query(sql);
+  };
+  const idsOf = async (test: string) =>
+    (await to.query(`select id from t where ${test} order by id`)).map((it) =>
+      it.id
+    ).join();
+  await migrate(
+    "create table p (id int primary key)",
+    `create table t (id int primary key, p int not null, code int not null default 3, at timestamp not null,
+      constraint parent foreign key (p) references p (id))`,
+    "create unique index codes on t (code desc)",
+    "insert into p values (1)",
+    "insert into t values (1, 1, 1, '2026-01-01 10:00:00')",
+    "create view v as select * from t",
+  );
+  await run({ tables: "*" });
+  const shape = await to.shape("t");
+
+  await t.step(
+    "a view leaves all rules, also if its rows are refused",
+    async () => {
+      await run({ ...view, key: "id" });
+      await assertRefusesRows(run({ ...view, append: true }));
+      assertEquals(await to.shape("t"), shape);
+      await run({ ...view, replace: true });
+      assertEquals(await to.shape("t"), shape);
+      assertEquals(await idsOf("true"), "1");
+    },
+  );
+
+  await t.step(
+    "only the rule that refuses a row goes, until the rows allow it",
+    async () => {
+      await migrate(
+        "create table late (id int, p int, code int, at timestamp null)",
+        "insert into late values (9, 1, 9, null)",
+      );
+      assertMatch(
+        await run({ table: "late", into: "t", append: true }),
+        /no longer allow[^;]*not null of t .at[^;]*$/,
+      );
+      assertEquals(await idsOf("at is null"), "9");
+      await run(update);
+      await migrate("update t set id = 2, code = 2");
+      {
+        await using _report = await to.report?.(["t", "p"]);
+        assertEquals(await run({ table: "t", append: true }), "");
+      }
+      assertEquals(await idsOf("true"), "1,2,9");
+      await to.query("delete from t where id = 9");
+      assertMatch(await run(update), /are added.*not null of t .at/);
+      assertEquals(await to.shape("t"), shape);
+    },
+  );
+
+  if (to.url.endsWith(".db")) return;
+  await t.step("the user's default and type outlast wider types", async () => {
+    for (const mode of [{ key: "id" }, { replace: true }]) {
+      const create = (columns: string) =>
+        migrate(
+          "drop table if exists u",
+          `create table u (id int primary key, ${columns})`,
+          "insert into u values (1, 1, 'a')",
+        );
+      await to.query("drop table if exists u");
+      await create("qty int default 0, memo varchar(50)");
+      await run({ table: "u", ...mode });
+      await to.forgetInventory("u");
+      const retype = to.url.startsWith("mysql")
+        ? "modify memo"
+        : "alter memo type";
+      await to.query(`alter table u alter qty set default 7, ${retype} text`);
+      await create("qty bigint default 0, memo varchar(100)");
+      await run({ table: "u", ...mode });
+      assertMatch(
+        (await to.shape("u")).join("\n"),
+        /memo`? text.*\n.*qty`? bigint.*7/,
+      );
+    }
+  });
+}
+
+Deno.test("edits in sqlite", (t) =>
+  inFolder(async (folder) =>
+    edits(t, await sqliteSite(folder), await sqliteSite(folder))
+  ));
+
+Deno.test("a replace chooses another origin", () =>
+  inFolder(async (folder) => {
+    const from = await sqliteSite(folder);
+    const to = await sqliteSite(folder);
+    for (const table of ["t", "next"]) {
+      await from.query(`create table ${table} (id int primary key, code int)`);
+      await from.query(`insert into ${table} values (1, 1)`);
+      await copy(from.url, to.url, { table, into: "t", replace: true });
+    }
+    await from.query("create index codes on next (code)");
+    await copy(from.url, to.url, { table: "next", into: "t", key: "id" });
+    assertMatch(`${await to.shape("t")}`, /codes/);
+  }));
+
+testOrSkip(postgresMissing, "edits in postgres", async (t) => {
+  await using server = await PostgresServer.start();
+  await edits(t, await postgresSite(server), await postgresSite(server));
+});
+
+for (const flavor of flavors) {
+  testOrSkip(mysqlMissing(flavor), `edits in ${flavor}`, async (t) => {
+    await using server = await MySqlServer.start(flavor);
+    const from = await mysqlSite(server);
+    const to = await mysqlSite(server);
+    await edits(t, from, to);
+
+    await t.step("a login without ALTER hears what it lacks", async () => {
+      await server.query(
+        "create user writer identified by 'secret'",
+        "grant select, insert, update on *.* to writer",
+      );
+      await from.query("alter table u modify qty decimal(30, 1)");
+      await from.query("update u set qty = 1.5");
+      const url = to.url.replace(/\/\/.*@/, "//writer:secret@");
+      const options = { table: "u", key: "id" };
+      await assertRejects(
+        () => copy(from.url, url, options),
+        Error,
+        "Run once with a login",
+      );
+      await copy(from.url, to.url, options);
+      assert((await to.query("select 1 from u where qty = 1.5"))[0]);
+    });
+  });
+}
