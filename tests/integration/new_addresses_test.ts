@@ -113,8 +113,9 @@ test("a cluster whose addresses have all changed keeps its pipelines, offsets, f
   );
   const letters = await after.ctl(1, "letters", "list", "-o", "json");
   assertEquals(JSON.parse(letters).length, 3);
-  await after.ctl(1, "gaps", ...flagsOf("gaps", {}));
-  assertEquals(JSON.parse(await after.ctl(1, "gaps", "-o", "json")), []);
+  await until(async () =>
+    JSON.parse(await after.ctl(1, "gaps", "-o", "json")).length === 0
+  );
   const second = (await after.nodes(1)).find(({ address }) =>
     address.endsWith(after.pod(2).raft)
   )!;

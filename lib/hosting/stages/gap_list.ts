@@ -42,6 +42,21 @@ export function withGap(
   };
 }
 
+/** Returns undefined unless this gap is the latest, is open, and stops no read. */
+export function withoutGap(
+  { count, lastStop, ids, latest }: GapList,
+  id: string,
+  accepted: number,
+): GapList | undefined {
+  if (ids.at(-1) !== id || count <= Math.max(accepted, lastStop)) return;
+  return {
+    count: count - 1,
+    lastStop,
+    ids: ids.slice(0, -1),
+    latest: latest.slice(0, -1),
+  };
+}
+
 /** The gaps after the first `accepted`. `chosen` is the `on_gap` of the stage. */
 export function openPart(
   { count, lastStop, latest }: GapList,

@@ -29,7 +29,13 @@ import {
   gapKey,
   gapKeysOf,
 } from "./gap_checkpoints.ts";
-import { noGaps, openPart, type StoredGap, withGap } from "./gap_list.ts";
+import {
+  noGaps,
+  openPart,
+  type StoredGap,
+  withGap,
+  withoutGap,
+} from "./gap_list.ts";
 import { type OpenGaps, openGaps, stageIn } from "./open_gaps.ts";
 
 export type NewGap =
@@ -57,6 +63,30 @@ export class ReplicatedGaps {
     await this.#replicated.change(action, { saveCheckpoint }, signal);
   }
 
+  /** Takes back a gap whose records have turned up. Its partition must have no other writer. */
+  async withdraw(
+    name: StageName,
+    partition: number,
+    id: string,
+  ): Promise<void> {
+    const key = gapKey(name, partition);
+    const found = this.#entry<FoundEntry>(key);
+    const { accepted = {} } =
+      this.#entry<AcceptedEntry>(gapKey(name, "accepted")) ?? {};
+    const gaps = found &&
+      withoutGap(found.gaps, storedId(id), accepted[partition] ?? 0);
+    if (!gaps) return;
+    const stage = hostedName(name.pipelineId, name.stageId);
+    const signal = AbortSignal.timeout(cursorTimeoutMs);
+    await this.#save(
+      `withdraw a gap of "${stage}"`,
+      key,
+      { ...found, gaps },
+      signal,
+    );
+    log.info("Gap closed, because its records are back", { stage, partition });
+  }
+
   /** The checkpoint that would store the gap. Undefined if the gap is not new. */
   checkpointWith(
     { pipelineId, stageId }: StageName,
@@ -78,7 +108,7 @@ export class ReplicatedGaps {
     };
     const gaps = withGap(
       this.#entry<FoundEntry>(key)?.gaps ?? noGaps,
-      digest([id]).slice(0, 16),
+      storedId(id),
       { ...gap, ...ofMirror, foundAtMs: Math.round(systemClock.nowMs()) },
     );
     if (gaps === undefined) return;
@@ -184,6 +214,10 @@ export class ReplicatedGaps {
     const saveCheckpoint = gapCheckpoint(key, entry);
     await this.#replicated.change(action, { saveCheckpoint }, signal);
   }
+}
+
+function storedId(id: string): string {
+  return digest([id]).slice(0, 16);
 }
 
 export function logGap(name: StageName, partition: number, gap: NewGap): void {

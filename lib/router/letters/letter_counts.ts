@@ -1,6 +1,7 @@
 /**
  * Keeps the number of each router's dead letters in the replicated state. If a router leaves with dead
  * letters, or starts without its store or with an older copy, their loss becomes a gap of their pipelines.
+ * If it joins again with the whole store, it withdraws that gap.
  */
 import { messageOf } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
@@ -36,7 +37,7 @@ export interface LetterCountsParts {
     KvDeadLetters,
     "count" | "storeId" | "firstStamp" | "stamp" | "usage"
   >;
-  readonly gaps: Pick<ReplicatedGaps, "keep">;
+  readonly gaps: Pick<ReplicatedGaps, "keep" | "withdraw">;
   readonly written: Pick<WrittenFiles, "reportRemoved">;
 }
 
@@ -51,6 +52,8 @@ export class LetterCounts {
   #announced: ReadonlySet<string> = new Set();
   /** True once the store was compared with the report of its last run. */
   #isCompared = false;
+  /** True from the first report of this node id, until the gaps of its former ids are withdrawn. */
+  #mayHaveReturned = false;
 
   constructor(parts: LetterCountsParts) {
     this.#parts = parts;
@@ -105,6 +108,7 @@ export class LetterCounts {
     for (let isFailing = false; !signal.aborted;) {
       try {
         await this.report();
+        if (this.#mayHaveReturned) await this.#withdrawGaps();
         if (metadata.role.role === "leader") await this.reportRemoved();
         isFailing = false;
       } catch (error) {
@@ -149,6 +153,7 @@ export class LetterCounts {
         "has only an older copy of the file with",
       );
     }
+    if (!this.#isCompared) this.#mayHaveReturned = !before;
     this.#isCompared = true;
     const isNew = before
       ? JSON.stringify(before) !== JSON.stringify(report)
@@ -168,15 +173,36 @@ export class LetterCounts {
         log.error(`${what} of a deleted pipeline`, { pipeline: pipelineId });
         continue;
       }
-      // A partition of gaps has one writer, so each router takes its own.
-      const partition = nodeId % 2 ** 31;
+      const { partition, id } = gapOf(nodeId, report);
       await gaps.keep({ pipelineId, stageId: letterStageId }, partition, {
-        id: `${nodeId} ${report.storeId}${report.stamp ?? ""}`,
+        id,
         what,
         wayOut: "Their records were acked, so send them again from the source",
         onGap: "continue",
       });
     }
+  }
+
+  /** Only the first start can tell, because later commits raise the stamp of an older copy too. */
+  async #withdrawGaps(): Promise<void> {
+    const { replicated: { state, metadata }, letters, gaps } = this.#parts;
+    for (const nodeId of reporters(state)) {
+      const report = this.#reportOf(nodeId);
+      const isHere = report?.storeId === letters.storeId && report.stamp &&
+        report.stamp < letters.firstStamp;
+      if (!isHere || !metadata.isRemoved(nodeId)) continue;
+      // The leader has yet to store the gaps.
+      if (report.count > 0) return;
+      const { partition, id } = gapOf(nodeId, report);
+      for (const [pipelineId] of letters.usage.counts()) {
+        await gaps.withdraw(
+          { pipelineId, stageId: letterStageId },
+          partition,
+          id,
+        );
+      }
+    }
+    this.#mayHaveReturned = false;
   }
 
   #reportOf(nodeId: number): Report | undefined {
@@ -194,4 +220,12 @@ export class LetterCounts {
       ]),
     );
   }
+}
+
+/** A partition of gaps has one writer, so each router takes its own. */
+function gapOf(
+  nodeId: number,
+  { storeId, stamp = "" }: Report,
+): { partition: number; id: string } {
+  return { partition: nodeId % 2 ** 31, id: `${nodeId} ${storeId}${stamp}` };
 }

@@ -33,7 +33,11 @@ async function start() {
   const writes = { areLate: false, late: async () => {} };
   const replicated = {
     state,
-    metadata: { members },
+    metadata: {
+      members,
+      role: { role: "follower" },
+      isRemoved: (id: number) => members[id - 1]?.removed,
+    },
     upToDate: () => real.upToDate(),
     async change(...[action, command]: Parameters<ReplicatedState["change"]>) {
       await writes.late();
@@ -47,9 +51,9 @@ async function start() {
   const written = new WrittenFiles(replicated, "c", host);
   const usage = new LetterUsage();
   /** Each call is a start of the router, on a store that opens with `stamp`. */
-  const countsFrom = (firstStamp: string, stamp = firstStamp) =>
+  const countsFrom = (firstStamp: string, stamp = firstStamp, nodeId = 2) =>
     new LetterCounts({
-      identity,
+      identity: { ...identity, nodeId },
       replicated,
       written,
       gaps: new ReplicatedGaps(replicated),
@@ -175,4 +179,24 @@ Deno.test("an older copy of the store is a gap, and a restart is none", async ()
   assertEquals(gaps(), [
     "Router 2 has only an older copy of the file with 2 dead letters",
   ]);
+});
+
+Deno.test("a removed router that returns closes its gap, but not with an older copy of the store", async () => {
+  await using router = await start();
+  const { members, usage, counts, countsFrom, gaps } = router;
+  const gapsAfterRun = async (nodeId: number, stamp: string) => {
+    const returned = countsFrom(stamp, stamp, nodeId);
+    returned.start();
+    await returned.close();
+    return gaps();
+  };
+  await router.create("orders", [1]);
+  usage.add("orders", 1);
+  await countsFrom("01", "05").report();
+  members[1] = { ...members[1]!, removed: true };
+  await counts.reportRemoved();
+  const lost = ["Router 2 was removed with 1 dead letter"];
+  assertEquals(await gapsAfterRun(4, "05"), lost);
+  assertEquals(await gapsAfterRun(4, "06"), lost);
+  assertEquals(await gapsAfterRun(5, "06"), []);
 });
