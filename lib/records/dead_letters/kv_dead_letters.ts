@@ -71,7 +71,7 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     this.#parts = parts;
     this.#clock = new SteadyClock(clock);
     this.#writer = parts.writer;
-    this.#reader = new LetterReader(kv, place, index, scheduler);
+    this.#reader = new LetterReader(kv, place, index, scheduler, parts.writer);
     this.#intake = new LetterIntake(parts);
     this.storeId = parts.storeId;
     this.firstStamp = parts.writer.stamp;

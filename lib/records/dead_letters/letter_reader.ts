@@ -18,6 +18,7 @@ import {
 import { type LetterRecords, splitRecords } from "./letter_source.ts";
 import { bytesOf, RecordError } from "../../metadata/store/record.ts";
 import { StorageError } from "../../metadata/store/storage_error.ts";
+import type { LetterWriter } from "./letter_writer.ts";
 
 /** A stored dead letter. */
 export type ReadLetter = LetterHead & LetterRecords;
@@ -27,6 +28,7 @@ export class LetterReader {
   readonly #place: string;
   readonly #index: LetterIndex;
   readonly #scheduler: Scheduler;
+  readonly #writer: Pick<LetterWriter, "caughtUp">;
   readonly #reads: Set<Promise<unknown>> = new Set();
 
   constructor(
@@ -34,7 +36,9 @@ export class LetterReader {
     place: string,
     index: LetterIndex,
     scheduler: Scheduler,
+    writer: Pick<LetterWriter, "caughtUp">,
   ) {
+    this.#writer = writer;
     this.#kv = kv;
     this.#place = place;
     this.#index = index;
@@ -64,7 +68,8 @@ export class LetterReader {
         return await this.#read(id);
       } catch (error) {
         if (!(error instanceof RecordError)) throw error;
-        // The index is updated a moment after the KV.
+        // A read can see a commit before its writer does. The index is updated a moment after that.
+        await this.#writer.caughtUp();
         await new Promise<void>((resolve) => this.#scheduler.soon(resolve));
         const found = this.#index.get(id);
         if (found === undefined) return undefined;

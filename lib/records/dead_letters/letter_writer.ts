@@ -34,6 +34,7 @@ export class LetterWriter {
   readonly #kv: Kv;
   readonly #stamping: LetterStamping;
   #jobs: Job[] = [];
+  #last: Promise<void> | undefined;
   #running: Promise<void> | undefined;
 
   constructor(kv: Kv, stamping: LetterStamping) {
@@ -43,11 +44,17 @@ export class LetterWriter {
 
   /** Makes the writes in order. Resolves when all are durable. */
   write(writes: Iterable<KvWrite>): Promise<void> {
-    return new Promise((resolve, reject) => {
+    this.#last = new Promise((resolve, reject) => {
       const iterator = writes[Symbol.iterator]() as Job["writes"];
       this.#jobs.push({ writes: iterator, next: undefined, resolve, reject });
       this.#running ??= this.#run();
     });
+    return this.#last;
+  }
+
+  /** Resolves when the writes that were requested until now have ended. */
+  async caughtUp(): Promise<void> {
+    await this.#last?.catch(() => {});
   }
 
   /** Resolves when no writes wait. */
