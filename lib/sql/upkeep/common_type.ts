@@ -61,11 +61,20 @@ export function canChangeValues(found: string, wanted: string): boolean {
   return found !== wanted && commonType(found, wanted) !== found;
 }
 
+/** True if a column of the type `found` stores the values of `wanted` as they are. */
+export function holdsValues(found: string, wanted: string): boolean {
+  if (commonType(found, wanted) === found) return true;
+  if (/^(long)?text\b/.test(found)) return !/text\b/.test(wanted);
+  return /^(double(?!\()|datetime|timestamp|character varying$)/.test(found) &&
+    !canChangeValues(found, wanted);
+}
+
 function partsOf(type: string) {
   const [, name = "", sizeText, scaleText, rest] =
     /^(\w+(?: varying)?)(?:\((\d+)(?:,(\d+))?\))?(.*)$/s
       .exec(type.toLowerCase().replace(/ character set \w+/, "")) ?? [];
-  const size = Number(sizeText ?? Infinity);
+  // A time of PostgreSQL has six decimals by default.
+  const size = Number(sizeText ?? (type.endsWith(" time zone") ? 6 : Infinity));
   const isDecimal = name === "numeric" || name === "decimal";
   const isUnbound = isDecimal && !sizeText;
   const scale = isUnbound ? Infinity : Number(scaleText ?? 0);

@@ -182,19 +182,25 @@ export function pairingOf(wanted: WantedTable, found: FoundTable): Pairing {
   };
 }
 
-/** A replace from a table with a primary key makes that table the origin. Older inventories name none. */
+/** A replace makes its source the origin if that has a primary key, or cannot fill the copied one. Older inventories name none. */
 function isFromOrigin(
   wanted: WantedTable,
   parts: readonly PartPair[],
   inventory: Inventory | undefined,
 ): boolean {
   const hasKey = wanted.parts.some(({ kind }) => kind === "primary key");
-  if (wanted.isCreated || wanted.mode === "replace" && hasKey) return true;
+  const isReplaced = wanted.mode === "replace";
+  const key = parts.find((it) => it.isOwn && it.found.kind === "primary key");
+  const lacksKeyColumn = key?.found.columns.some((name) =>
+    !wanted.columns.some((it) => it.name === name)
+  );
+  if (wanted.isCreated || isReplaced && (hasKey || lacksKeyColumn)) return true;
+  const sharesName = parts.some((it) => it.isOwn && it.wanted?.name);
+  // A view or an extract in another database can have the name of the origin.
+  if (!isReplaced && key && !hasKey && !sharesName) return false;
   const origin = inventory?.get(sourceId);
   if (origin) return origin === wanted.origin;
-  if (wanted.isNamesake || parts.some((it) => it.isOwn && it.wanted?.name)) {
-    return true;
-  }
+  if (wanted.isNamesake || sharesName) return true;
   return inventory
     ? parts.every((it) => !it.isOwn || it.wanted)
     : wanted.parts.length > 0;

@@ -9,7 +9,7 @@
  *             and returns if the rows allow it.
  */
 import { copiedComment } from "../definitions/copied_table.ts";
-import { canChangeValues, commonType } from "./common_type.ts";
+import { canChangeValues, commonType, holdsValues } from "./common_type.ts";
 import type {
   ColumnType,
   FoundColumn,
@@ -172,9 +172,7 @@ export function keepsType(
   ];
   const isEdited = mark === "copied" &&
     !spellings.some((it) => comment.includes(copiedComment(it)));
-  const holds = /^(long)?text\b/.test(type) && !/text\b/.test(sql) ||
-    commonType(type, sql) === type;
-  return holds && (isEdited || !isOrigin);
+  return holdsValues(type, sql) && (isEdited || !isOrigin);
 }
 
 /** True if the source has changed the type since the column got its own. */

@@ -70,7 +70,68 @@ async function edits(t: Deno.TestContext, from: Site, to: Site): Promise<void> {
     },
   );
 
+  await t.step(
+    "a view with the name of the origin leaves the key and the user's edits",
+    async () => {
+      await migrate(
+        "create table w (id int primary key, a int not null default 4, b int)",
+        "create index bs on w (b)",
+        "insert into w values (1, 1, 1)",
+      );
+      await run({ table: "w" });
+      await to.query(
+        `drop index bs ${to.url.startsWith("mysql") ? "on w" : ""}`,
+      );
+      const shape = await to.shape("w");
+      await migrate(
+        "alter table w rename to aside",
+        "create view w as select id, b from aside",
+      );
+      await run({ table: "w", key: "id" });
+      await assertRefusesRows(run({ table: "w", append: true }));
+      assertEquals(await to.shape("w"), shape);
+      await migrate("drop view w", "alter table aside rename to w");
+      assertEquals(await run({ table: "w", key: "id" }), "");
+      assertEquals(await to.shape("w"), shape);
+    },
+  );
+
+  await t.step(
+    "a source without the key's column can replace the table",
+    async () => {
+      await migrate("create view totals as select b from w");
+      await run({ table: "totals", into: "w", replace: true });
+      assertEquals(
+        (await to.query("select * from w")).map((it) =>
+          `${Object.entries(it)}`
+        ),
+        ["b,1"],
+      );
+    },
+  );
+
   if (to.url.endsWith(".db")) return;
+  await t.step(
+    "another source leaves the types that hold its values",
+    async () => {
+      await migrate(
+        "create table wide (id int primary key, n double precision, at timestamp(6) null)",
+        "insert into wide values (1, 1.5, '2026-01-01 10:00:00')",
+        "create table narrow (id int primary key, n int, at date)",
+        "insert into narrow values (2, 2, '2026-01-02')",
+      );
+      await run({ table: "wide" });
+      const shape = await to.shape("wide");
+      await run({ table: "narrow", into: "wide", append: true });
+      assertEquals(await to.shape("wide"), shape);
+      assert(
+        (await to.query(
+          "select 1 from wide where n = 2 and at = '2026-01-02 00:00:00'",
+        ))[0],
+      );
+    },
+  );
+
   await t.step("the user's default and type outlast wider types", async () => {
     for (const mode of [{ key: "id" }, { replace: true }]) {
       const create = (columns: string) =>

@@ -147,6 +147,18 @@ Deno.test("a type must change first if it could change a value", () => {
   );
 });
 
+Deno.test("a time with fewer decimals needs no other type", () => {
+  const type = "timestamp without time zone";
+  const rate = {
+    name: "rate",
+    type,
+    mark: "copied",
+    comment: copiedComment(type),
+  } as const;
+  const wanted = plan("update", [], "timestamp(0) without time zone");
+  assertEquals(run(wanted, { ...copied(), columns: [rate] }), "rows");
+});
+
 Deno.test("a replace leaves a type to its swap, except under a view", () => {
   const wanted = plan("replace", [], "numeric");
   const columns = copied().columns.map((it) => ({ ...it, isInView: true }));
