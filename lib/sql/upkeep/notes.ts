@@ -25,6 +25,8 @@ const texts = {
   type:
     "Columns keep their old type, although that of their source has changed",
   key: "Tables lack the primary key of their source",
+  renamed:
+    "These are not added, because the table was copied from a source with another name. To follow this source, run once with --replace, which keeps only its rows",
   "keep unknown":
     "The source lacks these rules. They stay, because they may be yours. If they refuse rows, drop them",
   "keep key":
@@ -71,7 +73,7 @@ export class Notes {
       this.#log.warn(
         texts[kind],
         { names: names.join("; ") },
-        kind === "dropped" || kind === "added" ? undefined : leftOut,
+        ["dropped", "added", "renamed"].includes(kind) ? undefined : leftOut,
       );
     }
   }

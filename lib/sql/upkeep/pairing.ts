@@ -182,28 +182,34 @@ export function pairingOf(wanted: WantedTable, found: FoundTable): Pairing {
   };
 }
 
-/** A replace makes its source the origin if that has a primary key, or cannot fill the copied one. Older inventories name none. */
+/** A replace follows any source. Older inventories name no origin. */
 function isFromOrigin(
   wanted: WantedTable,
   parts: readonly PartPair[],
   inventory: Inventory | undefined,
 ): boolean {
+  if (wanted.isCreated || wanted.mode === "replace") return true;
   const hasKey = wanted.parts.some(({ kind }) => kind === "primary key");
-  const isReplaced = wanted.mode === "replace";
   const key = parts.find((it) => it.isOwn && it.found.kind === "primary key");
-  const lacksKeyColumn = key?.found.columns.some((name) =>
-    !wanted.columns.some((it) => it.name === name)
-  );
-  if (wanted.isCreated || isReplaced && (hasKey || lacksKeyColumn)) return true;
   const sharesName = parts.some((it) => it.isOwn && it.wanted?.name);
   // A view or an extract in another database can have the name of the origin.
-  if (!isReplaced && key && !hasKey && !sharesName) return false;
+  if (key && !hasKey && !sharesName) return false;
   const origin = inventory?.get(sourceId);
   if (origin) return origin === wanted.origin;
   if (wanted.isNamesake || sharesName) return true;
   return inventory
     ? parts.every((it) => !it.isOwn || it.wanted)
     : wanted.parts.length > 0;
+}
+
+/** True if the origin had the target's name in the source's schema, and the source has a part whose name is unique there. */
+export function isRenamedOrigin(
+  wanted: WantedTable,
+  { comment }: FoundTable,
+  { parts }: Pairing,
+): boolean {
+  return inventoryIn(comment)?.get(sourceId) === wanted.namesakeOrigin &&
+    parts.some((it) => it.isOwn && it.wanted?.hasUniqueName);
 }
 
 /** The inventory in which a part is due, or no longer. Undefined if the table has none. */
@@ -235,7 +241,9 @@ export function nextInventory(
   const entries = new Map(isEnd ? declined : old);
   // A change of the comment locks a table of MySQL, so an older inventory does not get this entry.
   if (wanted.isCreated || (old?.has(sourceId) ?? wanted.isNamesake)) {
-    entries.set(sourceId, wanted.origin);
+    // After a replace from a view, the former origin can bring the rules back.
+    const former = wanted.parts.length === 0 ? old?.get(sourceId) : undefined;
+    entries.set(sourceId, former ?? wanted.origin);
   }
   for (const { found, wanted, origin } of columns) {
     // Such a column has its own comment, and MySQL has little room for the list.

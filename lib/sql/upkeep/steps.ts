@@ -21,6 +21,7 @@ import { originOf } from "./inventory.ts";
 import {
   type ColumnPair,
   isOtherDefault,
+  isRenamedOrigin,
   type Pairing,
   pairingOf,
   type PartPair,
@@ -29,7 +30,12 @@ import {
 import type { WantedPart, WantedTable } from "./wanted_table.ts";
 
 export type UpkeepStep =
-  | { readonly kind: "drop"; readonly part: FoundPart }
+  /** With `waits`, the part stays until the rows are written, or until it may have refused one. */
+  | {
+    readonly kind: "drop";
+    readonly part: FoundPart;
+    readonly waits?: boolean;
+  }
   | LiftStep
   /** The first type that the database accepts counts. Without types, the column changes with the rows. */
   | {
@@ -46,6 +52,8 @@ export type UpkeepStep =
     readonly part: WantedPart;
     readonly wasRefused: boolean;
   }
+  /** The part is not added, because the origin has another name now. */
+  | { readonly kind: "renamed"; readonly part: WantedPart }
   /** The source lacks the part, but it may be the user's, or the run finds rows by it. */
   | { readonly kind: "keep unknown" | "keep key"; readonly part: FoundPart };
 
@@ -125,7 +133,11 @@ export function stepsAfter(
 ): readonly UpkeepStep[] {
   const pairing = pairingOf(wanted, found);
   const { columns, missing, isOrigin } = pairing;
-  if (!isOrigin) return [];
+  if (!isOrigin) {
+    if (!isRenamedOrigin(wanted, found, pairing)) return [];
+    return missing.filter((it) => it.part.rule && !it.wasRefused)
+      .map(({ part }) => ({ kind: "renamed", part }));
+  }
   const isReplaced = wanted.mode === "replace";
   const takesKey = isReplaced && !wanted.usedKey &&
     !found.parts.some(({ kind }) => kind === "primary key");
@@ -228,6 +240,7 @@ function partStep(
     usedKey?.length === 0 && !primary;
   if (kind === "unique index" && findsRows) return undefined;
   const waits = mode !== "replace";
+  const blocksType = columns.some((name) => changing.has(name));
   if (!wanted && isOrigin) {
     const hasNewForm = missing.some(({ part: it }) =>
       it.rule &&
@@ -237,7 +250,12 @@ function partStep(
     const needsValue =
       (kind === "default" || kind === "not null" && !isInKey) &&
       ownColumns.some((it) => !it.wanted && it.found.name === columns[0]);
-    if (!waits || hasNewForm || needsValue) return { kind: "drop", part };
+    if (!waits || needsValue) return { kind: "drop", part };
+    // Without `key`, the old form could skip a row, which is no refusal.
+    const maySkip = kind === "unique index" && usedKey?.length === 0;
+    if (hasNewForm) {
+      return { kind: "drop", part, waits: !blocksType && !maySkip };
+    }
   }
 
   const rule = part.rule ?? wanted?.rule;
@@ -247,7 +265,6 @@ function partStep(
     waits,
     isLost: !wanted,
   } as const;
-  const blocksType = columns.some((name) => changing.has(name));
   switch (kind) {
     case "default":
       return blocksType && wanted && !isOtherDefault(part, wanted)

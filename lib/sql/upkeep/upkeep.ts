@@ -56,7 +56,7 @@ export class Upkeep {
   readonly #open: () => Promise<Builder>;
   readonly #log: Log;
   readonly #notes: Notes;
-  readonly #waiting: Task<LiftStep>[] = [];
+  readonly #waiting = new Set<Task>();
   readonly #lifted = new Set<Task<LiftStep>>();
   #isPostponed = false;
 
@@ -90,7 +90,7 @@ export class Upkeep {
     }
     const now: Task[] = [];
     for (const task of tasks) {
-      if (task.kind === "lift" && task.waits) this.#waiting.push(task);
+      if ("waits" in task && task.waits) this.#waiting.add(task);
       else now.push(task);
     }
     await this.#loosen(editor, tables, now);
@@ -108,12 +108,15 @@ export class Upkeep {
     for (const task of all.sort((a, b) => rankOf(a) - rankOf(b))) {
       if (task.kind === "retype") await this.#widen(editor, task);
       else await this.#perform(editor, task);
+      this.#waiting.delete(task);
     }
   }
 
   /** If table `n` refuses a row, its waiting rules are lifted, and the row is written again. */
   guarded(write: Writer["write"], n: number): Writer["write"] {
-    const tasks = this.#waiting.filter((it) => it.target === this.#targets[n]);
+    const tasks = [...this.#waiting].filter((it) =>
+      it.target === this.#targets[n] && canRefuse(it)
+    );
     if (tasks.length === 0) return write;
     let lifting: Promise<void> | undefined;
     let isLifted = false;
@@ -121,7 +124,7 @@ export class Upkeep {
       await using builder = await this.#open();
       const { editor } = builder;
       await this.#loosen(editor, await this.#read(editor), tasks);
-      if (tasks.every((it) => this.#lifted.has(it))) {
+      if (tasks.every((it) => it.kind !== "lift" || this.#lifted.has(it))) {
         this.#targets[n]!.source.skippingKey = undefined;
       }
       isLifted = true;
@@ -163,6 +166,10 @@ export class Upkeep {
   /** Foreign keys come last, because they need the indexes of their parents. */
   async #tighten(builder: Builder, add: AddRules): Promise<undefined> {
     const { editor } = builder;
+    const oldForms = [...this.#waiting].filter((it) => it.kind === "drop");
+    if (oldForms.length > 0) {
+      await this.#loosen(editor, await this.#read(editor), oldForms);
+    }
     const tables = (await this.#read(editor)).filter(({ target }) =>
       !target.source.created
     );
@@ -281,6 +288,7 @@ export class Upkeep {
         else if (!task.wasRefused) this.#notes.add("key", task, reason);
         return;
       }
+      case "renamed":
       case "keep unknown":
       case "keep key":
         return this.#notes.add(task.kind, task);
@@ -387,6 +395,10 @@ async function noteDue(
 function asRefusal(error: unknown): string {
   if (hasCode(error, Code.Unavailable)) return messageOf(error);
   throw error;
+}
+
+function canRefuse(step: UpkeepStep): boolean {
+  return step.kind !== "drop" || !["index", "default"].includes(step.part.kind);
 }
 
 function rankOf(step: UpkeepStep): number {

@@ -19,6 +19,8 @@ import { originOf } from "./inventory.ts";
 export interface WantedTable {
   /** Tells the source's table from other tables and views. */
   readonly origin: string;
+  /** The `origin` of a table with the target's name in the source's schema. */
+  readonly namesakeOrigin: string;
   /** True if the source has the name of the target. */
   readonly isNamesake: boolean;
   /** True if this run has created the table. */
@@ -43,6 +45,8 @@ export interface WantedPart extends TablePart {
   readonly origin: string;
   /** True if the part can refuse a row of the source, as one that comes before its parent. */
   readonly mayRefuse?: boolean;
+  /** True if no other table in the source's schema can have a part of this name. */
+  readonly hasUniqueName?: boolean;
 }
 
 /** A table of the run. */
@@ -74,8 +78,11 @@ export function wantedTable(
   );
   const rules = rulesOf({ ...source, created: { retyped: [], nameOf } });
   const usesKey = options.key || options.on_conflict !== "error";
+  const { family } = source.definition;
+  const uniquelyNamed = family === "mysql" ? "foreign key" : "index";
   return {
-    origin: originOf(source.definition.family, source.schema, source.name),
+    origin: originOf(family, source.schema, source.name),
+    namesakeOrigin: originOf(family, source.schema, bareName),
     isNamesake: source.name.toLowerCase() === bareName.toLowerCase(),
     isCreated: !!source.created,
     mode,
@@ -86,7 +93,7 @@ export function wantedTable(
       ...implied.map(({ name }) => plainPart("not null", [name])),
       ...rules.map(partOf),
       ...foreignKeys(table, all, mode),
-    ],
+    ].map((it) => ({ ...it, hasUniqueName: it.kind.endsWith(uniquelyNamed) })),
   };
 }
 

@@ -39,8 +39,6 @@ async function edits(t: Deno.TestContext, from: Site, to: Site): Promise<void> {
       await run({ ...view, key: "id" });
       await assertRefusesRows(run({ ...view, append: true }));
       assertEquals(await to.shape("t"), shape);
-      await run({ ...view, replace: true });
-      assertEquals(await to.shape("t"), shape);
       assertEquals(await idsOf("true"), "1");
     },
   );
@@ -107,6 +105,89 @@ async function edits(t: Deno.TestContext, from: Site, to: Site): Promise<void> {
         ),
         ["b,1"],
       );
+    },
+  );
+
+  const rowsOf = async (table: string) =>
+    (await to.query(`select * from ${table} order by 1, 2`)).map(Object.values)
+      .join(" ");
+  const dropIndex = (name: string, table: string) =>
+    `drop index ${name} ${to.url.startsWith("mysql") ? `on ${table}` : ""}`;
+
+  await t.step(
+    "a replace from a keyless source takes repeated ids",
+    async () => {
+      await migrate(
+        "create table k (id int primary key, a int)",
+        "create index by_a on k (a)",
+        "insert into k values (1, 1), (2, 2)",
+        "create view twice as select nullif(id - id, 1) as id, a from k",
+      );
+      await run({ table: "k" });
+      assertMatch(
+        await run({ table: "twice", into: "k", replace: true }),
+        /are dropped.*primary key of k/,
+      );
+      assertEquals(await rowsOf("k"), "0,1 0,2");
+      await run({ table: "k", append: true });
+      assertMatch(`${await to.shape("k")}`, /by_a/);
+    },
+  );
+
+  await t.step(
+    "a changed rule stays until the rows have come, or it refuses one",
+    async () => {
+      await migrate(
+        "create table c (id int primary key, a int, b int)",
+        "create index plain on c (b)",
+        "create unique index single on c (a)",
+        "insert into c values (1, 1, 1)",
+      );
+      await run({ table: "c" });
+      const shape = await to.shape("c");
+      await migrate(dropIndex("plain", "c"), "create index plain on c (b, id)");
+      await migrate("update c set b = 3");
+      let atDrop: Promise<string> | undefined;
+      await run({
+        table: "c",
+        key: "id",
+        onWarning: () => void (atDrop ??= rowsOf("c")),
+      });
+      assertEquals(await atDrop, "1,1,3");
+      await migrate(
+        dropIndex("single", "c"),
+        "create unique index single on c (a, b)",
+        "insert into c values (2, 1, 2)",
+      );
+      await run({ table: "c", key: "id" });
+      assertEquals(await rowsOf("c"), "1,1,3 2,1,2");
+      const now = await to.shape("c");
+      assertEquals(now.length, shape.length);
+      assertMatch(now.join("\n"), /plain.*b\W+id/);
+      assertMatch(now.join("\n"), /single.*a\W+b/);
+    },
+  );
+
+  await t.step(
+    "a renamed origin hears of --replace, and a second source does not",
+    async () => {
+      await migrate(
+        "create table second (id int primary key, a int, b int)",
+        "create index own on second (b, a)",
+        "insert into second values (5, 5, 5)",
+        "alter table t rename to renamed",
+      );
+      assertEquals(await run({ table: "second", into: "c", key: "id" }), "");
+      const renamed = { table: "renamed", into: "t" };
+      assertEquals(await run({ ...renamed, key: "id" }), "");
+      await migrate("create index times on renamed (at)");
+      assertMatch(
+        await run({ ...renamed, key: "id" }),
+        /--replace.*index of t .at/,
+      );
+      await run({ ...renamed, replace: true });
+      assertMatch(`${await to.shape("t")}`, /times/);
+      assertEquals(await run({ ...renamed, key: "id" }), "");
     },
   );
 

@@ -60,6 +60,7 @@ function plan(
   ));
   return {
     origin,
+    namesakeOrigin: origin,
     isNamesake: true,
     isCreated: false,
     mode,
