@@ -89,7 +89,12 @@ test("a record above nginx's limit is rejected with the reason, and passes after
     const { url } = await state.nginx();
     await using source = await SourceClient.connect(url, "shop");
     const outcomes = await source.push(records);
-    assertEquals([state.stored, state.warnings], [[1, 2, 4, 5], []]);
+    assertEquals(state.stored, [1, 2, 4, 5]);
+    assertEquals(state.warnings, [
+      `Pushed records rejected source=shop records=1 reason=${
+        outcomes[2]!.error
+      }`,
+    ]);
     assertEquals(outcomes[2]!.status, AckStatus.Rejected);
     assertMatch(outcomes[2]!.error, /15000\d\d bytes.*client_max_body_size 0/);
   }
