@@ -5,6 +5,8 @@ import type { TableName } from "./contract.ts";
 export interface TableDefinition {
   /** The same for the servers that understand each other's types. */
   readonly family: string;
+  /** The kind of rule whose name must differ from those of other tables' rules. @default "index" */
+  readonly sharesNames?: "index" | "foreign key";
   readonly columns: readonly DefinedColumn[];
   /** The primary key is not among them. */
   readonly indexes: readonly Index[];

@@ -1,3 +1,4 @@
+// Pure: no I/O, no clock, no randomness.
 /**
  * The one model of types. Each source maps its types into it, and each sink maps them out of it. So a
  * sink can store a JSON text as the time or the bytes that it stands for, whatever the source was.

@@ -1,3 +1,4 @@
+// Pure: no I/O, no clock, no randomness.
 /**
  * Maps PostgreSQL's types into the model and back. No other file takes their names apart. The names are
  * those of `format_type`, and a mirror stores its columns in this form for any source.
@@ -152,6 +153,16 @@ export function nameOfType(type: DataType): string {
 
 export function sizedTextName(size: number, isPadded: boolean): string {
   return `${isPadded ? "character" : "character varying"}(${size})`;
+}
+
+/** The name as a statement usually spells it. */
+export function shortName(sql: string): string {
+  return sql.replace("character varying", "varchar");
+}
+
+/** The size that a type has if its name gives none. */
+export function defaultSize(sql: string): number {
+  return sql.endsWith(" time zone") ? 6 : Infinity;
 }
 
 /** True if the text has the form of a type's name, so that it is safe in a statement. */

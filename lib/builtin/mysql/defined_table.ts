@@ -26,6 +26,7 @@ export function definedTable(
     .filter((it) => isUserComment(it.comment));
   return {
     family: mysqlFamily,
+    sharesNames: "foreign key",
     columns: typed.map((it) => definedColumn(table, it)),
     indexes: indexes.filter((it) => it.isPlain && it.name !== "PRIMARY"),
     keys,

@@ -1,5 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** Finds a type of PostgreSQL or MySQL for a column that has rows from before and after a migration. */
+import { defaultSize, shortName } from "../../table/postgres_types.ts";
 
 const integerDigits: Readonly<Record<string, number>> = {
   tinyint: 3,
@@ -65,7 +66,7 @@ export function canChangeValues(found: string, wanted: string): boolean {
 export function holdsValues(found: string, wanted: string): boolean {
   if (commonType(found, wanted) === found) return true;
   if (/^(long)?text\b/.test(found)) return !/text\b/.test(wanted);
-  return /^(double(?!\()|datetime|timestamp|character varying$)/.test(found) &&
+  return /^(double(?!\()|datetime|timestamp|varchar$)/.test(shortName(found)) &&
     !canChangeValues(found, wanted);
 }
 
@@ -73,8 +74,7 @@ function partsOf(type: string) {
   const [, name = "", sizeText, scaleText, rest] =
     /^(\w+(?: varying)?)(?:\((\d+)(?:,(\d+))?\))?(.*)$/s
       .exec(type.toLowerCase().replace(/ character set \w+/, "")) ?? [];
-  // A time of PostgreSQL has six decimals by default.
-  const size = Number(sizeText ?? (type.endsWith(" time zone") ? 6 : Infinity));
+  const size = Number(sizeText ?? defaultSize(type));
   const isDecimal = name === "numeric" || name === "decimal";
   const isUnbound = isDecimal && !sizeText;
   const scale = isUnbound ? Infinity : Number(scaleText ?? 0);

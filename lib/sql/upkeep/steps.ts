@@ -8,6 +8,7 @@
  *   update:   retype rate, write the rows, add the new index. The NOT NULL is lifted if the table refuses a row,
  *             and returns if the rows allow it.
  */
+import { shortName } from "../../table/postgres_types.ts";
 import { copiedComment } from "../definitions/copied_table.ts";
 import { canChangeValues, commonType, holdsValues } from "./common_type.ts";
 import type {
@@ -179,7 +180,7 @@ export function keepsType(
   if (!sql || sql === type) return false;
   const spellings = [
     type,
-    type.replace("character varying", "varchar"),
+    shortName(type),
     type.replace(/ character set \w+/, ""),
   ];
   const isEdited = mark === "copied" &&

@@ -78,8 +78,7 @@ export function wantedTable(
   );
   const rules = rulesOf({ ...source, created: { retyped: [], nameOf } });
   const usesKey = options.key || options.on_conflict !== "error";
-  const { family } = source.definition;
-  const uniquelyNamed = family === "mysql" ? "foreign key" : "index";
+  const { family, sharesNames = "index" } = source.definition;
   return {
     origin: originOf(family, source.schema, source.name),
     namesakeOrigin: originOf(family, source.schema, bareName),
@@ -93,7 +92,7 @@ export function wantedTable(
       ...implied.map(({ name }) => plainPart("not null", [name])),
       ...rules.map(partOf),
       ...foreignKeys(table, all, mode),
-    ].map((it) => ({ ...it, hasUniqueName: it.kind.endsWith(uniquelyNamed) })),
+    ].map((it) => ({ ...it, hasUniqueName: it.kind.endsWith(sharesNames) })),
   };
 }
 
