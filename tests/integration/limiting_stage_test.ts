@@ -36,11 +36,14 @@ interface Trial {
 }
 
 /** A transform that takes 5 records in a call of 200 ms. */
-function slowModel(maxConcurrentBatches = 0): Promise<PlainServer> {
+function slowModel(
+  maxConcurrentBatches = 0,
+  ended?: AbortSignal,
+): Promise<PlainServer> {
   const model = new PlainServer().shouts({
     getCapabilities: () => ({ maxBatchSize: 5, maxConcurrentBatches }),
   });
-  model.before = () => pause(200);
+  model.before = () => pause(200, ended);
   return model.listen();
 }
 
@@ -141,13 +144,16 @@ Deno.test("status names the limit at each router and sidecar, and its advice hel
   const { urls, registry, store, status, apply, push } = await openCluster(
     stack,
   );
-  const model = stack.use(await slowModel());
+  // Calls are still open at the end, and their pauses must not outlive the test.
+  const ended = stack.adopt(new AbortController(), (it) => it.abort());
+  const model = stack.use(await slowModel(0, ended.signal));
   const api = stack.use(Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
-    () => pause(100).then(() => new Response(null, { status: 204 })),
+    () =>
+      pause(100, ended.signal).then(() => new Response(null, { status: 204 })),
   ));
   for (const name of ["one", "three", "three", "three"]) {
-    const { port } = stack.use(await slowModel(1));
+    const { port } = stack.use(await slowModel(1, ended.signal));
     await registry.register({
       identity: {
         serviceId: `${name}-${port}`,
