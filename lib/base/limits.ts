@@ -59,7 +59,7 @@ export const beatMs = 200;
 /** A timeout of at least twice this time gets a timer of the runtime only after this time. */
 export const lazyTimerMs = 1_000;
 
-/** Unknown options of which a process warns. It ignores further ones in silence. */
+/** A process warns of this many unknown options. It does not log further options. */
 export const unknownOptionsWarnedMax = 100;
 /** A block that the small JSON outputs of a transform service share until they are sent. */
 export const outputBlockBytes = 16 * 1024;

@@ -35,7 +35,7 @@ export interface FlowOptions {
   readonly sourceBytesMax?: number;
   /** Records that one push stream can have in flight, including unused credit. @default 20000 */
   readonly creditWindowRecords?: number;
-  /** Time after which unused credit reserves no room and is granted anew, in ms. @default 60000 */
+  /** Time after which unused credit reserves no room and the router grants it again, in ms. @default 60000 */
   readonly creditTtlMs?: number;
   /** Has no effect. It is accepted so that older programs still start. @default 60000 */
   readonly refusedHoldMs?: number;

@@ -35,7 +35,7 @@ import {
 } from "./steps.ts";
 import { type WantedTable, wantedTable } from "./wanted_table.ts";
 
-/** Names the rules, and adds them. Returns those that the table has got. The user hears of a refusal, unless the rule is in `known`. */
+/** Names the rules, and adds them. Returns the added rules. A refused rule is reported, unless the rule is in `known`. */
 export type AddRules = (
   builder: Builder,
   target: Target,

@@ -14,7 +14,7 @@ interface Piece {
   readonly buffer: RecordBuffer;
   readonly records: Records;
   readonly sinceMs: number;
-  /** The size of all its records, with those that were removed. */
+  /** The size of all records, including removed records. */
   readonly bytes: number;
   /** Number of records that were removed. */
   taken: number;
