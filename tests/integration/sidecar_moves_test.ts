@@ -247,23 +247,26 @@ test("a sidecar settles records in flight at SIGTERM, and its source moves to an
       }),
     )
   );
-  await Promise.all([first!.start(), second!.start()]);
+  // A source takes the pod that answers first, so the second pod starts later.
+  await first!.start();
   await using source = await SourceClient.connectToSidecar([
     first!.url,
     second!.url,
   ], "numbers");
+  await source.push(numbers(1));
+  await second!.start();
   let ended: Promise<number | undefined> | undefined;
   // More than the credit of a source, so that some records are left for the other pod.
   const records = 2 * creditWindowRecords;
   let acked = 0;
-  await source.pushAll(numbers(records), {
+  await source.pushAll(numbers(records - 1, 2), {
     onOutcome: () => {
       if (++acked >= 2_000) ended ??= first!.sidecar.kill("SIGTERM");
     },
   });
   assertEquals(await ended, 0);
   const texts = await Promise.all(files.map((file) => Deno.readTextFile(file)));
-  const [lines, others] = texts.map((text) => text.trim().split("\n"));
+  const [lines, others] = texts.map((text) => text.split("\n").slice(0, -1));
   assertEquals(new Set([...lines!, ...others!]).size, records);
   assertEquals(lines!.length + others!.length, records, "records stored");
   assert(lines!.length >= 2_000 && others!.length > 1);
