@@ -1,31 +1,26 @@
 /** Warns of unknown options of a service. Handlers are not checked, because they can hold any state. */
 import { optionNames, warnOfUnknownOptions } from "../base/unknown_options.ts";
 import { isPlainObject } from "../data/payload_views.ts";
-import type { ServerTlsOptions } from "../net/rpc/server_options.ts";
+import {
+  rpcServerNames,
+  type RpcServerOptions,
+  serverTlsNames,
+} from "../net/rpc/server_options.ts";
 import type { RegisterOptions } from "./register_options.ts";
 import type { ConnectorOptions } from "./serve.ts";
 
-const sharedNames = optionNames<ConnectorOptions>({
-  address: true,
-  id: true,
-  concurrency: true,
-  order: true,
-  drainTimeoutMs: true,
-  signals: true,
-  onError: true,
-  register: true,
-  tls: true,
-  messageBytesMax: true,
-  concurrentStreamsMax: true,
-  connectionIdleMs: true,
-  keepaliveTimeMs: true,
-  keepaliveTimeoutMs: true,
-});
-const tlsNames = optionNames<ServerTlsOptions>({
-  cert: true,
-  key: true,
-  clientCa: true,
-});
+const sharedNames = optionNames<Omit<ConnectorOptions, keyof RpcServerOptions>>(
+  {
+    address: true,
+    id: true,
+    concurrency: true,
+    order: true,
+    drainTimeoutMs: true,
+    signals: true,
+    onError: true,
+    register: true,
+  },
+).concat(rpcServerNames);
 const registerNames = optionNames<RegisterOptions>({
   router: true,
   service: true,
@@ -47,7 +42,7 @@ export function checkOptionNames<Options extends ConnectorOptions>(
   ownNames: readonly (keyof Options & string)[],
 ): void {
   check(owner, options, [...sharedNames, ...ownNames]);
-  check(`"tls" of ${owner}`, options.tls, tlsNames);
+  check(`"tls" of ${owner}`, options.tls, serverTlsNames);
   check(`"register" of ${owner}`, options.register, registerNames);
 }
 

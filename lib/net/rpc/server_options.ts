@@ -31,7 +31,7 @@ export interface ServerTlsOptions {
   readonly clientCa?: string;
 }
 
-const tlsNames = optionNames<ServerTlsOptions>({
+export const serverTlsNames: readonly string[] = optionNames<ServerTlsOptions>({
   cert: true,
   key: true,
   clientCa: true,
@@ -74,7 +74,7 @@ export function resolveRpcServerOptions(
     2 ** 31 - 1,
   );
   if (options.tls !== undefined) requireServerTls(options.tls);
-  warnOfUnknownOptions("tls", options.tls, tlsNames);
+  warnOfUnknownOptions("tls", options.tls, serverTlsNames);
   return {
     ...ownConnection,
     "grpc.max_receive_message_length": bytesMax,
