@@ -1,6 +1,7 @@
 /**
- * The rules for the records that a program gives to Conveyor. A stray field is one that no record has, so its data
- * would be lost. Services and clients may send empty records, and objects with fields for their own use.
+ * The rules for the records that a program gives to Conveyor. Conveyor sends only the fields of a record, so the data
+ * in a stray field, such as `total`, would be lost. Services and clients may send empty records, and objects with
+ * fields for their own use.
  *
  *   record              function or closure   service or client
  *   { json }            passes                passes
