@@ -30,7 +30,7 @@ export const pushBatchRecords = 500;
 export const pushBatchBytes = 1024 * 1024;
 /** A block that small payloads and keys share. A kept record holds its whole block. */
 export const sharedBlockBytes = 8 * 1024;
-/** Bytes up to which pushes share a batch. If a router's buffer is smaller still, the client stops sharing. */
+/** Bytes up to which pushes share a batch. A router with a small buffer lowers it. */
 export const sharedBatchBytes = 64 * 1024;
 /** Unsettled records with numbers whose pushes have failed, and their bytes. Further pushes with numbers are refused. */
 export const abandonedRecordsMax = 10_000;

@@ -169,26 +169,34 @@ export class PushLedger {
     }
   }
 
-  /** Takes up to `max` records to send now. A record above `bytesMax` goes alone. */
-  next(max: number, bytesMax = pushBatchBytes): PushBatch | undefined {
+  /** Takes up to `max` records to send now. A record above `bytesMax` goes alone. Pushes share a batch up to `sharedMax` bytes. */
+  next(
+    max: number,
+    bytesMax = pushBatchBytes,
+    sharedMax = bytesMax,
+  ): PushBatch | undefined {
     for (const each of this.#givenUp) {
       if (each.batchId !== undefined) continue;
       each.batchId = `${++this.#count}`;
       return { batchId: each.batchId, records: [], givenUp: each.ranges };
     }
     if (!this.hasUnsent || max < 1) return undefined;
-    const batch = this.#take(max, Math.min(bytesMax, this.#batchBytes));
+    const batch = this.#take(
+      max,
+      Math.min(bytesMax, this.#batchBytes),
+      sharedMax,
+    );
     if (!this.hasUnsent) this.#onAllSent();
-    if (batch.left === 0) return this.next(max, bytesMax);
+    if (batch.left === 0) return this.next(max, bytesMax, sharedMax);
     const batchId = `${++this.#count}`;
     this.#batches.set(batchId, batch);
     return { batchId, records: batch.records };
   }
 
-  #take(max: number, bytesMax: number): SentBatch {
+  #take(max: number, bytesMax: number, sharedMax: number): SentBatch {
     const batch: SentBatch = { records: [], pushes: [], places: [], left: 0 };
     const isRepeat = repeatTest();
-    const sharedBytes = Math.min(bytesMax, this.#sharedBytes);
+    const sharedBytes = Math.min(bytesMax, sharedMax, this.#sharedBytes);
     let bytes = 0;
     let ended = 0;
     for (const push of this.#unsent) {

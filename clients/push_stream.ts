@@ -32,6 +32,8 @@ export class PushStream {
   /** All times here are monotonic, as a change of the wall clock must not lengthen a pause. */
   #pausedUntilMs = 0;
   #batchRecords = pushBatchRecords;
+  /** Pushes share only a batch that is known to fit, because later pushes would pass a refused batch. */
+  #sharedBytes = 0;
   #wake: (() => void) | undefined;
   #over = false;
   #isEnding = false;
@@ -130,6 +132,7 @@ export class PushStream {
       const batch = this.#ledger.next(
         room,
         Math.min(pushBatchBytes, quota.bytes - this.#bytes),
+        this.#sharedBytes,
       );
       if (batch !== undefined) {
         this.#credit.spend(batch.records.length, nowMs);
@@ -236,7 +239,9 @@ export class PushStream {
     if (credit) this.#takeCredit(credit);
   }
 
-  #takeCredit({ credits, expiresAtMs }: PushCredit): void {
+  #takeCredit({ credits, expiresAtMs, bufferBytes }: PushCredit): void {
+    // The client only estimates the size of a record, so it leaves a margin.
+    if (bufferBytes) this.#sharedBytes = Number(bufferBytes) / 2;
     const leftMs = expiresAtMs === 0n
       ? Infinity
       : Number(expiresAtMs) - systemClock.nowMs();

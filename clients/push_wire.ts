@@ -21,6 +21,8 @@ export interface PushAck {
 export interface PushCredit {
   readonly credits: bigint;
   readonly expiresAtMs: bigint;
+  /** The receiver refuses a larger batch. Earlier versions do not state it. */
+  readonly bufferBytes?: bigint | undefined;
 }
 
 /** An answer on the stream. */

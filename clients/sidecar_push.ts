@@ -82,7 +82,8 @@ function answerIn(
     };
   }
   if (credits) {
-    return { kind: "credit", credits: credits.granted, expiresAtMs: 0n };
+    const { granted, bufferBytes } = credits;
+    return { kind: "credit", credits: granted, expiresAtMs: 0n, bufferBytes };
   }
   if (trouble) return { kind: "trouble", reason: trouble.reason };
   if (usedNumbers) return { kind: "used numbers", reason: usedNumbers };

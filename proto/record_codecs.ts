@@ -1232,6 +1232,9 @@ const sidecarPushCredits: MessageCodec = {
         case 8:
           message.granted = reader.uint64();
           break;
+        case 160:
+          message.bufferBytes = reader.uint64();
+          break;
         default:
           readUnknown(reader, tag, start, message);
       }
@@ -1241,6 +1244,7 @@ const sidecarPushCredits: MessageCodec = {
   write(writer, message) {
     requireMessage(message, "PushCredits");
     writeLong(writer, 8, message.granted, "uint64");
+    writeOptional(writer, 160, message.bufferBytes, "uint64");
     writeUnknown(writer, message[unknownFields]);
   },
 };
@@ -1695,6 +1699,9 @@ const sourceCreditGrant: MessageCodec = {
         case 16:
           message.expiresAtMs = reader.uint64();
           break;
+        case 160:
+          message.bufferBytes = reader.uint64();
+          break;
         default:
           readUnknown(reader, tag, start, message);
       }
@@ -1705,6 +1712,7 @@ const sourceCreditGrant: MessageCodec = {
     requireMessage(message, "CreditGrant");
     writeLong(writer, 8, message.credits, "uint64");
     writeLong(writer, 16, message.expiresAtMs, "uint64");
+    writeOptional(writer, 160, message.bufferBytes, "uint64");
     writeUnknown(writer, message[unknownFields]);
   },
 };

@@ -596,6 +596,11 @@ export interface PushTrouble {
 export interface PushCredits {
   /** Additional records that may be sent. One credit is one record. */
   granted: bigint;
+  /**
+   * Size of the receiver's buffer, in bytes. A larger batch is refused. Absent
+   * if it is not known.
+   */
+  bufferBytes?: bigint | undefined;
 }
 
 /** A batch for a stage on another sidecar. */

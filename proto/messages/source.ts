@@ -256,6 +256,11 @@ export interface CreditGrant {
    * wait, but they are not rejected.
    */
   expiresAtMs: bigint;
+  /**
+   * Size of the receiver's buffer, in bytes. A larger batch is refused. Absent
+   * if it is not known.
+   */
+  bufferBytes?: bigint | undefined;
 }
 
 /** Requests credit. */

@@ -5,6 +5,10 @@ import { pushBatchBytes } from "../../clients/limits.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
 import { AckStatus, type RecordAck } from "../../proto/messages/source.ts";
+import {
+  Rejection,
+  rejectionMessage,
+} from "../../lib/records/flow/acks/rejection.ts";
 
 function records(...sequences: number[]): MessageInit<Record>[] {
   return sequences.map((sequence) => ({
@@ -217,4 +221,21 @@ Deno.test("PushLedger sends two records with one number in separate batches, so 
   ledger.ack(second.batchId, [ack(2, AckStatus.Rejected)]);
   ledger.ack(first.batchId, [ack(1), ack(2)]);
   assertEquals((await pushed).map(({ error }) => error), ["", "", "no"]);
+});
+
+Deno.test("pushes go alone after their shared batch was too large", () => {
+  const ledger = new PushLedger("s");
+  for (const sequenceNumber of [1n, 2n]) {
+    ledger.add([{ id: { sequenceNumber } }]);
+  }
+  const { batchId, records } = ledger.next(10)!;
+  const acks = records.map(({ id }) => ({
+    recordId: id,
+    status: AckStatus.Rejected,
+    errorMessage: rejectionMessage(Rejection.TooLarge),
+  }));
+  assertEquals(ledger.ack(batchId, acks), 2);
+  for (const record of records) {
+    assertEquals(ledger.next(10)?.records, [record]);
+  }
 });

@@ -101,16 +101,17 @@ Deno.test("records above a client's message limit fail alone", async () => {
   assertEquals(stored, [1, 2, 3, 4]);
 });
 
-Deno.test("pushes that fit into a small buffer only alone all arrive", async () => {
+Deno.test("no push passes earlier ones at a small buffer", async () => {
   await using setup = await RouterSetup.start({
     flow: { bufferBytesMax: 32_768 },
   });
   const stored = await pipeline(setup);
   const source = await setup.source();
+  // The last pushes exceed the largest shared batch, and fit into the buffer.
   await Promise.all(
-    range(50).map((n) => source.push({ text: `${n}`.padEnd(1_000) })),
+    range(70).map((n) => source.push({ key: "k", text: `${n}`.padEnd(1_000) })),
   );
-  assertEquals(stored, range(50));
+  assertEquals(stored, range(70));
 });
 
 for (const kind of ["fresh", "numbered"]) {

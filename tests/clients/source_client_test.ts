@@ -430,7 +430,7 @@ Deno.test("pushes of one turn share a batch, and each ends with its own ack", as
   const batches: string[] = [];
   const gate = Promise.withResolvers<void>();
   await using source = sidecarClient(async function* (requests) {
-    yield { credits: { granted: 100n } };
+    yield { credits: { granted: 100n, bufferBytes: 4_096n } };
     for await (const { batch } of requests) {
       if (!batch) continue;
       const { batchId, records } = batch;

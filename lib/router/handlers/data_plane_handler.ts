@@ -167,7 +167,8 @@ function wireOf(
       last.reason = reason;
       return pushAckMessage(intake, reason);
     },
-    granted: pushCreditsMessage,
+    granted: (records, _untilMs, bufferBytes) =>
+      pushCreditsMessage(records, bufferBytes),
     pressed: pushPressureMessage,
     warned: pushWarningMessage,
   };

@@ -55,8 +55,13 @@ export function pushAckMessage(
 }
 
 /** Writes a grant. Credit of a sidecar does not expire. */
-export function pushCreditsMessage(records: number): Uint8Array {
-  return codec.encode({ credits: { granted: BigInt(records) } });
+export function pushCreditsMessage(
+  records: number,
+  bufferBytes: number,
+): Uint8Array {
+  return codec.encode({
+    credits: { granted: BigInt(records), bufferBytes: BigInt(bufferBytes) },
+  });
 }
 
 /** Writes how full the source's share is, and whether the source must pause. */

@@ -22,11 +22,16 @@ export function ackMessage(intake: InboundBatch): Uint8Array {
 }
 
 /** Writes a grant of credit. */
-export function grantMessage(records: number, untilMs: number): Uint8Array {
+export function grantMessage(
+  records: number,
+  untilMs: number,
+  bufferBytes?: number,
+): Uint8Array {
   return codec.encode({
     credits: {
       credits: BigInt(records),
       expiresAtMs: BigInt(Math.ceil(untilMs)),
+      bufferBytes: bufferBytes === undefined ? undefined : BigInt(bufferBytes),
     },
   });
 }

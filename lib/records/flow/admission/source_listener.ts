@@ -9,8 +9,8 @@ export interface SourceListener {
    * `held` is given, the records were refused, and the source must get the answer only if `held` resolves with true.
    */
   acked(batch: InboundBatch, held?: Promise<boolean>): void;
-  /** Grants credit for more records, which expires at `untilMs`, in ms since the epoch. */
-  granted(records: number, untilMs: number): void;
+  /** Grants credit for more records, which expires at `untilMs`, in ms since the epoch. No batch may exceed `bufferBytes`. */
+  granted(records: number, untilMs: number, bufferBytes: number): void;
   /** Reports a new backpressure level. If `pause` is true, the source must stop sending, for `pauseMs` if given. */
   pressed(level: BackpressureLevel, pause: boolean, pauseMs?: number): void;
   /** Reports why offered numbers may have been used. */

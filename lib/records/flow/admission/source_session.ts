@@ -416,10 +416,11 @@ export class SourceSession implements BatchSender, Producer {
   }
 
   #grant(): void {
-    const { isDraining } = this.#host.context;
+    const { isDraining, budget } = this.#host.context;
     if (isDraining || this.#cancelPause || !this.#needsCredit) return;
     const grant = this.#credit.grant(this.#inFlight, this.#source?.account);
-    if (grant) this.#listener.granted(grant.records, grant.untilMs);
+    const { bytesMax } = budget.bounds;
+    if (grant) this.#listener.granted(grant.records, grant.untilMs, bytesMax);
   }
 
   /** True if the source continues to send during a pause. */

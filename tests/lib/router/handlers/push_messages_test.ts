@@ -101,9 +101,10 @@ Deno.test("ackMessage() contains only new outcomes", () => {
 });
 
 Deno.test("grantMessage() and pressureMessage() contain the credit, its expiry, and whether to pause", () => {
-  assertEquals(codec.decode(grantMessage(500, 1_000.4)).credits, {
+  assertEquals(codec.decode(grantMessage(500, 1_000.4, 64)).credits, {
     credits: 500n,
     expiresAtMs: 1_001n,
+    bufferBytes: 64n,
   });
   const pressed = codec.decode(pressureMessage(4, true)).backpressure;
   assertEquals([pressed?.level, pressed?.pause], [4, true]);
