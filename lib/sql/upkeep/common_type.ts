@@ -11,6 +11,15 @@ const integerDigits: Readonly<Record<string, number>> = {
   bigint: 20,
 };
 
+const integerBits: Readonly<Record<string, number>> = {
+  tinyint: 8,
+  smallint: 16,
+  mediumint: 24,
+  int: 32,
+  integer: 32,
+  bigint: 64,
+};
+
 /** The other types whose values a type never changes. */
 const exactFor: Readonly<Record<string, readonly string[]>> = {
   double: ["real", "float"],
@@ -68,6 +77,35 @@ export function holdsValues(found: string, wanted: string): boolean {
   if (/^(long)?text\b/.test(found)) return !/text\b/.test(wanted);
   return /^(double(?!\()|datetime|timestamp|varchar$)/.test(shortName(found)) &&
     !canChangeValues(found, wanted);
+}
+
+/** Tells whether a column of the type `found` stores a value of `wanted` as it is. Undefined if only the server knows. */
+export function valueTestOf(
+  found: string,
+  wanted: string,
+): ((value: string) => boolean) | undefined {
+  const { name, size, digits, scale, isDecimal, rest } = partsOf(found);
+  const now = partsOf(wanted);
+  const isText = /(text|varchar| varying)$/.test(now.name);
+  if (!isText && !now.isNumber || `${rest}${now.rest}`.includes("[")) return;
+  if (/^varchar$| varying$/.test(name)) {
+    const lacksLetters = / (character set|collate) (?!utf8mb4)/.test(found);
+    return (value) =>
+      !(Array.from(value).length > size) &&
+      !(lacksLetters && /\P{ASCII}/u.test(value));
+  }
+  if (rest) return;
+  if (name in integerBits) {
+    return (value) =>
+      /^(0|-?[1-9]\d*)$/.test(value) &&
+      BigInt.asIntN(integerBits[name]!, BigInt(value)) === BigInt(value);
+  }
+  if (!isDecimal || isText) return;
+  return (value) => {
+    const match = /^-?0?(\d*)(?:\.(\d*?)0*)?$/.exec(value);
+    return !!match && match[1]!.length <= digits &&
+      (match[2]?.length ?? 0) <= scale;
+  };
 }
 
 function partsOf(type: string) {

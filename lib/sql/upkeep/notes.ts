@@ -93,7 +93,7 @@ export function oldTypeError(
   const { column, types: [wanted] } = task;
   return new ConveyorError(
     isLocked ? Code.Unavailable : Code.FailedPrecondition,
-    `No row was written, because ${
+    `No ${task.isLate ? "further " : ""}row was written, because ${
       labelOf(task)
     } (${column.type}) could change the source's values, and cannot become ${
       wanted!.sql

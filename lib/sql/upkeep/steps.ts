@@ -10,7 +10,12 @@
  */
 import { shortName } from "../../table/postgres_types.ts";
 import { copiedComment } from "../definitions/copied_table.ts";
-import { canChangeValues, commonType, holdsValues } from "./common_type.ts";
+import {
+  canChangeValues,
+  commonType,
+  holdsValues,
+  valueTestOf,
+} from "./common_type.ts";
 import type {
   ColumnType,
   FoundColumn,
@@ -38,6 +43,7 @@ export type UpkeepStep =
     readonly waits?: boolean;
   }
   | LiftStep
+  | WatchStep
   /** The first type that the database accepts counts. Without types, the column changes with the rows. */
   | {
     readonly kind: "retype";
@@ -45,6 +51,8 @@ export type UpkeepStep =
     readonly types: readonly ColumnType[];
     /** True if the old type could round or respell a new value, so no row may come before the change. */
     readonly isRequired?: boolean;
+    /** True if the run may have written rows before the change. */
+    readonly isLate?: boolean;
   }
   | { readonly kind: "drop column"; readonly column: FoundColumn }
   /** With `wasRefused`, an earlier run has told the user. */
@@ -68,12 +76,22 @@ export interface LiftStep {
   readonly waits: boolean;
 }
 
+/** Another source declares a wider type, as a view does for a sum. The column stays while it holds the values. */
+export interface WatchStep {
+  readonly kind: "watch";
+  readonly column: FoundColumn;
+  readonly field: string;
+  readonly holds: (value: string) => boolean;
+}
+
 type Types = Pick<TableEditor, "textType" | "swapsTypes" | "hasStrictTypes">;
 
+/** `outgrown` names the watched columns that cannot hold a value. */
 export function stepsBefore(
   wanted: WantedTable,
   found: FoundTable,
   types: Types,
+  outgrown: readonly string[] = [],
 ): readonly UpkeepStep[] {
   const pairing = pairingOf(wanted, found);
   const retypes: UpkeepStep[] = [];
@@ -96,6 +114,14 @@ export function stepsBefore(
     const changes = wanted.mode === "replace" || followsRows ||
       holding.length > 0;
     if (!changes) continue;
+    const isLate = outgrown.includes(column.name);
+    const holds = types.hasStrictTypes &&
+      valueTestOf(column.type, pair.wanted!.type!.sql);
+    if (holds && !pairing.isOrigin && column.mark === "copied" && !isLate) {
+      const field = pair.wanted!.source.name;
+      retypes.push({ kind: "watch", column, field, holds });
+      continue;
+    }
     changing.add(column.name);
     // If only the old rows refuse the type, the draft of a replace still gets it.
     const hasOtherWay = wanted.mode === "replace" && !column.isInView &&
@@ -103,7 +129,13 @@ export function stepsBefore(
     // The sink checks each value of a chosen column.
     const isRequired = !hasOtherWay && column.mark !== "chosen" &&
       canChangeValues(column.type, pair.wanted!.type!.sql);
-    retypes.push({ kind: "retype", column, types: holding, isRequired });
+    retypes.push({
+      kind: "retype",
+      column,
+      types: holding,
+      isRequired,
+      isLate,
+    });
   }
   return [
     ...pairing.parts.flatMap((it) =>

@@ -15,6 +15,7 @@ import {
   type TableEditor,
   type TablePart,
 } from "./editor.ts";
+import { liftingAfterRefusal, wideningFirst } from "./guards.ts";
 import { inboundLifts } from "./inbound_keys.ts";
 import { Notes, oldTypeError, type Task } from "./notes.ts";
 import {
@@ -90,7 +91,7 @@ export class Upkeep {
     }
     const now: Task[] = [];
     for (const task of tasks) {
-      if ("waits" in task && task.waits) this.#waiting.add(task);
+      if (isWaiting(task)) this.#waiting.add(task);
       else now.push(task);
     }
     await this.#loosen(editor, tables, now);
@@ -112,40 +113,39 @@ export class Upkeep {
     }
   }
 
-  /** If table `n` refuses a row, its waiting rules are lifted, and the row is written again. */
+  /** Lets the waiting rules and the watched types of table `n` give way to its rows. */
   guarded(write: Writer["write"], n: number): Writer["write"] {
-    const tasks = [...this.#waiting].filter((it) =>
-      it.target === this.#targets[n] && canRefuse(it)
-    );
-    if (tasks.length === 0) return write;
-    let lifting: Promise<void> | undefined;
-    let isLifted = false;
-    const lift = async () => {
-      await using builder = await this.#open();
-      const { editor } = builder;
-      await this.#loosen(editor, await this.#read(editor), tasks);
-      if (tasks.every((it) => it.kind !== "lift" || this.#lifted.has(it))) {
-        this.#targets[n]!.source.skippingKey = undefined;
-      }
-      isLifted = true;
-    };
-    return async (batch, call) => {
-      if (isLifted) return await write(batch, call);
-      const failures = await write(batch, call);
-      if (!failures.some((it) => hasCode(it.error, Code.InvalidArgument))) {
-        return failures;
-      }
-      if (!isLifted) {
-        await (lifting ??= lift().finally(() => lifting = undefined));
-      }
-      if (this.#mode === "update") return await write(batch, call);
-      // An append must not repeat the other rows. A range without an error comes again.
-      return failures.map((it) =>
-        hasCode(it.error, Code.InvalidArgument)
-          ? { from: it.from, to: it.to }
-          : it
-      );
-    };
+    const target = this.#targets[n]!;
+    const own = [...this.#waiting].filter((it) => it.target === target);
+    const rules = own.filter(canRefuse);
+    const watches = own.filter((it) => it.kind === "watch");
+    if (rules.length > 0) {
+      const lift = (tasks: readonly Task[]) => this.#lift(tasks, rules);
+      write = liftingAfterRefusal(write, rules, this.#mode === "update", lift);
+    }
+    if (watches.length === 0) return write;
+    return wideningFirst(write, watches, (it) => this.#outgrow(target, it));
+  }
+
+  /** Lifts some of `all` waiting rules of a table. */
+  async #lift(tasks: readonly Task[], all: readonly Task[]): Promise<void> {
+    await using builder = await this.#open();
+    const { editor } = builder;
+    await this.#loosen(editor, await this.#read(editor), tasks);
+    if (all.every((it) => it.kind !== "lift" || this.#lifted.has(it))) {
+      all[0]!.target.source.skippingKey = undefined;
+    }
+  }
+
+  async #outgrow(target: Target, columns: readonly string[]): Promise<void> {
+    await using builder = await this.#open();
+    const { editor } = builder;
+    const tables = await this.#read(editor);
+    const table = tables.find((it) => it.target === target);
+    if (!table) return;
+    const tasks = stepsBefore(table.wanted, table.found, editor, columns)
+      .filter((step) => !isWaiting(step)).map((step) => ({ ...step, target }));
+    await this.#loosen(editor, tables, tasks);
   }
 
   /** After the rows. It has its own connection, because a failure can close that. */
@@ -268,7 +268,10 @@ export class Upkeep {
         const kept = reason === hasValues ? "stuck" : "emptied";
         return this.#notes.add(reason ? kept : "dropped", task, reason);
       }
+      case "watch":
+        return;
       case "lift":
+        if (this.#lifted.has(task)) return;
         if (!await drop(editor, task).catch(asRefusal)) {
           this.#lifted.add(task);
         }
@@ -397,7 +400,12 @@ function asRefusal(error: unknown): string {
   throw error;
 }
 
+function isWaiting(step: UpkeepStep): boolean {
+  return step.kind === "watch" || "waits" in step && !!step.waits;
+}
+
 function canRefuse(step: UpkeepStep): boolean {
+  if (step.kind === "watch") return false;
   return step.kind !== "drop" || !["index", "default"].includes(step.part.kind);
 }
 

@@ -213,6 +213,43 @@ async function edits(t: Deno.TestContext, from: Site, to: Site): Promise<void> {
     },
   );
 
+  await t.step("another source widens a type only for a value", async () => {
+    await migrate(
+      "create table tight (id int primary key, n int default 5, code varchar(3), rate decimal(4, 2))",
+      "insert into tight values (1, 1, 'a', 1)",
+      "create table loose (id bigint, n bigint, code text, rate decimal(20, 6))",
+      "insert into loose values (2, -2147483648, 'äöü', 99.99), (3, null, null, null)",
+    );
+    await run({ table: "tight" });
+    const shape = await to.shape("tight");
+    const load = { table: "loose", into: "tight" };
+    {
+      await using _report = await to.report?.(["tight"]);
+      assertEquals(await run({ ...load, append: true }), "");
+    }
+    assertEquals(await to.shape("tight"), shape);
+    assertEquals(
+      await rowsOf("tight"),
+      "1,1,a,1.00 2,-2147483648,äöü,99.99 3,,,",
+    );
+
+    const fitting = Array.from(
+      { length: 30_000 },
+      (_, i) => `(${i + 4}, 1, 'a', 1)`,
+    );
+    await migrate(
+      "delete from loose",
+      `insert into loose values ${fitting}`,
+      "insert into loose values (40000, 2147483648, 'abc ', 0.125)",
+    );
+    await run({ ...load, append: true });
+    const rows = (await rowsOf("tight")).split(/ (?=\d)/);
+    assertEquals(rows.length, 30_004);
+    assertEquals(rows.at(-1), "40000,2147483648,abc ,0.125000");
+    assertMatch((await to.shape("tight")).join("\n"), /\bid`? int/);
+    assertMatch((await to.shape("tight")).join("\n"), /\bn`? bigint.*5/);
+  });
+
   await t.step("the user's default and type outlast wider types", async () => {
     for (const mode of [{ key: "id" }, { replace: true }]) {
       const create = (columns: string) =>
@@ -260,7 +297,20 @@ Deno.test("a replace chooses another origin", () =>
 
 testOrSkip(postgresMissing, "edits in postgres", async (t) => {
   await using server = await PostgresServer.start();
-  await edits(t, await postgresSite(server), await postgresSite(server));
+  const from = await postgresSite(server);
+  const to = await postgresSite(server);
+  await edits(t, from, to);
+
+  await t.step("a refused NULL rebuilds no index or key", async () => {
+    const objects = () =>
+      to.query(
+        "select indexrelid::text from pg_index union select oid::text from pg_constraint where contype = 'f' order by 1",
+      );
+    const before = await objects();
+    await copy(from.url, to.url, { table: "late", into: "t", append: true });
+    assert((await to.query("select 1 from t where at is null"))[0]);
+    assertEquals(await objects(), before);
+  });
 });
 
 for (const flavor of flavors) {

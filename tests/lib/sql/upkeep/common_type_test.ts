@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import {
   canChangeValues,
   commonType,
+  valueTestOf,
 } from "../../../../lib/sql/upkeep/common_type.ts";
 
 Deno.test("commonType() holds the values of both types", () => {
@@ -38,4 +39,21 @@ Deno.test("canChangeValues() tells a type that rounds from one that refuses", ()
   for (const [found, wanted, can] of pairs) {
     assertEquals(canChangeValues(found, wanted), can, `${found} for ${wanted}`);
   }
+});
+
+Deno.test("a column holds the values within its limits", () => {
+  const held = (found: string, wanted: string, ...values: string[]) =>
+    values.filter(valueTestOf(found, wanted) ?? (() => false));
+  assertEquals(held("smallint", "bigint", "32767", "32768", "-32769"), [
+    "32767",
+  ]);
+  assertEquals(held("integer", "text", "7", "007", " 7", "-0", ""), ["7"]);
+  assertEquals(
+    held("numeric(4,2)", "numeric", "0.500", "100", "0.125", "NaN"),
+    ["0.500"],
+  );
+  assertEquals(held("varchar(2)", "text", "🙂🙂", "ab "), ["🙂🙂"]);
+  assertEquals(held("varchar(2) collate latin1_bin", "text", "a", "🙂"), ["a"]);
+  assertEquals(held("int unsigned", "bigint", "-1"), []);
+  assertEquals(held("varchar(9)", "bytea", "AAAA"), []);
 });
