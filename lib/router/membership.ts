@@ -28,6 +28,8 @@ import type { ResolvedRouterOptions } from "./router_options.ts";
 /** The identity with which a node opens its store. */
 export interface Membership {
   readonly identity: NodeIdentity;
+  /** The id that the data directory had in this cluster, if it has just joined under a new one. */
+  readonly formerId?: number;
   /** First state of a new node that does not join. */
   readonly first?: FirstSnapshot;
   /** For a node that joins: the members, as one of them reported. */

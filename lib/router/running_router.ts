@@ -197,8 +197,12 @@ export class RunningRouter {
       await noteRestore(node.replicated, signal);
     }
     started.add(await noteRun(options.dataDir));
-    await node.presence?.seated(signal);
-    await own.announce(signal);
+    // The presence stores the address itself, and Raft would refuse a second change at the same time.
+    await (node.presence?.seated(signal) ?? own.announce(signal));
+    // A restored host may have only an older part of its files.
+    if (membership.formerId && !isDoubted) {
+      await records.counts.reportReturned(membership.formerId);
+    }
     await started.add(records.supervisor).start();
 
     await records.placement?.start();

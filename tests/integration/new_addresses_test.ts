@@ -3,6 +3,7 @@
  * are killed, and get the commands of the page with other ports.
  */
 import { assertEquals } from "@std/assert";
+import { cp } from "node:fs/promises";
 import { SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
@@ -27,6 +28,15 @@ function flagsOf(command: string, values: Record<string, string>): string[] {
   return flags!.split(" ").map((word) => values[word] ?? word);
 }
 
+async function pushText(
+  url: string,
+  name: string,
+  text: string,
+): Promise<void> {
+  await using source = await SourceClient.connect(url, name);
+  await source.push([{ text }]);
+}
+
 /** Pushes the next ten numbers at each router. */
 async function pushAtEach({ all }: Pods, first: number): Promise<void> {
   for (const [at, { url }] of all.entries()) {
@@ -37,7 +47,7 @@ async function pushAtEach({ all }: Pods, first: number): Promise<void> {
   }
 }
 
-test("a cluster whose addresses have all changed keeps its pipelines, offsets, files and dead letters", async () => {
+async function move(by: "--founders" | "--peers"): Promise<void> {
   const stored: number[] = [], refused = new Set([5, 15, 25]);
   await using store = await serveSink((record) => {
     if (refused.has(numberOf(record))) {
@@ -45,7 +55,7 @@ test("a cluster whose addresses have all changed keeps its pipelines, offsets, f
     }
     stored.push(numberOf(record));
   }, { address: "127.0.0.1:0", signals: false });
-  await using before = new Pods(3), after = new Pods(3);
+  await using before = new Pods(3, [], by), after = new Pods(3);
   // Each host has its own folder, and only the third has the file.
   const cwdOf = (id: number) => `${before.folder}/host-${id}`;
   for (const pod of before.all) {
@@ -74,11 +84,27 @@ test("a cluster whose addresses have all changed keeps its pipelines, offsets, f
   await before.apply(1, chainOf("orders", [{ source: "numbers" }, sink]));
   for (const pod of before.all) await assertKnows(pod, "orders");
   await pushAtEach(before, 1);
+  const writers = { kept: 2, lost: 2, restored: 3 };
+  for (const [name, id] of Object.entries(writers)) {
+    await before.apply(
+      id,
+      chainOf(name, [
+        { source: name },
+        on("file", { path: `${name}/rows.log`, format: "text" }),
+      ]),
+    );
+    await pushText(before.pod(id).url, name, "before");
+  }
 
   // The third router stores the offset of its file, and the first one learns it.
   await before.pod(3).stop();
   await assertKnows(before.pod(1), "orders");
   await Promise.all(before.all.map((pod) => pod.kill()));
+  // One file arrives empty, and the third host comes from a copy.
+  await Deno.truncate(`${cwdOf(2)}/lost/rows.log`);
+  const { dataDir } = before.pod(3);
+  await Deno.rename(dataDir, `${dataDir}-old`);
+  await cp(`${dataDir}-old`, dataDir, { recursive: true });
   const valuesOf = (id: number) => ({
     "/var/lib/conveyor": before.pod(id).dataDir,
     "$founders": after.all.map(({ raft }) => raft).join(),
@@ -90,20 +116,16 @@ test("a cluster whose addresses have all changed keeps its pipelines, offsets, f
   ]);
   assertEquals(code, 0, stderr);
   await using running = new AsyncDisposableStack();
-  const routers = after.all.map(({ id, url, raft }) =>
+  const serve = (id: number, flags: string[]) =>
     running.use(
       new ServerProcess([
-        ...flagsOf("serve", valuesOf(id)),
-        ...[
-          "--listen-addr",
-          new URL(url).host,
-          "--raft-addr",
-          raft,
-          "--http-addr",
-          "off",
-        ],
+        ...flags,
+        ...["--listen-addr", new URL(after.pod(id).url).host],
+        ...["--raft-addr", after.pod(id).raft, "--http-addr", "off"],
       ], { cwd: cwdOf(id) }),
-    )
+    );
+  const routers = after.all.map(({ id }) =>
+    serve(id, flagsOf("serve", valuesOf(id)))
   );
   for (const router of routers) await router.url();
   await until(async () =>
@@ -113,15 +135,38 @@ test("a cluster whose addresses have all changed keeps its pipelines, offsets, f
   );
   const letters = await after.ctl(1, "letters", "list", "-o", "json");
   assertEquals(JSON.parse(letters).length, 3);
-  await until(async () =>
-    JSON.parse(await after.ctl(1, "gaps", "-o", "json")).length === 0
+  // Fixed members do not note their files.
+  const doubted = by === "--founders" ? ["lost", "restored"] : [];
+  const gaps = async () =>
+    JSON.parse(await after.ctl(1, "gaps", "-o", "json")).map((
+      gap: { pipeline_id: string },
+    ) => gap.pipeline_id).sort();
+  await until(async () => !(await gaps()).includes("orders"));
+  assertEquals(await gaps(), doubted);
+  for (const orders of doubted) {
+    await after.ctl(1, "gaps", ...flagsOf("gaps", { orders }));
+  }
+  assertEquals(await gaps(), []);
+  const nodes = await after.nodes(1);
+  const newId = (id: number) =>
+    nodes.find(({ address }) => address.endsWith(after.pod(id).raft))!.node_id;
+  if (by === "--peers") {
+    for (const { id } of after.all) {
+      routers[id - 1]!.signal("SIGTERM");
+      await routers[id - 1]!.ended();
+      await serve(id, [
+        "--node-id",
+        ...flagsOf("serve --node-id", { ...valuesOf(id), 1: newId(id) }),
+      ]).url();
+    }
+  }
+  await after.apply(1, pinnedTo(Number(newId(2))));
+  await pushText(after.pod(1).url, "pinned", "63");
+  await pushText(after.pod(1).url, "kept", "after");
+  assertEquals(
+    await Deno.readTextFile(`${cwdOf(2)}/kept/rows.log`),
+    "before\nafter\n",
   );
-  const second = (await after.nodes(1)).find(({ address }) =>
-    address.endsWith(after.pod(2).raft)
-  )!;
-  await after.apply(1, pinnedTo(Number(second.node_id)));
-  await using pinned = await SourceClient.connect(after.pod(1).url, "pinned");
-  await pinned.push([{ text: "63" }]);
 
   // The offset has stayed, so the routers drop the first thirty numbers.
   await pushAtEach(after, 1);
@@ -134,4 +179,9 @@ test("a cluster whose addresses have all changed keeps its pipelines, offsets, f
     stored.toSorted((a, b) => a - b),
     Array.from({ length: 63 }, (_, at) => at + 1),
   );
-});
+}
+
+for (const by of ["--founders", "--peers"] as const) {
+  test(`a cluster with ${by} keeps its pipelines, offsets, files and dead letters at new addresses`, () =>
+    move(by));
+}

@@ -4,19 +4,25 @@
  *
  * The notes are checkpoints, so routers of earlier versions replicate them too. Later versions must read this form.
  */
-import { quote } from "../../base/errors.ts";
+import { Presence } from "../../plan/placement.ts";
+import { messageOf, quote } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
 import { withTimeout } from "../../base/pause.ts";
 import type { StageName } from "../../connector/contract.ts";
 import { digest } from "../../connector/digest.ts";
 import { foundingId } from "../../metadata/consensus/lineage.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { State } from "../../metadata/state/state.ts";
+import { hostedStages } from "../../plan/hosted_stages.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import type { ReplicatedGaps } from "../stages/replicated_gaps.ts";
+import { runStep } from "../stages/hosted_connector.ts";
+import { type OpenGaps, openGaps } from "../stages/open_gaps.ts";
+import { ReplicatedGaps } from "../stages/replicated_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "../stages/remote_driver.ts";
 import { askForSharing } from "./folder_marks.ts";
 import { askMs } from "./limits.ts";
+import { presenceOf } from "./stage_needs.ts";
 import type { PlacedStage } from "./stage_places.ts";
 
 interface Note extends StageName {
@@ -88,11 +94,10 @@ export class WrittenFiles {
     for (const note of writtenFiles(state, this.#clusterId)) {
       const { nodeId, folder } = note;
       if (!gone.includes(nodeId)) continue;
-      await gaps.keep(note, nodeId % 2 ** 31, {
-        id: `${nodeId} files`,
-        what: `Router ${nodeId} was removed with the files that it wrote into ${
-          quote(folder)
-        }`,
+      const { partition, id, what } = gapOf(nodeId, folder);
+      await gaps.keep(note, partition, {
+        id,
+        what,
         wayOut:
           "If they are lost, restore them or send their records again from the source",
         onGap: "continue",
@@ -100,6 +105,41 @@ export class WrittenFiles {
       });
       await this.#save(note, "");
     }
+  }
+
+  /**
+   * Withdraws the gaps of this router's former id for the stages whose files are here. No stage may run yet, because
+   * it would create new files. After a failure, the gap stays open.
+   */
+  async reportReturned(formerId: number): Promise<void> {
+    for (const open of openGaps(this.#replicated.state)) {
+      await this.#withdraw(open, formerId).catch((error) =>
+        log.warn("Cannot check the written files, so their gap stays open", {
+          pipeline: open.pipelineId,
+          stage: open.stageId,
+          reason: messageOf(error),
+        })
+      );
+    }
+  }
+
+  async #withdraw(
+    { pipelineId, stageId, gaps }: OpenGaps,
+    formerId: number,
+  ): Promise<void> {
+    const stored = this.#replicated.state.pipelines.get(pipelineId);
+    if (!stored) return;
+    const plan = storedPlan(stored), folder = folderOf(plan, stageId);
+    const stage = hostedStages(plan).find((it) => it.stageId === stageId);
+    if (folder === undefined || stage?.kind !== "connector") return;
+    const { partition, id, what } = gapOf(formerId, folder);
+    // An edit may have given the stage another folder than the gap names.
+    if (!gaps.latest.some((gap) => gap.what === what)) return;
+    const hasData = await runStep(this.#host, stage, "hasData") ??
+      await presenceOf(stage, this.#host) === Presence.Files;
+    if (!hasData) return;
+    await this.#note(stage);
+    await new ReplicatedGaps(this.#replicated).withdraw(stage, partition, id);
   }
 
   async #note(stage: ConnectorStage): Promise<void> {
@@ -133,6 +173,19 @@ export class WrittenFiles {
         signal,
       ));
   }
+}
+
+function gapOf(
+  nodeId: number,
+  folder: string,
+): { partition: number; id: string; what: string } {
+  return {
+    partition: nodeId % 2 ** 31,
+    id: `${nodeId} files`,
+    what: `Router ${nodeId} was removed with the files that it wrote into ${
+      quote(folder)
+    }`,
+  };
 }
 
 function keyOf({ nodeId, pipelineId, stageId }: Note): string {

@@ -38,7 +38,7 @@ export interface LetterCountsParts {
     "count" | "storeId" | "firstStamp" | "stamp" | "usage"
   >;
   readonly gaps: Pick<ReplicatedGaps, "keep" | "withdraw">;
-  readonly written: Pick<WrittenFiles, "reportRemoved">;
+  readonly written: Pick<WrittenFiles, "reportRemoved" | "reportReturned">;
 }
 
 export class LetterCounts {
@@ -93,6 +93,11 @@ export class LetterCounts {
       await this.#save(id, { ...report, count: 0, pipelines: [] });
     }
     await this.#parts.written.reportRemoved(this.#parts.gaps);
+  }
+
+  /** Withdraws the gaps for the files that this router has brought back. No stage may run yet. */
+  reportReturned(formerId: number): Promise<void> {
+    return this.#parts.written.reportReturned(formerId);
   }
 
   /** A router is often stopped for good, so it first reports the dead letters of its last moments. */

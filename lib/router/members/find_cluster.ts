@@ -8,6 +8,7 @@ import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
+import { foundingId } from "../../metadata/consensus/lineage.ts";
 import { commandLevel } from "../../metadata/state/command_levels.ts";
 import { holdDirectory } from "../../metadata/store/held_directory.ts";
 import { StorageError } from "../../metadata/store/storage_error.ts";
@@ -63,8 +64,8 @@ export async function findCluster(
   signal: AbortSignal,
 ): Promise<Membership> {
   const { dataDir } = options;
-  const stored = wasShutOut ? undefined : await storedIdentity(dataDir);
-  if (stored) return { identity: stored };
+  const stored = await storedIdentity(dataDir);
+  if (stored && !wasShutOut) return { identity: stored };
   await using open = new AsyncDisposableStack();
   const directory = open.use(await holdDirectory(dataDir));
   const seat = seatOf(options, signal);
@@ -82,7 +83,10 @@ export async function findCluster(
   if (joined) {
     const { clusterId, nodes } = joined, nodeId = Number(joined.nodeId);
     log.info("Joined the cluster", { clusterId, node: nodeId });
-    return joinedAs({ clusterId, nodeId }, nodes);
+    const membership = joinedAs({ clusterId, nodeId }, nodes);
+    return stored && foundingId(stored.clusterId) === foundingId(clusterId)
+      ? { ...membership, formerId: stored.nodeId }
+      : membership;
   }
   const identity = { clusterId: crypto.randomUUID(), nodeId: 1 };
   log.info("Founding a cluster", { clusterId: identity.clusterId });

@@ -57,7 +57,8 @@ export async function takeStep(step: Step, own: Survivor): Promise<string> {
     remains.lastIndex,
   );
   return `Recovered: node ${nodeId} is the only member. Routers with --founders join by themselves. ` +
-    "Start any other with an empty data directory, a new --node-id, and --join in place of --peers";
+    "Start any other with an empty data directory, a new --node-id, and --join in place of --peers. " +
+    "To keep its directory and its dead letters, start all routers with --founders";
 }
 
 export function cannotRecover(reason: string): ConveyorError {
