@@ -173,7 +173,8 @@ export class Requests {
     if (request.signal.aborted) end(false);
     try {
       const signal = AbortSignal.any([request.signal, late.signal]);
-      const response = request.body && (isReplacing || replaces(request.method))
+      // Reading `body` turns it into a stream, which would go without a Content-Length. So that check comes last.
+      const response = (isReplacing || replaces(request.method)) && request.body
         ? await withSeenCuts(
           await request.bytes(),
           (body) => realFetch(request, { signal, body }),
@@ -228,7 +229,12 @@ export class Requests {
     // The function can renew its token. If it throws instead, the record is not at fault.
     if (status === 401) this.lastOutage = new Outage(message, status);
     else this.#countAnswer(origin);
-    return Object.defineProperty(response, "json", { value: exactJson });
+    // Some packages set their own `json`.
+    return Object.defineProperty(response, "json", {
+      value: exactJson,
+      writable: true,
+      configurable: true,
+    });
   }
 }
 
