@@ -5,12 +5,10 @@
 import { Code, ConveyorError, messageOf } from "./errors.ts";
 import { blame } from "./blame.ts";
 
-const tooManyRequests = 429;
-
 /** True if the record is at fault, so that no retry can help. */
 export function blamesRecord(thrown: unknown): boolean {
   const code = codeOf(thrown);
-  return code !== undefined && blame(code) === "record";
+  return code === Code.DataLoss || blame({ code }) === "record";
 }
 
 /** If the error means an outage or a quota, returns the error that makes a router keep its records and wait. */
@@ -31,5 +29,5 @@ function codeOf(thrown: unknown): Code | undefined {
   if (permanent === true) return Code.InvalidArgument;
   // A bundle can have its own copy of the class.
   if (thrown instanceof ConveyorError || name === "ConveyorError") return code;
-  return status === tooManyRequests ? Code.ResourceExhausted : undefined;
+  return blame({ status }) === "quota" ? Code.ResourceExhausted : undefined;
 }

@@ -2,6 +2,7 @@
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { unknownFault } from "../sink/unknown_fault.ts";
 import { httpErrorCharsMax } from "./limits.ts";
+import { type Blame, blame } from "../../base/blame.ts";
 
 export interface Answer {
   /** The scheme, host and port of the server. The rest of a URL can be a secret. */
@@ -12,22 +13,23 @@ export interface Answer {
   readonly body: Uint8Array;
 }
 
-const temporary = new Set([408, 421, 423, 425, 429]);
-/** A proxy cannot reach the server, or the server says that it is down. */
-const outages = new Set([502, 503, 504]);
-const aboutLogin = new Set([401, 407]);
-const aboutContent = new Set([400, 409, 413, 422]);
+const codes: Readonly<Record<Blame, Code>> = {
+  record: Code.InvalidArgument,
+  quota: Code.Unavailable,
+  server: Code.FailedPrecondition,
+  unavailable: Code.Unavailable,
+  unable: unknownFault,
+  either: unknownFault,
+};
 
 /** True if the same request may pass later. */
 export function isTemporary(status: number): boolean {
-  return status >= 500 || temporary.has(status);
+  return status >= 500 || codeOfStatus(status) === Code.Unavailable;
 }
 
 /** The code for a failed write. A status such as 403, 404 or 500 can be about one record or all. */
 export function codeOfStatus(status: number): Code {
-  if (outages.has(status) || temporary.has(status)) return Code.Unavailable;
-  if (status < 400 || aboutLogin.has(status)) return Code.FailedPrecondition;
-  return aboutContent.has(status) ? Code.InvalidArgument : unknownFault;
+  return codes[status < 400 ? "server" : blame({ status })];
 }
 
 /** The code for a failed request to a server that can refuse a record with its status. */

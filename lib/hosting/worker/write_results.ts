@@ -1,7 +1,7 @@
 /** Reports the failures of a sink in the form that the flow reads from all sinks. */
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import { ConveyorError, messageOf } from "../../base/errors.ts";
-import { blame } from "../../base/blame.ts";
+import { blamesRecord } from "../../base/thrown_errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { Failure } from "../../connector/contract.ts";
 
@@ -31,7 +31,7 @@ const notTried = new WireWriter().uint32(0xa0).bool(true).finish();
 
 function failed(error: Error, hide: (message: string) => string): Uint8Array {
   const isRetryable = !(error instanceof ConveyorError) ||
-    blame(error.code) !== "record";
+    !blamesRecord(error);
   return new WireWriter().uint32(0x1a).string(hide(messageOf(error)))
     .uint32(0x20).bool(isRetryable).finish();
 }

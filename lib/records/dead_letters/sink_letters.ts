@@ -19,7 +19,7 @@ import {
   quote,
 } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
-import { blame } from "../../base/blame.ts";
+import { blamesRecord } from "../../base/thrown_errors.ts";
 import type {
   FailedRecord,
   ServiceDirectory,
@@ -82,8 +82,7 @@ export class SinkLetters implements LetterSinkPort {
     try {
       return await this.#send(sink, left, signal);
     } catch (error) {
-      const { code } = asConveyorError(error);
-      if (blame(code) !== "record") throw error;
+      if (!blamesRecord(asConveyorError(error))) throw error;
       if (left.length === 1) return left;
       // The sink does not say which record is bad. Halving the batch finds it.
       const half = left.length >> 1;

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { blame } from "../../../lib/base/blame.ts";
+import { blamesRecord } from "../../../lib/base/thrown_errors.ts";
 import {
   backoffMs,
   isTransient,
@@ -8,22 +8,20 @@ import {
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 
 const codes = Object.values(Code).filter((code) => typeof code === "number");
+const isOfRecord = (code: Code) => blamesRecord(new ConveyorError(code, "no"));
 
-Deno.test("blame() blames the record for errors that other records would not cause", () => {
-  assertEquals(
-    codes.filter((code) => blame(code) === "record"),
-    [Code.InvalidArgument, Code.OutOfRange, Code.DataLoss],
-  );
-  assertEquals(
-    codes.filter((code) => blame(code) === "either"),
-    [Code.Unknown, Code.AlreadyExists, Code.Internal],
-  );
+Deno.test("blamesRecord() is true for errors that other records would not cause", () => {
+  assertEquals(codes.filter(isOfRecord), [
+    Code.InvalidArgument,
+    Code.OutOfRange,
+    Code.DataLoss,
+  ]);
 });
 
 Deno.test("isTransient() is true only for failures of the service", () => {
   const transient = codes.filter(isTransient);
   assertEquals(transient.length, 4);
-  assert(transient.every((code) => blame(code) === "service"));
+  assert(!transient.some(isOfRecord));
 });
 
 Deno.test("backoffMs() grows to its maximum, and varies by up to half", () => {
