@@ -5,6 +5,7 @@
 import type { Driver, OnGap, Role, StageName } from "./contract.ts";
 import type { Facts } from "./facts.ts";
 import type { Group } from "./option.ts";
+import type { Advice } from "../monitor/problems/advice.ts";
 
 export interface Connector {
   /** The name in a pipeline file. */
@@ -15,7 +16,7 @@ export interface Connector {
   /** The npm packages that only its drivers import. deno.json has their versions. */
   readonly libraries?: readonly string[];
   /** For the errors of these libraries that say nothing to a user. */
-  readonly explanations?: readonly Explanation[];
+  readonly explanations?: readonly Advice[];
   readonly source?: Spec;
   readonly sink?: Spec;
   /** Its options have a `query`, with a parameter for each of the stage's `key_fields`. */
@@ -30,9 +31,6 @@ export interface Peek {
   /** A stage without this option cannot be read. */
   readonly needs?: string;
 }
-
-/** The words of a library's error, and the sentence that is added to them. */
-export type Explanation = readonly [RegExp, string];
 
 /** Describes a connector in one role. */
 export interface Spec<Options = unknown> {

@@ -313,10 +313,10 @@ export const fileSink: Spec<FileSinkOptions> = {
 export const file: Connector = {
   name: "file",
   summary: "Follows files or reads them once, and writes files.",
-  explanations: [[
-    /UnknownIssuer/,
-    "The certificate is from an unknown authority: name its PEM file in the variable DENO_CERT",
-  ]],
+  explanations: [{
+    text: "Name the PEM file of that issuer in the variable DENO_CERT",
+    phrases: [/invalid peer certificate: UnknownIssuer/],
+  }],
   source: fileSource,
   sink: fileSink,
   peek: { without: ["when_done", "start"] },

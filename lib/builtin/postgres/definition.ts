@@ -326,10 +326,10 @@ export const postgres: Connector = {
   summary:
     "Reads the changes of PostgreSQL tables or the result of a query, writes rows, and looks them up.",
   libraries: ["postgres"],
-  explanations: [[
-    /write CONNECTION_CLOSED/,
-    "The server has closed the connection. If that lasts, check the port",
-  ]],
+  explanations: [{
+    text: "The server has closed the connection. If that lasts, check the port",
+    phrases: [/write CONNECTION_CLOSED/],
+  }],
   source: postgresSource,
   sink: postgresSink,
   lookup: postgresLookup,

@@ -171,10 +171,10 @@ export const redis: Connector = {
   name: "redis",
   summary: "Reads and writes a Redis stream.",
   libraries: ["ioredis"],
-  explanations: [[
-    /Unknown RESP type/,
-    "The server is not Redis: check the port",
-  ]],
+  explanations: [{
+    text: "The server is not Redis: check the port",
+    phrases: [/Unknown RESP type/],
+  }],
   source: redisSource,
   sink: redisSink,
 };

@@ -56,11 +56,11 @@ import {
   type Tenant,
 } from "./connector_workers.ts";
 import type { Grants } from "./grants.ts";
-import { explained } from "./plain_errors.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { SourceAcks } from "./source_acks.ts";
 import type { SourceRequests } from "./source_requests.ts";
 import type { ValueCounts } from "./value_counts.ts";
+import { withAdviceByPhrase } from "../../monitor/problems/advice.ts";
 
 /** The router, as far as its connectors need it. */
 export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
@@ -115,7 +115,7 @@ export class RemoteDriver implements Tenant {
   readonly #worker: ConnectorWorker;
   readonly #backlog: Backlog;
   readonly #link: Link<RouterCalls, DriverCalls>;
-  readonly #explain: (message: string) => string;
+  readonly #explain: (message: string, code: Code) => string;
   readonly #loaded: Promise<void>;
   #isLoaded = false;
   readonly crashed: (crash: Crash) => void;
@@ -143,7 +143,11 @@ export class RemoteDriver implements Tenant {
     const name = hostedName(stage.pipelineId, stage.stageId);
     const hide = secretHider(secrets);
     const { explanations } = connectorNamed(stage.name) ?? {};
-    this.#explain = (message) => explained(hide(message), explanations);
+    // The error for an invalid record can quote that record in any form.
+    this.#explain = (message, code) =>
+      code === Code.InvalidArgument
+        ? hide(message)
+        : withAdviceByPhrase(hide(message), explanations);
     this.secrets = secrets;
     try {
       this.pool = requireAllowed(stage, secrets, host).pool;
@@ -337,9 +341,10 @@ export class RemoteDriver implements Tenant {
 
   #hidden(thrown: unknown): ConveyorError {
     const { code, message, retryDelayMs, problem } = asConveyorError(thrown);
-    return new ConveyorError(code, this.#explain(message), {
+    const explain = (text: string) => this.#explain(text, code);
+    return new ConveyorError(code, explain(message), {
       retryDelayMs,
-      problem: problem && withoutSecrets(problem, this.#explain),
+      problem: problem && withoutSecrets(problem, explain),
     });
   }
 }

@@ -77,7 +77,7 @@ const kinds = {
     opensAfterMs: secondLookMs,
     explains: [...backlog, "stage_hanging"],
     advice:
-      "Open the stage in the dashboard to see its errors and its record. Then repair its service or server, or apply a corrected pipeline",
+      "Open the stage in the dashboard to see its errors and its record. Then start or repair its service or server, or apply a corrected pipeline",
   },
   stage_hanging: {
     severity: "critical",

@@ -28,6 +28,7 @@ import type { Held } from "./target_keys.ts";
 import { TurnedAway } from "./turned_away.ts";
 import type { ServiceCall, StageService } from "./stage_service.ts";
 import { noteError } from "./stage_errors.ts";
+import { withSizeAdvice, withTimeoutAdvice } from "./call_advice.ts";
 
 /** The wait before the next call, and what can end it earlier. */
 export interface Pause {
@@ -105,9 +106,10 @@ export class BatchRetries {
     if ((this.#isConnector || isOfServer) && !this.inquiry.instanceId) {
       this.#turnedAway.countFrom(positions[0]!);
     }
+    const reason = withTimeoutAdvice(failureOf(error), this.#stage, timed);
     const failure = this.#isConnector
-      ? this.#connectorFailure(error, hint)
-      : failureOf(error);
+      ? this.#connectorFailure(reason, hint)
+      : reason;
     this.#stage.counters.errors++;
     noteError(this.#stage, failureOf(error));
     if (this.#isTurnedAway(symptom, error, failure, call)) return nextCall;
@@ -122,7 +124,7 @@ export class BatchRetries {
     else model.failed(timed, isOfServer ? 1 : timed.records);
     if (call.isLeft) return nextCall;
     if (positions.length > 1) return this.#halve(failure, isOfServer);
-    this.#batch.failures.set(positions[0]!, failureOf(error));
+    this.#batch.failures.set(positions[0]!, reason);
     const hasNoProof = isOfServer && !error.servesOthers;
     const lastPass = hasNoProof ? undefined : timed.lastPass;
     const how = { hint, symptom, lastPass, isRefusal: false };
@@ -271,12 +273,13 @@ export class BatchRetries {
   /** Handles records that certainly failed. */
   #failedAlone(
     how: Pick<FailedCall, "hint" | "isRefusal" | "symptom" | "lastPass">,
-    { instance, timed: { startMs } }: ServiceCall,
+    call: ServiceCall,
     failure: Failure,
   ): NextStep {
+    const { instance, timed: { startMs } } = call;
     const { run, settings, unfinished, overtaken } = this.#stage;
     const { positions } = this.#calls.next;
-    this.#service.trouble = failure;
+    this.#service.trouble = withSizeAdvice(failure, settings, call);
     if (this.#service.isGivenUp) return this.withoutService();
     this.#countFailures(positions);
     const step = this.inquiry.failed({
@@ -330,13 +333,11 @@ export class BatchRetries {
   }
 
   /** If one record gets no answer again and again, the status names it. */
-  #connectorFailure(error: ConveyorError, hint: Hint): Failure {
+  #connectorFailure(failure: Failure, hint: Hint): Failure {
     const { positions } = this.#calls.next;
     const isNamed = hint === "unavailable" && positions.length === 1 &&
       this.#turnedAway.count > 0;
-    return isNamed
-      ? waitingAt(this.#batch, positions[0]!, failureOf(error))
-      : failureOf(error);
+    return isNamed ? waitingAt(this.#batch, positions[0]!, failure) : failure;
   }
 
   get #isConnector(): boolean {

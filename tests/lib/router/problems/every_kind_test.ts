@@ -221,30 +221,30 @@ Deno.test("a gap that the source has passed hides no later failure", () => {
   assertShown(world, ["gap", "source_failing"]);
 });
 
-Deno.test("each cause of an outage has its next step, and the history names them all", () => {
+Deno.test("the words of an error choose no next step, and the history names each cause", () => {
   const world = new ProblemWorld();
   for (
-    const [message, step] of [
-      [refused.message, "Start the server"],
-      [
-        `password authentication failed for "${secret}"`,
-        "Correct the password",
-      ],
-      ['relation "orders" does not exist', "Create what is missing"],
-      ["No space left on device", "Free some space"],
-      [secret, "Repair what the error names"],
-    ] as const
+    const message of [
+      refused.message,
+      `password authentication failed for "${secret}"`,
+      'relation "certificate" does not exist',
+      "No space left on device",
+      secret,
+    ]
   ) {
     world.is.pulls.set("orders", { code: "UNKNOWN", message });
     world.time.pass(minuteMs);
-    assertStringIncludes(world.report.open[0]!.advice, step);
+    assertStringIncludes(
+      world.report.open[0]!.advice,
+      "Repair what the error names",
+    );
   }
   world.heal();
   world.time.pass(minuteMs);
   assertEquals(world.report.ended[0]!.text.split("; then UNKNOWN, "), [
     "The source cannot be read (UNKNOWN, Connection refused",
     "authentication failed",
-    'relation "orders", does not exist',
+    'relation "certificate", does not exist',
     "No space left)",
   ]);
 });
@@ -256,7 +256,10 @@ Deno.test("the stuck records of a paused pipeline are a problem until they arriv
   void world.flow.removePipeline("orders");
   world.time.pass(20_000);
   assertShown(world, ["stage_waiting"]);
-  assertStringIncludes(world.report.open[0]!.advice, "Start the service");
+  assertStringIncludes(
+    world.report.open[0]!.advice,
+    "start or repair its service",
+  );
   world.serve("archive", writesAll);
   world.time.pass(minuteMs);
   assertShown(world, []);

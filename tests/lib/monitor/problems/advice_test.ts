@@ -1,0 +1,59 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { redis } from "../../../../lib/builtin/redis/definition.ts";
+import {
+  advice,
+  splitAdvice,
+  withAdviceByPhrase,
+} from "../../../../lib/monitor/problems/advice.ts";
+import { explained } from "../../../../lib/monitor/problems/usual_causes.ts";
+
+const phrases = [
+  ["connect ECONNREFUSED 127.0.0.1:1", advice.refused],
+  ["Connection refused (os error 111)", advice.refused],
+  ["connection refused", advice.refused],
+  ["getaddrinfo ENOTFOUND db", advice.unknownHost],
+  ["failed to lookup address information: Try again", advice.unknownHost],
+  ["connect ETIMEDOUT", advice.unreachable],
+  ["No route to host (os error 113)", advice.unreachable],
+  ["invalid peer certificate: UnknownIssuer", advice.unknownAuthority],
+  ["self-signed certificate in certificate chain", advice.unknownAuthority],
+  ["Hostname/IP does not match certificate's altnames", advice.otherName],
+  ["received corrupt message of type InvalidContentType", advice.noTls],
+] as const;
+
+Deno.test("a library's phrase gets its advice once, and a problem shows it as the next step", () => {
+  for (const [phrase, { text }] of phrases) {
+    const detail = `Cannot use stream "Bob's" at db:1: ${phrase}`;
+    const message = withAdviceByPhrase(withAdviceByPhrase(detail));
+    assertEquals(splitAdvice(message), { detail, nextStep: text });
+  }
+  assertMatch(
+    withAdviceByPhrase('Unknown RESP type 72 "H"', redis.explanations),
+    /not Redis/,
+  );
+});
+
+Deno.test("a user's name or text gets no advice", () => {
+  const names = [
+    "certificate",
+    "timeout",
+    "readonly",
+    "ECONNREFUSED",
+    "UnknownIssuer",
+    "connection refused",
+  ];
+  const messages = [
+    ...names.map((name) => `no such table: ${name}`),
+    ...[...names, ...phrases.map(([phrase]) => phrase)].flatMap((text) => [
+      `relation "${text}" does not exist`,
+      `Can't write: Duplicate entry '${text}'`,
+      `Unknown table \`${text}\``,
+      `Key (line)=(${text}) already exists`,
+      `http://api answered 500: ${text}`,
+    ]),
+  ];
+  for (const message of messages) {
+    assertEquals(withAdviceByPhrase(message), message);
+    assertEquals(explained({ code: "UNKNOWN", message }).nextStep, undefined);
+  }
+});

@@ -1,0 +1,105 @@
+/** Goal: a stage that waits names the option that mends it. Method: the advice is followed, in virtual time. */
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
+import type { Stage } from "../../../../proto/messages/router.ts";
+import {
+  batches,
+  duration,
+  retries,
+  through,
+} from "../../../fixtures/flow/flow_pipelines.ts";
+import { ProblemWorld } from "../../../fixtures/flow/problem_world.ts";
+import {
+  passesOn,
+  type Service,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import { orders } from "../../../fixtures/flow/world_source.ts";
+
+const minuteMs = 60_000;
+
+function runWith(
+  service: Service,
+  stage: Partial<Stage> = {},
+  sink = writesAll,
+): ProblemWorld {
+  const world = new ProblemWorld();
+  const pipeline = through("transform", stage);
+  const { attemptTimeoutMs } = pipeline.stages[1]!.retry;
+  const timed: Service = (records) => {
+    const plan = service(records);
+    return (plan.afterMs ?? 0) > attemptTimeoutMs
+      ? { error: Code.DeadlineExceeded, afterMs: attemptTimeoutMs }
+      : plan;
+  };
+  world.flow.setPipeline(pipeline);
+  world.serve("enrich", timed, { firstRecords: 1 });
+  world.serve("archive", sink);
+  world.source().push(orders(1, 40));
+  world.time.pass(10 * minuteMs);
+  return world;
+}
+
+function assertMends(
+  option: string,
+  service: Service,
+  stage: Partial<Stage>,
+): void {
+  const stuck = runWith(service);
+  for (let look = 0; look < 20; look++) {
+    assertStringIncludes(stuck.report.open[0]!.advice, option);
+    stuck.time.pass(7_000);
+  }
+  let written = 0;
+  const mended = runWith(service, stage, (records) => {
+    written += records.length;
+    return writesAll(records);
+  });
+  assertEquals([written, mended.report.open, mended.letters], [40, [], []]);
+}
+
+Deno.test("a call that always times out names attempt_timeout", () => {
+  const attemptTimeout = duration(5 * minuteMs);
+  assertMends(
+    "retry.attempt_timeout",
+    (records) => ({ ...passesOn(records), afterMs: 40_000 }),
+    { retry: { ...retries(4, 100).retry!, attemptTimeout } },
+  );
+});
+
+Deno.test("the dead letter of the only slow record names attempt_timeout", () => {
+  const { letters } = runWith((records) => ({
+    ...passesOn(records),
+    afterMs: records.some(({ id }) => id.sequenceNumber === 5n) ? 40_000 : 1,
+  }));
+  assertEquals(letters.length, 1);
+  assertStringIncludes(
+    Deno.inspect(letters, { strAbbreviateSize: Infinity }),
+    "retry.attempt_timeout",
+  );
+});
+
+Deno.test("a model that fails on each batch of one names batch.max_records", () => {
+  assertMends(
+    "batch.max_records",
+    (records) =>
+      records.length === 1 ? { error: Code.Unknown } : passesOn(records),
+    batches(8),
+  );
+});
+
+Deno.test("no option is named if it cannot help", () => {
+  let calls = 0;
+  const worlds = [
+    runWith(() => ({ error: Code.DeadlineExceeded, message: "timeout" })),
+    runWith(() => ({ error: Code.Unauthenticated })),
+    runWith(() => ({ error: Code.Unavailable })),
+    runWith(() => ({ error: Code.Unknown }), batches(8)),
+    runWith((records) => calls++ ? { error: Code.Unknown } : passesOn(records)),
+  ];
+  for (const { report: { open: [problem] } } of worlds) {
+    assert(problem);
+    const text = problem.detail + problem.advice;
+    assert(!/attempt_timeout|max_records/.test(text), text);
+  }
+});
