@@ -21,6 +21,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       function: run("tests/bench/function_bench.ts"),
       import: run("tests/bench/import_bench.ts"),
       jobs: run("tests/bench/jobs_bench.ts"),
+      "language-model": run("tests/bench/language_model_bench.ts"),
       library: run("tests/bench/library_bench.ts"),
       looking: run("tests/bench/looking_bench.ts"),
       memory: run("tests/bench/flow_memory.ts"),

@@ -38,7 +38,9 @@ export function sum(numbers: readonly number[]): number {
 }
 
 /** The factor on the time of each row, by the method of Box and Muller. */
-export function factorsOf({ rows, spread = 0 }: Job): number[] {
+export function factorsOf(
+  { rows, spread = 0 }: Pick<Job, "rows" | "spread">,
+): number[] {
   const random = seededRandom(1);
   return Array.from({ length: rows }, () => {
     const radius = Math.sqrt(-2 * Math.log(1 - random()));
