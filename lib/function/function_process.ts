@@ -18,6 +18,7 @@ import {
   functionResultBytesMax,
 } from "./sandbox/limits.ts";
 import type { FunctionConsole } from "./function_console.ts";
+import type { Steering } from "./network_protocol.ts";
 import { type FunctionSecrets, LimitExit } from "./sandbox/protocol.ts";
 import { watchProgram, workerProgram } from "./sandbox_bundle.ts";
 
@@ -65,6 +66,8 @@ export class FunctionProcess {
   #closed: Promise<unknown> | undefined;
   /** True until the process gets its first records. */
   isFresh = true;
+  /** True if records of a function with `hosts` have outlived their call. */
+  hasOpenRecords = false;
 
   /** Throws FailedPrecondition if no process can be started. */
   constructor(
@@ -115,7 +118,7 @@ export class FunctionProcess {
   }
 
   /** Runs one serialized ProcessBatchRequest at a time. After a crash the process is closed. */
-  run(request: Uint8Array): Promise<Uint8Array | Crash> {
+  run(request: Uint8Array, _order?: Steering): Promise<Uint8Array | Crash> {
     this.isFresh = false;
     return this.#exchange([request], this.#settings.timeoutMs);
   }

@@ -26,6 +26,7 @@ import type { NetworkSetup } from "./network_protocol.ts";
 import type { FunctionSecrets } from "./sandbox/protocol.ts";
 import { TextCells } from "./text_cells.ts";
 import { runOneByOne } from "./crash_search.ts";
+import { callOrder } from "./call_order.ts";
 
 const restarts = resolveRetryPolicy();
 
@@ -70,8 +71,10 @@ export class HostedFunction implements TransformPort {
   #processes: FunctionProcess[] = [];
   /** Starts that failed in a row. Until `untilMs`, calls get `error` without a new start. */
   #failed: { count: number; untilMs: number; error: Error } | undefined;
-  /** That of the running call. A function with `hosts` runs one at a time. */
-  #lostAnswer: CallLimits["lostAnswer"];
+  /** The calls that run or wait. A write without an answer can belong to any of them, as requests outlive calls. */
+  readonly #calls: Set<CallLimits> = new Set();
+  /** True if such a write was seen between two calls. */
+  #hasLostAnswer = false;
   #isClosed = false;
 
   /** `name` is `pipeline/stage`. No process starts before the first call. */
@@ -111,13 +114,12 @@ export class HostedFunction implements TransformPort {
     const runner = this.#runners.reduce((least, other) =>
       other.pending < least.pending ? other : least
     );
-    runner.pending++;
-    runner.cancelIdle?.();
-    const answer = runner.last.then(() => this.#run(runner, request, limits));
-    const end = (): void => {
-      if (--runner.pending === 0) this.#endWhenIdle(runner);
-    };
-    runner.last = answer.then(end, end);
+    if (this.#hasLostAnswer) limits.lostAnswer?.();
+    this.#hasLostAnswer = false;
+    this.#calls.add(limits);
+    const answer = this.#enqueue(runner, request, limits).finally(() =>
+      this.#calls.delete(limits)
+    );
     const response = await abortable(answer, limits.signal).catch((error) => {
       const goesOn = limits.signal.aborted && this.effect !== "reads";
       if (goesOn) limits.lostAnswer?.();
@@ -154,10 +156,51 @@ export class HostedFunction implements TransformPort {
     return this.close();
   }
 
-  #endWhenIdle(runner: Runner): void {
+  #enqueue(
+    runner: Runner,
+    request: Uint8Array,
+    limits: CallLimits,
+  ): Promise<Uint8Array> {
+    runner.pending++;
+    runner.cancelIdle?.();
+    const answer = runner.last.then(() => this.#run(runner, request, limits));
+    const end = (pauseMs = 0): void => {
+      if (--runner.pending > 0 || this.#isClosed) return;
+      const { process } = runner;
+      if (process?.hasOpenRecords && !process.isClosed) {
+        this.#finishSoon(runner, limits);
+      } else this.#endWhenIdle(runner, pauseMs);
+    };
+    runner.last = answer.then(() => end(), (error) => end(error?.retryDelayMs));
+    return answer;
+  }
+
+  /** If the stage makes no next call after all, an empty call lets the open records end. Their results are kept. */
+  #finishSoon(runner: Runner, { lease }: CallLimits): void {
+    const { signal } = new AbortController();
+    const limits = {
+      timeoutMs: undefined,
+      records: 0,
+      signal,
+      ...lease && { lease },
+    };
+    runner.cancelIdle = systemScheduler.after(0, () => {
+      this.#enqueue(runner, new Uint8Array(0), limits).catch(() =>
+        runner.process?.close()
+      );
+    });
+  }
+
+  #loseAnswer(): void {
+    this.#hasLostAnswer = this.#calls.size === 0;
+    for (const { lostAnswer } of this.#calls) lostAnswer?.();
+  }
+
+  /** A process is not idle during a pause that its server has asked for, as it has results to keep. */
+  #endWhenIdle(runner: Runner, pauseMs = 0): void {
     if (this.#isClosed) return;
     runner.cancelIdle = systemScheduler.after(
-      this.#idleMs,
+      this.#idleMs + pauseMs,
       () => runner.process?.close(),
     );
   }
@@ -165,9 +208,8 @@ export class HostedFunction implements TransformPort {
   async #run(
     runner: Runner,
     request: Uint8Array,
-    { signal, lease, lostAnswer }: CallLimits,
+    { signal, lease, feed }: CallLimits,
   ): Promise<Uint8Array> {
-    this.#lostAnswer = lostAnswer;
     const requireLease = (): void => {
       if (!lease || lease.leftMs() > 0) return;
       throw unsent(
@@ -187,7 +229,13 @@ export class HostedFunction implements TransformPort {
     // Only the end of its process stops a function from making further requests.
     using _watch = lease && this.#settings.network &&
       atLeaseEnd(lease, () => void runner.process?.close());
-    const answer = await (await running()).run(request);
+    const answer = await (await running()).run(
+      request,
+      (state) =>
+        signal.aborted
+          ? { kind: "finish" }
+          : callOrder(state, feed, runner.pending > 1),
+    );
     if (answer instanceof Uint8Array) return answer;
     await running();
     log.warn("Function restarted", {
@@ -231,7 +279,7 @@ export class HostedFunction implements TransformPort {
           settings,
           this.#granted(),
           this.#console,
-          () => this.#lostAnswer?.(),
+          () => this.#loseAnswer(),
         )
         : new FunctionProcess(settings, this.#console);
       this.#processes = this.#processes.filter(({ isClosed }) => !isClosed);

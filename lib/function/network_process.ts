@@ -14,7 +14,10 @@ import type {
   Note,
   PageRequest,
   Reply,
+  Steering,
 } from "./network_protocol.ts";
+import { callOrder } from "./call_order.ts";
+import { systemClock } from "../base/clock.ts";
 
 /** The runtime needs these to reach servers as the router does. The function cannot read them. */
 const variables = [
@@ -49,8 +52,11 @@ export class NetworkProcess extends FunctionProcess {
   }
 
   /** Rejects with Unavailable if the first record must wait for a server. */
-  override async run(request: Uint8Array): Promise<Uint8Array | Crash> {
-    const reply = await this.#ask(request);
+  override async run(
+    request: Uint8Array,
+    order?: Steering,
+  ): Promise<Uint8Array | Crash> {
+    const reply = await this.#ask(request, order);
     return "body" in reply ? reply.body.slice() : reply;
   }
 
@@ -62,13 +68,30 @@ export class NetworkProcess extends FunctionProcess {
     throw new ConveyorError(Code.FailedPrecondition, reply.message);
   }
 
-  async #ask(request: Uint8Array): Promise<Reply | Crash> {
-    const answer = await super.run(request);
-    if (!(answer instanceof Uint8Array)) {
-      if (this.#output.effect !== "reads") this.#lostAnswer();
-      return answer;
+  /** Answers the questions of the process until it replies. */
+  async #converse(
+    request: Uint8Array,
+    order: Steering = callOrder,
+  ): Promise<Reply | Crash> {
+    const endMs = systemClock.monotonicMs() + functionRequestsMsMax;
+    for (let message = request;;) {
+      const answer = await super.run(message);
+      if (!(answer instanceof Uint8Array)) return answer;
+      const reply = replyIn(answer);
+      const { state } = reply.note;
+      if (!state) return reply;
+      if (systemClock.monotonicMs() > endMs) await this.close();
+      message = new TextEncoder().encode(JSON.stringify(order(state)));
     }
-    const reply = replyIn(answer);
+  }
+
+  async #ask(request: Uint8Array, order?: Steering): Promise<Reply | Crash> {
+    const reply = await this.#converse(request, order);
+    this.hasOpenRecords = "note" in reply && reply.note.isOpen === true;
+    if (!("note" in reply)) {
+      if (this.#output.effect !== "reads") this.#lostAnswer();
+      return reply;
+    }
     this.#output.raiseEffect(reply.note.effect);
     if (reply.note.isLost) this.#lostAnswer();
     if (!reply.note.failure) return reply;

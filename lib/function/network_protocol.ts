@@ -2,12 +2,14 @@
  * What the router and the Worker of a function with `hosts` or `every` agree on. The frames are those of
  * sandbox/protocol.ts, with a NetworkSetup before the code. A request is a ProcessBatchRequest, or a
  * PageRequest for a source. Each reply is a body, a Note as JSON, and the length of that JSON in four bytes.
+ * A reply with a `state` is a question during a call, and the next request is its CallOrder as JSON.
  */
 import type {
   Effect,
   FetchStandIn,
   NetworkSettings,
 } from "../records/pipeline/types.ts";
+import type { RetryPolicy } from "../base/retry.ts";
 
 export interface NetworkSetup extends NetworkSettings {
   readonly isSource: boolean;
@@ -23,6 +25,28 @@ export interface PageRequest {
   };
 }
 
+export interface CallState {
+  /** True if results have waited long enough to go on. */
+  readonly hasResults: boolean;
+  /** True if a place is free, and the call has no record for it. */
+  readonly hasRoom: boolean;
+}
+
+export interface CallOrder {
+  readonly kind:
+    | "go on"
+    /** Answers at once. The running records keep their places. */
+    | "answer"
+    /** Starts no further record, and answers when none runs. */
+    | "finish"
+    /** Finishes when the records that run now have ended. */
+    | "finish soon";
+  /** If set, a record that meets an outage may run again within the call. */
+  readonly retry?: Required<RetryPolicy>;
+}
+
+export type Steering = (state: CallState) => CallOrder;
+
 /** The body is a FunctionAnswer, or the RecordBatch of a page. */
 export interface Note {
   /** Why there is no body. */
@@ -35,7 +59,10 @@ export interface Note {
     readonly isStuck: boolean;
     /** Set if the record may be at fault. See ServerFailure. */
     readonly servesOthers?: boolean | undefined;
-  };
+  } | undefined;
+  readonly state?: CallState;
+  /** True if records still run. They make progress only during a call, which can be empty. */
+  readonly isOpen?: boolean;
   /** Of all requests so far. */
   readonly effect?: Effect;
   /** True if a server can still apply a write of this call. */

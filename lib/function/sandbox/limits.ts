@@ -19,7 +19,11 @@ export const functionIdleWatchMs = 250;
  * alive. By itself V8 would keep 32 MiB of old requests.
  */
 export const functionGarbageBytesMax = 512 * 1024;
-/** Results that wait for an earlier record of their batch. With more, the oldest records run again. */
+/** Time between two questions of a function with `hosts` to the router, during a call. */
+export const functionAskMs = 50;
+/** A call that asks for more records gets its own again. So a large call asks later, to send at most so many. */
+export const resentRecordsPerMs = 20;
+/** Results that wait for an earlier record. With more, no further record starts, and those of other batches run again. */
 export const functionKeptBytesMax = 8 * 1024 * 1024;
 /** The cursor of a source's page, as JSON. With more, the poll fails. */
 export const functionCursorBytesMax = 64 * 1024;
@@ -31,3 +35,5 @@ export const freeRefusalShare = 0.15;
 /** How many such answers a function can save up, and how many it makes up for by a pace. */
 export const freeRefusalsMax = 4;
 export const owedRefusalsMax = 16;
+/** The part of a server's answer that explains an outage. The rest is cut. */
+export const serverReasonCharsMax = 500;

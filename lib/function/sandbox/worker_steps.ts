@@ -2,6 +2,7 @@
 import type { ByteWriter } from "../../data/byte_writer.ts";
 import { readFrame, Shared } from "./protocol.ts";
 
+const noLimitMs = 0x7fff_ffff;
 const write = Deno.stdout.writeSync.bind(Deno.stdout);
 
 /** The numbers that the Worker shares with the watch. They are there when `serve` is called. */
@@ -29,8 +30,24 @@ export function receiveFrame(limitMs: number): Uint8Array<ArrayBuffer> {
 }
 
 /** The first four bytes of the frame are left for its length. */
-export function sendFrame({ bytes, view, length }: ByteWriter): void {
+export function sendFrame(frame: ByteWriter): void {
   Atomics.store(shared, Shared.limitMs, 0);
+  writeFrame(frame);
+}
+
+/** Asks the router within a step. The step's time goes on, unless the router is slow. */
+export function exchangeFrames(frame: ByteWriter): Uint8Array {
+  const limitMs = Atomics.exchange(shared, Shared.limitMs, noLimitMs);
+  const startMs = Atomics.load(shared, Shared.watchedMs);
+  writeFrame(frame);
+  const message = readFrame();
+  const waitedMs = Atomics.load(shared, Shared.watchedMs) - startMs;
+  if (waitedMs > limitMs / 4) beginStep(limitMs);
+  else Atomics.store(shared, Shared.limitMs, limitMs);
+  return message;
+}
+
+function writeFrame({ bytes, view, length }: ByteWriter): void {
   view.setUint32(0, length - 4, true);
   for (let at = 0; at < length;) at += write(bytes.subarray(at, length));
 }

@@ -6,6 +6,7 @@
  * Requests and answers are serialized messages, so that no record is decoded. The port owns a request. The caller
  * owns the answer of a transform, lookup or sink. The owner can free it after use.
  */
+import type { RetryPolicy } from "../../base/retry.ts";
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import type { KeyLimits, KeyTable } from "../dedupe/key_table.ts";
 import type { ServiceSelection } from "../pipeline/types.ts";
@@ -34,6 +35,17 @@ export interface CallLimits {
    * times out, the connector calls `lostAnswer`.
    */
   readonly progressed?: () => void;
+  /** Set if a function may answer while it still works on records of the call. */
+  readonly feed?: Feed | undefined;
+}
+
+/** A stage, as the call of a function with `hosts` sees it. */
+export interface Feed {
+  readonly retry: Required<RetryPolicy>;
+  /** True if the stage would send the unanswered records again at once. */
+  goesOn(): boolean;
+  /** Takes further records for the next call. Returns false if there are none, or no room for them. */
+  takeMore(): boolean;
 }
 
 /**

@@ -2,6 +2,7 @@
  * The `fetch` of a function. It keeps the rate and the pauses that a server asks for, and tells an outage
  * from a fault of the function. The permissions of the process decide which hosts it can reach.
  */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { subscribe } from "node:diagnostics_channel";
 import { errorMonitor } from "node:events";
 import type { ClientRequest, IncomingMessage } from "node:http";
@@ -13,9 +14,11 @@ import { replaces, withSeenCuts } from "../../../base/seen_cuts.ts";
 import { blamesRecord, reasonToWait } from "../../../base/thrown_errors.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { JsonDocument } from "../../../data/json_document.ts";
-import type { NetworkSetup, Note } from "../../network_protocol.ts";
-import { describeError } from "../load_function.ts";
+import type { NetworkSetup } from "../../network_protocol.ts";
+import { describeError, hide } from "../load_function.ts";
 import { Writes } from "./writes.ts";
+import { Outage, tooManyRequests } from "./outage.ts";
+import { serverReasonCharsMax } from "../limits.ts";
 
 const realFetch = globalThis.fetch;
 const unansweredCodes: ReadonlySet<unknown> = new Set([
@@ -26,23 +29,11 @@ const networkCodes: ReadonlySet<unknown> = new Set([
   ...["EAI_AGAIN", "ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH", "ENOTFOUND"],
 ]);
 
-/** A server cannot work now. A message names no path or query, as these can hold a secret. */
-export class Outage extends Error {
-  constructor(
-    message: string,
-    readonly status?: number,
-    /** On the monotonic clock. */
-    readonly untilMs = 0,
-    /** Set if one record can be the cause: the server took the request, and asked for no pause. */
-    readonly failedOrigin?: string,
-  ) {
-    super(message);
-  }
-
-  failure(isStuck: boolean): NonNullable<Note["failure"]> {
-    const ms = Math.max(0, Math.ceil(this.untilMs - systemClock.monotonicMs()));
-    return { message: this.message, isOutage: true, retryDelayMs: ms, isStuck };
-  }
+/** The requests of one record. */
+export interface RecordRequests {
+  pending: number;
+  /** When the latest one ended, or the record began. */
+  idleSinceMs: number;
 }
 
 export class Requests {
@@ -58,8 +49,9 @@ export class Requests {
   readonly #pauses: Map<string, Outage> = new Map();
   /** Resolves when the rate allows one more request. */
   #turn: Promise<unknown> = Promise.resolve();
-  /** The server of the latest request through `node:http`, unless it has asked for a pause. */
-  #httpOrigin: string | undefined;
+  /** The server of the latest request through `node:http`, and whether it has asked for a pause. */
+  #http: { readonly origin?: string; readonly asksPause?: boolean } = {};
+  readonly #ofRecord = new AsyncLocalStorage<RecordRequests>();
 
   constructor(setup: NetworkSetup, timeoutMs: number) {
     this.#setup = setup;
@@ -67,7 +59,7 @@ export class Requests {
     const ends = new WeakMap<ClientRequest, (isLost: boolean) => void>();
     subscribe("http.client.request.created", (event) => {
       const { request } = event as HttpEvent;
-      this.#httpOrigin = originOf(request);
+      this.#http = { origin: originOf(request) };
       const end = this.writes.began(request.method);
       ends.set(request, end);
       request.once(errorMonitor, (error) => end(!isUnsent(error)));
@@ -76,7 +68,9 @@ export class Requests {
     subscribe("http.client.response.finish", (event) => {
       const { request, response: { statusCode, headers } } = event as HttpEvent;
       ends.get(request)?.(isGivenUp(statusCode, () => ""));
-      if (headers["retry-after"]) this.#httpOrigin = undefined;
+      if (headers["retry-after"]) {
+        this.#http = { origin: originOf(request), asksPause: true };
+      }
       if (statusCode === 401 || isTemporary(statusCode)) return;
       this.#countAnswer(originOf(request));
     });
@@ -90,37 +84,41 @@ export class Requests {
     if (!/^https?:$/.test(protocol)) return await realFetch(request);
     const host = `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
     if (!this.#setup.hosts.includes(host)) throw notListed(host);
+    const own = this.#ofRecord.getStore() ?? { pending: 0, idleSinceMs: 0 };
+    own.pending++;
     this.pending++;
     try {
       await this.#takeTurn();
-      const { message, status, untilMs = 0 } = this.#pauses.get(origin) ?? {};
-      if (untilMs > systemClock.monotonicMs()) {
-        throw new Outage(message!, status, untilMs);
+      const pause = this.#pauses.get(origin);
+      if (pause && pause.untilMs > systemClock.monotonicMs()) {
+        throw new Outage(pause.message, { ...pause, origin: undefined });
       }
-      return this.#checked(await this.#send(request, origin), origin);
+      return await this.#checked(await this.#send(request, origin), origin);
     } catch (error) {
       if (error instanceof Outage) this.lastOutage = error;
       throw error;
     } finally {
       this.pending--;
+      own.pending--;
+      own.idleSinceMs = systemClock.monotonicMs();
     }
   };
 
-  /** Resolves when a request would not have to wait. */
-  async ready(): Promise<void> {
-    this.pending++;
-    await this.#turn;
-    this.pending--;
+  /** Runs the work of one record, and counts its requests in `own`. */
+  ofRecord<T>(own: RecordRequests, work: () => Promise<T>): Promise<T> {
+    return this.#ofRecord.run(own, () => this.writes.ofRecord(work));
   }
 
-  /** Waits for this time, or until `sooner` resolves. The function's timeout does not run meanwhile. */
-  async pause(ms: number, sooner: Promise<void>): Promise<void> {
-    const over = Promise.withResolvers<void>(),
-      timer = setTimeout(over.resolve, ms);
+  /** Resolves when a request would not have to wait. */
+  ready(): Promise<void> {
+    return this.waitFor(this.#turn);
+  }
+
+  /** The function's timeout does not run meanwhile. */
+  async waitFor(event: Promise<unknown>): Promise<void> {
     this.pending++;
-    await Promise.race([over.promise, sooner]);
+    await event;
     this.pending--;
-    clearTimeout(timer);
   }
 
   /** The outage that explains an error of work that began when `before` was the last one. */
@@ -128,21 +126,22 @@ export class Requests {
     const { statusCode, status = statusCode, code } = Object(error);
     if (this.writes.hasSockets && unansweredCodes.has(code)) this.writes.lose();
     if (blamesRecord(error)) return undefined;
-    if (this.lastOutage !== before) return this.lastOutage;
     if (error instanceof Outage) return error;
+    if (this.lastOutage !== before) return this.lastOutage;
     const reason = reasonToWait(error);
     // Many packages use `node:http` in place of `fetch`.
     if (!reason && !isTemporary(status) && !networkCodes.has(code)) {
       return undefined;
     }
-    const mayBeRecord = status >= 500 || unansweredCodes.has(code);
-    const origin = mayBeRecord ? this.#httpOrigin : undefined;
-    return this.lastOutage = new Outage(
-      describeError(error),
-      isTemporary(status) ? status : undefined,
-      systemClock.monotonicMs() + (reason?.retryDelayMs ?? 0),
-      origin,
-    );
+    const isRefusal = status === tooManyRequests ||
+      this.#http.asksPause === true;
+    const hasArrived = isRefusal || status >= 500 || unansweredCodes.has(code);
+    return this.lastOutage = new Outage(describeError(error), {
+      status: isTemporary(status) ? status : undefined,
+      untilMs: systemClock.monotonicMs() + (reason?.retryDelayMs ?? 0),
+      origin: hasArrived ? this.#http.origin : undefined,
+      isRefusal,
+    });
   }
 
   #countAnswer(origin: string): void {
@@ -202,24 +201,34 @@ export class Requests {
             ? `no answer within the timeout of ${this.#timeoutMs} ms`
             : reason.replace(/^error sending request.*?\): /, "")
         }`,
-        undefined,
-        0,
-        isSent ? origin : undefined,
+        { origin: isSent ? origin : undefined },
       );
     } finally {
       clearTimeout(timer);
     }
   }
 
-  #checked(response: Response, origin: string): Response {
+  async #checked(response: Response, origin: string): Promise<Response> {
     const { status, headers } = response;
     const asked = headers.get("retry-after");
     const message = `${origin} answered ${status}`;
     if (isTemporary(status) || status === 403 && asked) {
       const untilMs = systemClock.monotonicMs() +
         retryAfterMs(asked, systemClock.nowMs());
-      const failedOrigin = status >= 500 && !asked ? origin : undefined;
-      const outage = new Outage(message, status, untilMs, failedOrigin);
+      // The body has arrived already, except at a source.
+      const text = this.#setup.isSource ? "" : await response.text();
+      const reason = hide(text).slice(0, serverReasonCharsMax).replace(
+        /[\s\p{Cc}]+/gu,
+        " ",
+      ).trim().toWellFormed();
+      const isRefusal = status === tooManyRequests || Boolean(asked);
+      const outage = new Outage(message, {
+        status,
+        untilMs,
+        origin,
+        isRefusal,
+        reason,
+      });
       if (untilMs > (this.#pauses.get(origin)?.untilMs ?? 0)) {
         this.#pauses.set(origin, outage);
       }
@@ -227,7 +236,7 @@ export class Requests {
       throw outage;
     }
     // The function can renew its token. If it throws instead, the record is not at fault.
-    if (status === 401) this.lastOutage = new Outage(message, status);
+    if (status === 401) this.lastOutage = new Outage(message, { status });
     else this.#countAnswer(origin);
     // Some packages set their own `json`.
     return Object.defineProperty(response, "json", {

@@ -6,7 +6,12 @@ import { systemClock } from "../../../base/clock.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { JsonDigits } from "../../../data/json_digits.ts";
 import { functionLoadTimeoutMs, functionWatchMs } from "../limits.ts";
-import type { NetworkSetup, Reply } from "../../network_protocol.ts";
+import type {
+  CallOrder,
+  CallState,
+  NetworkSetup,
+  Reply,
+} from "../../network_protocol.ts";
 import {
   describeError,
   hide,
@@ -16,6 +21,7 @@ import {
 } from "../load_function.ts";
 import { readFrame, Shared } from "../protocol.ts";
 import {
+  exchangeFrames,
   receiveFrame,
   sendFrame,
   shared,
@@ -24,6 +30,7 @@ import {
 import { ConcurrentBatches } from "./concurrent_batch.ts";
 import { Pages, type Poll } from "./pages.ts";
 import { Requests } from "./requests.ts";
+import { RecordPool } from "./record_pool.ts";
 
 /** When the latest record ended, or a request was pending. */
 let progressMs = 0;
@@ -42,9 +49,13 @@ async function serve(timeoutMs: number): Promise<void> {
     return sendFrame(frame().text(describeError(error)));
   }
   sendFrame(frame());
+  const { concurrency } = setup;
   const work = setup.isSource
     ? new Pages(loaded as Poll, requests)
-    : new ConcurrentBatches(loaded, requests, setup.concurrency, progress);
+    : new ConcurrentBatches(
+      new RecordPool(loaded, requests, { concurrency, timeoutMs, progress }),
+      ask,
+    );
   for (;;) {
     const request = receiveFrame(timeoutMs);
     JsonDigits.beginRounding();
@@ -55,17 +66,26 @@ async function serve(timeoutMs: number): Promise<void> {
       requests,
       timeoutMs,
     );
-    const out = frame().raw(body);
-    const start = out.length;
     // The reason of an outage can have the URL of a request.
     const failure = note.failure &&
       { ...note.failure, message: hide(note.failure.message) };
     const writes = requests.writes.take();
-    out.text(JSON.stringify({ ...note, ...writes, failure })).reserve(4);
-    out.view.setUint32(out.length, out.length - start, true);
-    out.length += 4;
-    sendFrame(out);
+    sendFrame(frameOf({ body, note: { ...note, ...writes, failure } }));
   }
+}
+
+function ask(state: CallState): CallOrder {
+  const question = frameOf({ body: new Uint8Array(0), note: { state } });
+  return JSON.parse(new TextDecoder().decode(exchangeFrames(question)));
+}
+
+function frameOf({ body, note }: Reply): ByteWriter {
+  const out = frame().raw(body);
+  const start = out.length;
+  out.text(JSON.stringify(note)).reserve(4);
+  out.view.setUint32(out.length, out.length - start, true);
+  out.length += 4;
+  return out;
 }
 
 /** Keeps the watch from ending the process while the function waits for a server. */

@@ -24,6 +24,7 @@ import {
 import type { ServiceCall, StageService } from "./stage_service.ts";
 import type { Held } from "./target_keys.ts";
 import { callWitness } from "./witness.ts";
+import { feedOf } from "./function_feed.ts";
 
 /** The service of a stage, and the form of its calls. */
 export interface Callee {
@@ -44,6 +45,8 @@ export interface BatchLane {
   isAhead(run: BatchRun): boolean;
   /** Adds queued records to a batch that has `rest` records behind its failed ones. Returns false if there are none. */
   takeMore(run: BatchRun, rest: number): boolean;
+  /** Adds queued records to a batch whose function has a free place. Returns false if it cannot. */
+  extend(run: BatchRun): boolean;
   /** A record behind this position that has passed. */
   passedBehind(run: BatchRun, position: number): Held | undefined;
   finished(run: BatchRun): void;
@@ -230,13 +233,22 @@ export class BatchRun {
       const cached = service.cachedCall(instance, nowMs);
       return this.#follow(this.#read(undefined, call, cached));
     }
+    const { count } = this.batch;
+    const feed = this.#retries?.inquiry.instanceId
+      ? undefined
+      : feedOf(this.#calling, fences, () => this.#lane.extend(this));
     service.call(instance, request, {
+      feed,
       records: call.sent.length,
       fences,
       held: () => this.batch.unfinished(),
       mayLeave: this.#lane.isShared && !this.#retries,
       answered: (answer, ended) => {
-        if (this.busy) this.#ended(this.#read(answer, call, ended));
+        if (!this.busy) return;
+        const isExtended = this.batch.count > count;
+        const step = this.#read(answer, call, ended, feed !== undefined);
+        if (isExtended) this.#calls.joinAll();
+        this.#ended(step, feed !== undefined && this.#stage.isHeld);
       },
       failed: (error, ended) => {
         call.failed?.(error);
@@ -265,6 +277,7 @@ export class BatchRun {
     answer: Uint8Array | undefined,
     call: StageCall,
     ended: ServiceCall,
+    mayBeOpen = false,
   ): NextStep | undefined {
     const { batch } = this;
     const { run: { context: { ports } }, counters } = this.#stage;
@@ -285,6 +298,12 @@ export class BatchRun {
       this.#outcomes.settleWritten(result, call.positions);
       if (result.left) return this.#failures.notAllTaken(result.left, ended);
     }
+    if (
+      mayBeOpen && batch.statuses[call.positions[0]!] === RecordStatus.NotTried
+    ) {
+      // The function still works on the first record, which is neither a failure nor a success.
+      return void batch.setAll(call.positions, RecordStatus.Open);
+    }
     if (batch.refused > 0) return this.#failures.refused(call.sent, ended);
     if (answer) this.#callee.service.succeeded(ended, call.positions.length);
     const { positions } = this.#calls.take();
@@ -301,8 +320,10 @@ export class BatchRun {
     });
   }
 
-  #ended(step: NextStep | undefined): void {
+  /** With `isLast`, the unfinished records return to the queue, where a stop can leave them. */
+  #ended(step: NextStep | undefined, isLast = false): void {
     this.#follow(step);
+    if (isLast) this.giveBack();
     this.#stage.wake();
     this.#stage.run.callEnded();
   }

@@ -61,6 +61,12 @@ export class CallQueue {
     }
   }
 
+  /** Joins all calls, also the parts that were added later. */
+  joinAll(): void {
+    this.#appended.length = 0;
+    this.join();
+  }
+
   /** The positions behind the next call, in order. */
   get rest(): readonly number[] {
     return this.#calls.slice(0, -1).reverse().flatMap(({ positions }) => [

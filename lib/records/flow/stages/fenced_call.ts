@@ -63,6 +63,7 @@ export function fencedCall(
     records: limits.records,
     timeoutMs: limits.timeoutMs,
     signal: untimed?.signal ?? signal,
+    feed: limits.feed,
     isRated: endRated !== undefined,
     hasReplacesBy: stage.settings.targetKey?.from === "stage",
     lostAnswer: () => isLost = true,

@@ -108,6 +108,13 @@ export class Lane implements BatchLane {
     return more > 0;
   }
 
+  extend(run: BatchRun): boolean {
+    const { count } = this.queue;
+    const more = count > 0 ? this.#stage.takeable(count) : 0;
+    if (more > 0) this.#take(run, more);
+    return more > 0;
+  }
+
   passedBehind(run: BatchRun, position: number): Held | undefined {
     // A new record is the better test, as the service can have an old one in its cache.
     if (this.queue.count > 0) return undefined;

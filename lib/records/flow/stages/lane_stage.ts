@@ -12,6 +12,8 @@ export interface LaneStage extends FlushedStage {
   readonly overtaken: number;
   /** Records that the open batches of a shared lane may have together. */
   readonly windowRecords: number;
+  /** True while the stage begins no batch, as before a stop. */
+  readonly isHeld: boolean;
   /** Returns how many of `count` queued records the lane can take now. 0 if it must wait. */
   takeable(count: number): number;
   /**

@@ -13,6 +13,7 @@ import {
 } from "../../limits.ts";
 import type { Failure } from "../failure.ts";
 import type {
+  Feed,
   InstanceRequest,
   Picked,
   Replicas,
@@ -48,6 +49,7 @@ export interface Sending extends CallRecords {
   readonly records: number;
   /** True if another replica may get the records while this one can still work on them. */
   readonly mayLeave: boolean;
+  readonly feed?: Feed | undefined;
   readonly answered: (answer: Uint8Array, call: ServiceCall) => void;
   readonly failed: (error: ConveyorError, call: ServiceCall) => void;
 }
@@ -218,6 +220,7 @@ export class StageService {
       records,
       timeoutMs: hasTimeout ? settings.retry.attemptTimeoutMs : undefined,
       signal: watch?.signal ?? run.signalFor(hasTimeout),
+      feed: sent.feed,
       lostAnswer: () => call.isUnanswered = true,
       progressed: () => this.#noteProgress(timed),
     }, sent).then((answer) => {
