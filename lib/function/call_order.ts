@@ -10,9 +10,7 @@ export function callOrder(
 ): CallOrder {
   if (!feed) return { kind: hasResults ? "finish soon" : "go on" };
   if (!feed.goesOn()) return { kind: "finish" };
-  const hasMore = hasRoom && (feed.takeMore() || hasWaitingCalls);
-  return {
-    kind: hasResults || hasMore ? "answer" : "go on",
-    retry: feed.retry,
-  };
+  const hasMore = hasRoom && feed.takeMore();
+  const isDue = hasResults || hasMore || hasRoom && hasWaitingCalls;
+  return { kind: isDue ? "answer" : "go on", hasMore, retry: feed.retry };
 }

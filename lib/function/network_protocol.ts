@@ -41,6 +41,8 @@ export interface CallOrder {
     | "finish"
     /** Finishes when the records that run now have ended. */
     | "finish soon";
+  /** True if the next call has further records. */
+  readonly hasMore?: boolean;
   /** If set, a record that meets an outage may run again within the call. */
   readonly retry?: Required<RetryPolicy>;
 }

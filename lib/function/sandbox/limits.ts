@@ -37,3 +37,8 @@ export const freeRefusalsMax = 4;
 export const owedRefusalsMax = 16;
 /** The part of a server's answer that explains an outage. The rest is cut. */
 export const serverReasonCharsMax = 500;
+/** After so many refusals, a record has its server to itself. */
+export const refusalsBeforeInquiry = 4;
+/** Tests that must pass between the refusals of a record before it fails, and what a failed test takes from them. */
+export const refusalProofs = 3;
+export const refusedTestWeight = 0.25;

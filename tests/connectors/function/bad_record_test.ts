@@ -7,7 +7,7 @@ import { until } from "../../fixtures/time/until.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const echo = ({ pathname }: URL) => new Response(pathname.slice(1));
-const answering = (status: number) => () => new Response(null, { status });
+const answering = (status: number) => () => new Response("no\nway", { status });
 
 Deno.test("a function with hosts tells a bad record from an outage", async (t) => {
   await using api = new LoopbackApi(echo);
@@ -75,7 +75,7 @@ edges: [in -> ask -> out]`);
       api.answer = (url) =>
         url.pathname === "/bad" ? answering(status)() : echo(url);
       await pushed;
-      await assertEnd(good, `answered ${status}`);
+      await assertEnd(good, `answered ${status}${via ? "" : ": no way"}`);
     });
   }
 

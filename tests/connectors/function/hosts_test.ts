@@ -141,7 +141,7 @@ Deno.test("an outage makes a record wait, and the requests of later records are 
 
 Deno.test("what a request meets decides whether its record waits or fails", async () => {
   await using api = new LoopbackApi(({ pathname, search }) =>
-    new Response("body", {
+    new Response(pathname === "/403" ? "Quota exceeded" : "body", {
       status: Number(pathname.slice(1)),
       headers: search ? { "retry-after": "600" } : {},
     })
@@ -152,6 +152,7 @@ Deno.test("what a request meets decides whether its record waits or fails", asyn
   }
   await waits(it, ['get("/500").catch(() => { throw 1 })'], "answered 500");
   await waits(it, ['get("/401").then(() => { throw 1 })'], "answered 401");
+  await waits(it, ['get("/403").then(() => { throw 1 })'], "403: Quota");
   for (
     const field of [
       "status: 429",

@@ -7,15 +7,18 @@ import { ByteWriter } from "../../../data/byte_writer.ts";
 import { endAnswer, type Exception } from "../../../data/function_answer.ts";
 import type { Note, Reply } from "../../network_protocol.ts";
 import { configOf } from "../record_codec.ts";
-import { type Job, KeptJobs, recordAt } from "./jobs.ts";
+import { copyAt, type Job, KeptJobs } from "./jobs.ts";
 import { type Call, PoolCall } from "./pool_call.ts";
 import type { RecordPool } from "./record_pool.ts";
 import type { Outage } from "./outage.ts";
+import { RefusedRecords } from "./refused_records.ts";
+import { systemClock } from "../../../base/clock.ts";
 
 export class ConcurrentBatches {
   readonly #pool: RecordPool;
   readonly #ask: Call["ask"];
   readonly #kept = new KeptJobs();
+  readonly #refused = new RefusedRecords(() => systemClock.monotonicMs());
   /** The server of the latest failed call, and the number of records that it had served then. */
   #suspect: { readonly origin: string; readonly served: number } | undefined;
 
@@ -34,14 +37,27 @@ export class ConcurrentBatches {
       config: configOf(request),
       signal: new AbortController().signal,
     };
-    const run = (i: number) => pool.run(jobs[i]!, recordAt(batch, i), context);
-    const call = { jobs, run, ask: this.#ask };
-    const hasFailed = await new PoolCall(pool, call).run();
+    const run = (i: number) => pool.run(jobs[i]!, copyAt(batch, i), context);
+    const outage = await this.#work({ jobs, run, ask: this.#ask });
     const body = this.#answer(batch, jobs);
-    if (!hasFailed) return { body, note: { isOpen: pool.running.size > 0 } };
-    const { outage, isStuck } = jobs[0]!.failure!;
-    const failure = this.#failure(outage, batch, isStuck);
-    return { body, note: { failure } };
+    const isStuck = jobs[0]?.failure?.isStuck === true;
+    const failure = outage && this.#failure(outage, batch, isStuck);
+    return { body, note: { failure, isOpen: pool.running.size > 0 } };
+  }
+
+  /** Resolves with the outage for which the first record waits, if it does. */
+  async #work(call: Call): Promise<Outage | undefined> {
+    const refused = this.#refused;
+    const [first] = call.jobs;
+    if (first && !first.result && this.#pool.running.size === 0) {
+      const holding = refused.holding(first);
+      if (holding) return holding;
+      if (refused.has(first)) return await refused.run(call);
+    }
+    const hasFailed = await new PoolCall(this.#pool, call).run();
+    if (!hasFailed) return undefined;
+    refused.failed(first!);
+    return first!.failure!.outage;
   }
 
   #answer(batch: BatchView, jobs: readonly Job[]): Uint8Array {

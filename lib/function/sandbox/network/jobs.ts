@@ -1,8 +1,9 @@
 /** What has become of each record, also of those that no answer has had yet. The router sends these again. */
-import type { BatchView } from "../../../data/batch_view.ts";
+import { BatchView } from "../../../data/batch_view.ts";
 import type { Outcome } from "../../../data/function_answer.ts";
 import { functionKeptBytesMax } from "../limits.ts";
 import type { Outage } from "./outage.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
 
 export interface Result {
   readonly outputs: Uint8Array;
@@ -13,6 +14,8 @@ export interface Job {
   /** Empty if the record has no key. */
   readonly key: string;
   result?: Result | undefined;
+  /** The servers that have answered during its latest run with a result. Empty if the function threw. */
+  servedBy?: readonly (string | undefined)[];
   /** The latest run that met an outage, and the number of such runs. */
   failure?: {
     readonly outage: Outage;
@@ -24,6 +27,7 @@ export interface Job {
   };
 }
 
+const recordsTag = 0x12;
 /** Gives each sequence of bytes a text of its own. */
 const latin1 = new TextDecoder("latin1");
 
@@ -61,7 +65,14 @@ export class KeptJobs {
   }
 }
 
-export function recordAt({ bytes, records }: BatchView, i: number): Uint8Array {
+/** A batch with a copy of one record. Otherwise each slow record would keep a whole request in memory. */
+export function copyAt(batch: BatchView, i: number): BatchView {
+  const record = recordAt(batch, i);
+  const out = new ByteWriter().byte(recordsTag).varint(record.length);
+  return new BatchView(out.raw(record).written);
+}
+
+function recordAt({ bytes, records }: BatchView, i: number): Uint8Array {
   return bytes.subarray(records.starts[i], records.ends[i]);
 }
 

@@ -1,3 +1,4 @@
+/** The error of a request after which its record waits. */
 import { systemClock } from "../../../base/clock.ts";
 import type { Note } from "../../network_protocol.ts";
 
@@ -9,7 +10,7 @@ export interface OutageFacts {
   readonly untilMs?: number;
   /** The server, if the request has reached it. */
   readonly origin?: string | undefined;
-  /** True if the server has turned the request away, with 429 or by asking for a pause. */
+  /** True if the server has turned the request away, for a quota or by asking for a pause. */
   readonly isRefusal?: boolean;
   /** The start of the server's answer. */
   readonly reason?: string;

@@ -1,7 +1,7 @@
 /** The places in which a function's records run. A record keeps its place and its result from one call to the next. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { systemClock } from "../../../base/clock.ts";
-import { BatchView } from "../../../data/batch_view.ts";
+import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { JsonDigits, type Roundable } from "../../../data/json_digits.ts";
 import { describeError, type LoadedFunction } from "../load_function.ts";
@@ -65,17 +65,19 @@ export class RecordPool {
     return this.#pace.waitMs(this.running.size, nowMs);
   }
 
-  /** Runs the function for a serialized record, and notes the result or the outage in the job. */
-  async run(job: Job, record: Uint8Array, context: object): Promise<void> {
+  /** Runs the function for a batch of one record, and notes the result or the outage in the job. */
+  async run(job: Job, batch: BatchView, context: object): Promise<void> {
     const startMs = systemClock.monotonicMs();
     const before = this.requests.lastOutage;
-    const own = { pending: 0, idleSinceMs: startMs };
+    const answers = new Map(this.requests.answers);
+    const sent = (): string => new TextDecoder().decode(batch.payload(0));
+    const own = { pending: 0, idleSinceMs: startMs, sent };
     this.running.set(job, own);
     if (job.key !== "") this.#runningKeys.add(job.key);
     this.#pace.began(startMs);
     const end = await roundables.run(
       new Map(),
-      () => this.requests.ofRecord(own, () => this.#resultOf(record, context)),
+      () => this.requests.ofRecord(own, () => this.#resultOf(batch, context)),
     );
     this.running.delete(job);
     this.#runningKeys.delete(job.key);
@@ -89,22 +91,32 @@ export class RecordPool {
       }
     } else {
       job.result ??= end;
+      job.servedBy = typeof end.outcome === "string"
+        ? []
+        : this.#countServed(answers);
       this.#pace.passed(startMs, endMs);
     }
     this.#settings.progress();
     this.onEnd(job);
   }
 
+  /** Counts a record for each server that has answered since these counts, and returns the servers. */
+  #countServed(before: Requests["answers"]): (string | undefined)[] {
+    const { answers } = this.requests;
+    const origins = [...answers.keys()].filter((origin) =>
+      answers.get(origin) !== before.get(origin)
+    );
+    for (const each of origins) this.#served.set(each, this.servedBy(each) + 1);
+    return origins;
+  }
+
   async #resultOf(
-    bytes: Uint8Array,
+    batch: BatchView,
     context: object,
   ): Promise<Result | Outage> {
-    // Without a copy, each slow record would keep a whole request in memory.
-    const batch = new ByteWriter().byte(0x12).varint(bytes.length).raw(bytes);
-    const codec = new RecordCodec(new BatchView(batch.written));
+    const codec = new RecordCodec(batch);
     const record = codec.read(0);
-    const { lastOutage: before, answers } = this.requests;
-    const answersBefore = new Map(answers);
+    const before = this.requests.lastOutage;
     try {
       // A notice has no row. A mirror needs it, whatever the function does to rows.
       const returned = codec.isNotice
@@ -112,10 +124,6 @@ export class RecordPool {
         : await this.#transform(record, context);
       const out = new ByteWriter();
       const outcome = writeOutputs(out, codec, returned, record);
-      for (const [origin, count] of answers) {
-        if (count === answersBefore.get(origin)) continue;
-        this.#served.set(origin, this.servedBy(origin) + 1);
-      }
       return { outputs: out.written, outcome };
     } catch (error) {
       return this.requests.outageOf(error, before) ??

@@ -17,8 +17,9 @@ import { JsonDocument } from "../../../data/json_document.ts";
 import type { NetworkSetup } from "../../network_protocol.ts";
 import { describeError, hide } from "../load_function.ts";
 import { Writes } from "./writes.ts";
-import { Outage, tooManyRequests } from "./outage.ts";
+import { Outage } from "./outage.ts";
 import { serverReasonCharsMax } from "../limits.ts";
+import { blame } from "../../../base/blame.ts";
 
 const realFetch = globalThis.fetch;
 const unansweredCodes: ReadonlySet<unknown> = new Set([
@@ -34,6 +35,8 @@ export interface RecordRequests {
   pending: number;
   /** When the latest one ended, or the record began. */
   idleSinceMs: number;
+  /** The text of the record. */
+  readonly sent?: () => string;
 }
 
 export class Requests {
@@ -133,7 +136,7 @@ export class Requests {
     if (!reason && !isTemporary(status) && !networkCodes.has(code)) {
       return undefined;
     }
-    const isRefusal = status === tooManyRequests ||
+    const isRefusal = this.#isQuota(status, messageOf(error)) ||
       this.#http.asksPause === true;
     const hasArrived = isRefusal || status >= 500 || unansweredCodes.has(code);
     return this.lastOutage = new Outage(describeError(error), {
@@ -142,6 +145,21 @@ export class Requests {
       origin: hasArrived ? this.#http.origin : undefined,
       isRefusal,
     });
+  }
+
+  #isQuota(status: number | undefined, message: string): boolean {
+    const sent = this.#ofRecord.getStore()?.sent;
+    return blame({ status, message, sent }) === "quota";
+  }
+
+  /** The start of the body, as one line. Empty at a source, where a body may never end. */
+  async #reasonIn(response: Response): Promise<string> {
+    if (this.#setup.isSource) return "";
+    const text = hide(await response.clone().text());
+    return text.slice(0, serverReasonCharsMax).toWellFormed().replace(
+      /[\s\p{Cc}]+/gu,
+      " ",
+    ).trim();
   }
 
   #countAnswer(origin: string): void {
@@ -215,13 +233,8 @@ export class Requests {
     if (isTemporary(status) || status === 403 && asked) {
       const untilMs = systemClock.monotonicMs() +
         retryAfterMs(asked, systemClock.nowMs());
-      // The body has arrived already, except at a source.
-      const text = this.#setup.isSource ? "" : await response.text();
-      const reason = hide(text).slice(0, serverReasonCharsMax).replace(
-        /[\s\p{Cc}]+/gu,
-        " ",
-      ).trim().toWellFormed();
-      const isRefusal = status === tooManyRequests || Boolean(asked);
+      const reason = await this.#reasonIn(response);
+      const isRefusal = this.#isQuota(status, reason) || Boolean(asked);
       const outage = new Outage(message, {
         status,
         untilMs,
@@ -235,9 +248,13 @@ export class Requests {
       response.body?.cancel().catch(() => {});
       throw outage;
     }
-    // The function can renew its token. If it throws instead, the record is not at fault.
+    // The function can renew its token, or handle a quota. If it throws instead, the record is not at fault.
+    const reason = status === 403 ? await this.#reasonIn(response) : "";
     if (status === 401) this.lastOutage = new Outage(message, { status });
-    else this.#countAnswer(origin);
+    else if (reason && this.#isQuota(status, reason)) {
+      const facts = { status, origin, reason, isRefusal: true };
+      this.lastOutage = new Outage(message, facts);
+    } else this.#countAnswer(origin);
     // Some packages set their own `json`.
     return Object.defineProperty(response, "json", {
       value: exactJson,
