@@ -83,24 +83,27 @@ export function holdsValues(found: string, wanted: string): boolean {
 export function valueTestOf(
   found: string,
   wanted: string,
+  isKey = false,
 ): ((value: string) => boolean) | undefined {
   const { name, size, digits, scale, isDecimal, rest } = partsOf(found);
   const now = partsOf(wanted);
   const isText = /(text|varchar| varying)$/.test(now.name);
   if (!isText && !now.isNumber || `${rest}${now.rest}`.includes("[")) return;
   if (/^varchar$| varying$/.test(name)) {
+    // Under another collation, two keys of the source could count as one.
+    if (isKey && rest !== now.rest) return;
     const lacksLetters = / (character set|collate) (?!utf8mb4)/.test(found);
     return (value) =>
       !(Array.from(value).length > size) &&
       !(lacksLetters && /\P{ASCII}/u.test(value));
   }
-  if (rest) return;
   if (name in integerBits) {
+    const wrap = rest?.includes("unsigned") ? BigInt.asUintN : BigInt.asIntN;
     return (value) =>
       /^(0|-?[1-9]\d*)$/.test(value) &&
-      BigInt.asIntN(integerBits[name]!, BigInt(value)) === BigInt(value);
+      wrap(integerBits[name]!, BigInt(value)) === BigInt(value);
   }
-  if (!isDecimal || isText) return;
+  if (!isDecimal || isText || rest) return;
   return (value) => {
     const match = /^-?0?(\d*)(?:\.(\d*?)0*)?$/.exec(value);
     return !!match && match[1]!.length <= digits &&

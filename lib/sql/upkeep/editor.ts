@@ -90,6 +90,14 @@ export const changesValues = "a stored value would change";
 export const hasValues = "it has values";
 export const isInUse = "a view, a trigger, an index or a constraint may use it";
 
+/** The columns of the primary key, the unique indexes and the foreign keys. */
+export function keyColumns({ parts }: FoundTable): readonly string[] {
+  return parts.filter(({ kind }) =>
+    kind.endsWith("key") || kind === "unique index"
+  )
+    .flatMap((it) => it.columns);
+}
+
 export function columnParts(
   column: string,
   isNotNull: boolean,

@@ -68,10 +68,14 @@ export function liftingAfterRefusal(
   isUpdate: boolean,
   lift: (tasks: readonly Task[]) => Promise<void>,
 ): Write {
+  // A primary key, its counter and its NOT NULL can only go together.
+  const losesKey = tasks.some((it) =>
+    "part" in it && it.part.kind === "primary key"
+  );
   let untried: readonly Task[] | undefined = tasks;
   let lifting: Promise<void> | undefined;
   const liftFor = async (refusals: readonly Failure[]) => {
-    const named = untried!.filter((it) => isNamedIn(refusals, it));
+    const named = untried!.filter((it) => !losesKey && isNamedIn(refusals, it));
     await lift(named.length > 0 ? named : tasks);
     untried = named.length > 0
       ? untried!.filter((it) => !named.includes(it))

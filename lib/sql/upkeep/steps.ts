@@ -16,12 +16,14 @@ import {
   holdsValues,
   valueTestOf,
 } from "./common_type.ts";
-import type {
-  ColumnType,
-  FoundColumn,
-  FoundPart,
-  FoundTable,
-  TableEditor,
+import {
+  type ColumnType,
+  type FoundColumn,
+  type FoundPart,
+  type FoundTable,
+  keyColumns,
+  partKinds,
+  type TableEditor,
 } from "./editor.ts";
 import { originOf } from "./inventory.ts";
 import {
@@ -116,7 +118,11 @@ export function stepsBefore(
     if (!changes) continue;
     const isLate = outgrown.includes(column.name);
     const holds = types.hasStrictTypes &&
-      valueTestOf(column.type, pair.wanted!.type!.sql);
+      valueTestOf(
+        column.type,
+        pair.wanted!.type!.sql,
+        keyColumns(found).includes(column.name),
+      );
     if (holds && !pairing.isOrigin && column.mark === "copied" && !isLate) {
       const field = pair.wanted!.source.name;
       retypes.push({ kind: "watch", column, field, holds });
@@ -190,6 +196,19 @@ export function stepsAfter(
     }
   }
   return steps;
+}
+
+export function isWaiting(step: UpkeepStep): boolean {
+  return step.kind === "watch" || "waits" in step && !!step.waits;
+}
+
+export function canRefuse(step: UpkeepStep): boolean {
+  if (step.kind === "watch") return false;
+  return step.kind !== "drop" || !["index", "default"].includes(step.part.kind);
+}
+
+export function rankOf(step: UpkeepStep): number {
+  return "part" in step ? partKinds.indexOf(step.part.kind) : partKinds.length;
 }
 
 /** True for a chosen column of numbers whose source has texts too. With its declared type, it holds both as they are. */

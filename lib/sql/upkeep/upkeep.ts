@@ -10,7 +10,7 @@ import type { TableOptions } from "../options.ts";
 import {
   type FoundTable,
   hasValues,
-  partKinds,
+  keyColumns,
   type Refused,
   type TableEditor,
   type TablePart,
@@ -27,12 +27,14 @@ import {
   placeOf,
 } from "./pairing.ts";
 import {
+  canRefuse,
+  isWaiting,
   keepsType,
   type LiftStep,
+  rankOf,
   skippingKeyOf,
   stepsAfter,
   stepsBefore,
-  type UpkeepStep,
 } from "./steps.ts";
 import { type WantedTable, wantedTable } from "./wanted_table.ts";
 
@@ -60,6 +62,7 @@ export class Upkeep {
   readonly #waiting = new Set<Task>();
   readonly #lifted = new Set<Task<LiftStep>>();
   #isPostponed = false;
+  #lateChanges = Promise.resolve();
 
   constructor(
     tables: readonly TableOptions[],
@@ -129,23 +132,45 @@ export class Upkeep {
 
   /** Lifts some of `all` waiting rules of a table. */
   async #lift(tasks: readonly Task[], all: readonly Task[]): Promise<void> {
-    await using builder = await this.#open();
-    const { editor } = builder;
-    await this.#loosen(editor, await this.#read(editor), tasks);
-    if (all.every((it) => it.kind !== "lift" || this.#lifted.has(it))) {
+    await this.#loosenLate(() => tasks);
+    if (all.every((it) => it.kind !== "lift" || this.#isLifted(it))) {
       all[0]!.target.source.skippingKey = undefined;
     }
   }
 
-  async #outgrow(target: Target, columns: readonly string[]): Promise<void> {
-    await using builder = await this.#open();
-    const { editor } = builder;
-    const tables = await this.#read(editor);
-    const table = tables.find((it) => it.target === target);
-    if (!table) return;
-    const tasks = stepsBefore(table.wanted, table.found, editor, columns)
-      .filter((step) => !isWaiting(step)).map((step) => ({ ...step, target }));
-    await this.#loosen(editor, tables, tasks);
+  /** The keys of all tables widen together, because MySQL wants one type at both ends of a foreign key. */
+  #outgrow(grown: Target, columns: readonly string[]): Promise<void> {
+    return this.#loosenLate((tables, editor) => {
+      const growsKey = tables.some(({ target, found }) =>
+        target === grown && keyColumns(found).some((it) => columns.includes(it))
+      );
+      return tables.flatMap(({ target, wanted, found }) => {
+        const outgrown = [
+          ...target === grown ? columns : [],
+          ...growsKey && tables.length > 1 ? keyColumns(found) : [],
+        ];
+        if (outgrown.length === 0) return [];
+        return stepsBefore(wanted, found, editor, outgrown)
+          .filter((it) => !isWaiting(it)).map((step) => ({ ...step, target }));
+      });
+    });
+  }
+
+  /** One change runs at a time, because MySQL's statement for a rule repeats the type that was read before. */
+  #loosenLate(
+    tasksOf: (
+      tables: readonly OwnTable[],
+      editor: TableEditor,
+    ) => readonly Task[],
+  ): Promise<void> {
+    const change = this.#lateChanges.then(async () => {
+      await using builder = await this.#open();
+      const { editor } = builder;
+      const tables = await this.#read(editor);
+      await this.#loosen(editor, tables, tasksOf(tables, editor));
+    });
+    this.#lateChanges = change.catch(() => {});
+    return change;
   }
 
   /** After the rows. It has its own connection, because a failure can close that. */
@@ -213,6 +238,7 @@ export class Upkeep {
 
   /** Gives back what a failed run has lifted. If that fails too, the next run of these tables does it. */
   async close(): Promise<void> {
+    await this.#lateChanges;
     if (this.#lifted.size === 0) return this.#notes.report();
     try {
       await using builder = await this.#open();
@@ -398,17 +424,4 @@ async function noteDue(
 function asRefusal(error: unknown): string {
   if (hasCode(error, Code.Unavailable)) return messageOf(error);
   throw error;
-}
-
-function isWaiting(step: UpkeepStep): boolean {
-  return step.kind === "watch" || "waits" in step && !!step.waits;
-}
-
-function canRefuse(step: UpkeepStep): boolean {
-  if (step.kind === "watch") return false;
-  return step.kind !== "drop" || !["index", "default"].includes(step.part.kind);
-}
-
-function rankOf(step: UpkeepStep): number {
-  return "part" in step ? partKinds.indexOf(step.part.kind) : partKinds.length;
 }

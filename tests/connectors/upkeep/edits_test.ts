@@ -250,6 +250,34 @@ async function edits(t: Deno.TestContext, from: Site, to: Site): Promise<void> {
     assertMatch((await to.shape("tight")).join("\n"), /\bn`? bigint.*5/);
   });
 
+  await t.step(
+    "a foreign key returns if only its parent outgrows the type",
+    async () => {
+      const create = (prefix: string, type: string) =>
+        migrate(
+          `create table ${prefix}up (id ${type} primary key)`,
+          `create table ${prefix}down (id int primary key, up ${type}, constraint ${prefix}link foreign key (up) references ${prefix}up (id))`,
+        );
+      await create("a_", "int");
+      await migrate(
+        "insert into a_up values (1)",
+        "insert into a_down values (1, 1)",
+      );
+      await run({ tables: "a_*" });
+      await to.query("alter table a_up rename to b_up");
+      await to.query("alter table a_down rename to b_down");
+      await create("b_", "bigint");
+      await migrate(
+        "insert into b_up values (2), (3000000000)",
+        "insert into b_down values (2, 2)",
+      );
+      await run({ tables: "b_*", append: true });
+      assertEquals(await rowsOf("b_down"), "1,1 2,2");
+      await to.query("insert into b_down values (3, 3000000000)");
+      await assertRejects(() => to.query("insert into b_down values (4, 4)"));
+    },
+  );
+
   await t.step("the user's default and type outlast wider types", async () => {
     for (const mode of [{ key: "id" }, { replace: true }]) {
       const create = (columns: string) =>

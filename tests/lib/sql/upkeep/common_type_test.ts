@@ -54,6 +54,16 @@ Deno.test("a column holds the values within its limits", () => {
   );
   assertEquals(held("varchar(2)", "text", "🙂🙂", "ab "), ["🙂🙂"]);
   assertEquals(held("varchar(2) collate latin1_bin", "text", "a", "🙂"), ["a"]);
-  assertEquals(held("int unsigned", "bigint", "-1"), []);
+  assertEquals(held("int unsigned", "bigint", "-1", "4294967295"), [
+    "4294967295",
+  ]);
+  assertEquals(
+    valueTestOf(
+      "varchar(5) collate utf8mb4_general_ci",
+      "varchar(9) collate utf8mb4_bin",
+      true,
+    ),
+    undefined,
+  );
   assertEquals(held("varchar(9)", "bytea", "AAAA"), []);
 });
