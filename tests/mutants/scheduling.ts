@@ -39,6 +39,13 @@ const bugs: readonly Bug[] = [
     "return this.#wait();",
   ],
   [
+    "wastes a quota of tokens on large calls",
+    "wastes little",
+    "scheduling/quota/quota",
+    "this.#smallCalls.refused(this.#refused);",
+    "",
+  ],
+  [
     "opens a call for each of its lanes",
     "Drawn replicas",
     "stages/dispatcher",

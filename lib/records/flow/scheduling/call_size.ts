@@ -10,7 +10,6 @@ import {
   fixedCostFactor,
   growingCalls,
   passesAfterCut,
-  quickShare,
   roundsBetweenTrials,
   shareFixedFactor,
   shareMsMin,
@@ -42,8 +41,6 @@ export class CallSize {
   #ceilingBefore: number | undefined;
   /** True if a given size was cut that had passed well in time. That is more likely an outage, so it gets another try. */
   #mayBeOutage = false;
-  /** True if the replica can still work on a call that was cut. The time of the next call then says nothing. */
-  #isBehind = false;
 
   constructor(settings: SizeSettings) {
     this.#settings = settings;
@@ -91,16 +88,14 @@ export class CallSize {
 
   passed(records: number, load: number, ms: number): void {
     if (this.#mayBeOutage) this.#forgetCut();
-    if (!this.#isBehind) this.#times.add(records, load, ms);
-    this.#isBehind = false;
+    this.#times.add(records, load, ms);
     this.#largest = Math.max(this.#largest, records);
     if (records <= this.#first) this.#smallestMs = ms;
     if (ms > this.#cutMs || this.#times.count === passesAfterCut) {
       this.#cutMs = this.#settings.timeoutMs;
     }
-    const isQuick = ms <= quickShare * this.#cutMs;
+    const isQuick = 2 * ms < this.#cutMs;
     if (isQuick && records >= this.#ceiling.value) this.#ceiling.hurry();
-    if (!isQuick) this.#ceilingBefore = undefined;
     this.#ceiling.passed(records, 2 * records);
   }
 
@@ -122,7 +117,6 @@ export class CallSize {
     this.#cutMs = Math.min(ms, timeoutMs);
     this.#times = new CallTimes();
     this.#largest = 0;
-    this.#isBehind = true;
     this.failed(records, ms);
   }
 

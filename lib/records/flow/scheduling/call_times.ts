@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /** The sizes and times of a replica's recent calls. A call is taken to cost a fixed time, and a time for each record. */
-import { sizeRangeMin, sureErrors, timedCallsKept } from "./limits.ts";
+import { sureErrors, timedCallsKept } from "./limits.ts";
 
 /** The best estimate, and the part of it that uneven times cannot explain. */
 export interface FixedTime {
@@ -34,12 +34,12 @@ export class CallTimes {
   }
 
   /**
-   * The fixed time of a call, by least squares. It is 0 if the sizes are too alike to show it. The next calls are
+   * The fixed time of a call, by least squares. It is 0 if all calls have the same size. The next calls are
    * then smaller, and show it again.
    */
   get fixed(): FixedTime {
     const sizes = this.#sizes, times = this.#times, { length } = sizes;
-    if (Math.max(...sizes) < sizeRangeMin * Math.min(...sizes)) return unknown;
+    if (Math.max(...sizes) <= Math.min(...sizes)) return unknown;
     const size = mean(sizes), time = mean(times);
     const spread = mean(sizes.map((n) => (n - size) ** 2));
     const slope = mean(sizes.map((n, at) => (n - size) * times[at]!)) / spread;

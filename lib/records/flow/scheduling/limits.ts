@@ -6,21 +6,14 @@ export const fixedCostFactor = 12;
 export const growingCalls = 5;
 /** Recent calls from which the fixed cost is estimated. */
 export const timedCallsKept = 32;
-/** Their largest size must be this many times the smallest. The sure part is the estimate less so many standard errors. */
-export const sizeRangeMin = 1.5;
+/** The sure part of the estimate is less by this many standard errors. */
 export const sureErrors = 3;
 /** Rounds of the smallest calls after which a larger one is tried. */
 export const roundsBetweenTrials = 3;
 /** A service whose calls take this long is slow. */
 export const slowCallMs = 100;
-/** A call that takes at most this share of the time of a cut can safely double. */
-export const quickShare = 0.25;
 /** Open calls may always take this many times as long as the smallest call. */
 export const smallestCallFactor = 3;
-/** A call has timed out in a queue if less than this share of the calls before it have passed. */
-export const queuedShare = 0.8;
-/** The replica then gets this share of the calls that have passed in that time. */
-export const callsAfterQueueShare = 0.7;
 /** Work that is too short to be shared between calls: beside the fixed cost, and in itself. */
 export const shareFixedFactor = 4;
 export const shareMsMin = 20;
@@ -32,8 +25,7 @@ export const passesAfterCut = 256;
 export const quotaKnownMs = 3 * 60_000;
 /** Time in which a usual quota fills. A costly record can need all of it. */
 export const quotaFillMs = 60_000;
-/** A replica that hangs is avoided for this many times the length of its call, then twice as long, up to the bound. */
-export const hungRestFactor = 4;
+/** A replica that hangs is avoided for at most this time. */
 export const hungRestMsMax = 5 * 60_000;
 /** A call is overdue after this time, and after this many times the longest recent call of its stage. */
 export const overdueMsMin = 3_000;

@@ -14,13 +14,7 @@ import { backoffMs } from "../../../base/retry.ts";
 import type { RetrySettings } from "../../pipeline/types.ts";
 import { CallSize, type SizeSettings } from "./call_size.ts";
 import { Ceiling } from "./quota/ceiling.ts";
-import {
-  callsAfterQueueShare,
-  hungRestFactor,
-  hungRestMsMax,
-  passesAfterCut,
-  queuedShare,
-} from "./limits.ts";
+import { hungRestMsMax, passesAfterCut } from "./limits.ts";
 import { type Excess, Quota } from "./quota/quota.ts";
 
 type State = "well" | "away" | "failing" | "hung";
@@ -107,7 +101,7 @@ export class ReplicaModel {
   /** How many of the wanted records the next call gets. */
   recordsOf(wanted: number): number {
     if (this.#state === "hung") return 1;
-    const allowed = Math.min(wanted, this.#quota.records.value);
+    const allowed = Math.min(wanted, this.#quota.recordsMax);
     return this.size.of(allowed, this.#calls + 1);
   }
 
@@ -165,6 +159,7 @@ export class ReplicaModel {
       return Math.min(ms, this.#retry.maxBackoffMs);
     });
     this.#restUntilMs = Math.max(this.#restUntilMs, nowMs + leastMs);
+    if (leastMs > 0) this.#quota.askedToWait();
     return isNew;
   }
 
@@ -191,17 +186,13 @@ export class ReplicaModel {
   /** Notes that the router has stopped waiting for a call. */
   timedOut(call: Call): void {
     const ms = call.endMs - call.startMs, passes = this.#passes - call.passes;
-    const restMs = (n: number): number =>
-      Math.min(hungRestMsMax, hungRestFactor * ms * 2 ** (n - 1));
+    const restMs = (n: number): number => Math.min(hungRestMsMax, ms * 2 ** n);
     this.size.cut(call.records, this.#retry.attemptTimeoutMs);
     if (passes === 0) return void this.#rest("hung", call.endMs, restMs);
     // The calls before this one have used up its time, so the replica has fewer workers than calls.
     const isQueued = call.records === 1 && 2 * this.size.longestMs > ms;
-    if (isQueued && passes < queuedShare * (call.calls - 1)) {
-      this.#callsMax.lower(
-        Math.floor(passes * callsAfterQueueShare),
-        passesAfterCut,
-      );
+    if (isQueued && passes < call.calls - 1) {
+      this.#callsMax.lower(passes, passesAfterCut);
     }
     this.failed(call, 1);
   }

@@ -1,6 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { batches } from "../../../fixtures/flow/flow_pipelines.ts";
+import {
+  batches,
+  duration,
+  retries,
+} from "../../../fixtures/flow/flow_pipelines.ts";
 import {
   type Job,
   type Model,
@@ -84,6 +88,10 @@ const bars: Record<string, readonly [bar: number, job: Job]> = {
     1.05,
     one(620, { ...limited(20), recordMs: 200, workers: 16 }),
   ],
+  "a quota that allows only small bursts": [
+    1.25,
+    one(300, { ...limited(2, { ms: 200 }), recordMs: 1_000, workers: 16 }),
+  ],
   "a limit of open calls": [
     1.05,
     one(600, {
@@ -109,6 +117,55 @@ for (const [name, [bar, job]] of Object.entries(bars)) {
     assert(refusals <= 0.3 * job.rows, `${refusals} refusals`);
   });
 }
+
+Deno.test("A service keeps up with an API whose answers are uneven, or take a minute", () => {
+  const model: Model = { asks: "in turn", recordMs: 2_000, workers: 16 };
+  const stage = {
+    retry: { ...retries(3, 100).retry!, attemptTimeout: duration(300_000) },
+  };
+  const factorOf = (row: number) => row % 100 === 10 ? 30 : 1;
+  for (
+    const [bar, times] of [[1.2, { spread: 1 }], [1.25, { factorOf }]] as const
+  ) {
+    const job = one(1_500, model, { stage, ...times });
+    const run = new SlowRun(job).finish();
+    checkRows(job, run);
+    assert(run.ms <= bar * run.leastMs, `time ${run.ms / run.leastMs}`);
+  }
+});
+
+for (const asks of ["in turn", "at once"] as const) {
+  Deno.test(`A service that asks an API ${asks} wastes little of its tokens a minute`, () => {
+    const costOf = (row: number) => 20 + row ** 2 % 161;
+    const api = limited(12_000, { ms: 60_000, costOf, hasRetryAfter: true });
+    for (
+      const [workers, recordMs] of [[1, 50], [16, 200], [16, 1_500]] as const
+    ) {
+      const job = one(600, { ...api, asks, workers, recordMs }, {
+        spread: 0.5,
+      });
+      const run = new SlowRun(job).finish();
+      checkRows(job, run);
+      // The tokens of the first minute are there at the start.
+      const time = run.ms / (run.leastMs - 60_000);
+      assert(time <= 1.3, `time ${time} with ${workers} × ${recordMs} ms`);
+    }
+  });
+}
+
+Deno.test("Calls stay large under a quota of calls with Retry-After", () => {
+  const api = limited(3, { counts: "calls", ms: 9_000, hasRetryAfter: true });
+  const run = new SlowRun(one(3_000, { ...api, callMs: 100, workers: 4 }))
+    .finish();
+  assert(run.ms < 180_000, `${run.ms} ms`);
+});
+
+Deno.test("Refusals by chance do not make the pace slower and slower", () => {
+  const model: Model = { recordMs: 20, refuses: [0.3, Code.ResourceExhausted] };
+  const { ms } = new SlowRun(one(200, model, { stage: batches(1, 0) }))
+    .finish();
+  assert(ms < 60_000, `${ms} ms`);
+});
 
 const sizesOf = (job: Job) =>
   new SlowRun(job).finish().world.sequencesOf("enrich").map(({ length }) =>

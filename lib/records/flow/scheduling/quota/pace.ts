@@ -19,11 +19,8 @@ export interface CountedCall {
 }
 
 export class Pace {
-  /** True if the quota is known to count records. A larger call is then followed by a longer gap. */
-  countsRecords = false;
-  /** The measured time for a call, or 0 if calls have no pace, and the records of such a call. */
+  /** The measured time for a call, or 0 if calls have no pace. */
   #gapMs = 0;
-  #size = 1;
   /** A longer gap is not believed. It comes from an outage, a lack of records, or refusals that no pace can avoid. */
   #gapMsMax = 0;
   /** The first and the last of the refusals since a call has passed. */
@@ -31,7 +28,6 @@ export class Pace {
   /** When a call passed after the refusals before those, and what has passed since. */
   #resumedMs: number | undefined;
   #passes = 0;
-  #records = 0;
   #latest: CountedCall | undefined;
 
   /** Time until the next call is due. */
@@ -41,7 +37,7 @@ export class Pace {
     // A refusal costs less for each record if calls are large, so these get faster sooner.
     const progress = this.#passes * Math.min(Math.sqrt(records), paceHurryMax);
     const speed = 1 + (progress / paceDoublingCalls) ** 3;
-    const gapMs = Math.min(this.#gapMs * this.#costOf(records), paceMsMax) /
+    const gapMs = Math.min(this.#gapMs, paceMsMax) /
       speed;
     return Math.max(0, Math.floor(startMs + gapMs - nowMs));
   }
@@ -58,37 +54,30 @@ export class Pace {
     this.#latest = call;
   }
 
-  passed({ records, startMs }: CountedCall): void {
+  passed({ startMs }: CountedCall): void {
     if (this.#refusals) {
       const { firstMs, lastMs } = this.#refusals;
       // The quota had room again at some time within the last pause.
       this.#measure((lastMs + startMs) / 2, startMs - firstMs);
       this.#refusals = undefined;
       this.#resumedMs = startMs;
-      this.#passes = this.#records = 0;
+      this.#passes = 0;
     }
     this.#passes++;
-    this.#records += records;
   }
 
   refused({ startMs }: CountedCall): void {
     this.#refusals = { firstMs: startMs, ...this.#refusals, lastMs: startMs };
   }
 
-  #costOf(records: number): number {
-    return this.countsRecords ? records / this.#size : 1;
-  }
-
   #measure(untilMs: number, waitedMs: number): void {
     if (this.#resumedMs === undefined) return;
     const gapMs = (untilMs - this.#resumedMs) / this.#passes;
-    const size = this.#records / this.#passes, cost = this.#costOf(size);
-    this.#gapMsMax = this.#gapMs > 0
-      ? this.#gapMsMax * cost
-      : paceBelievedFactor * Math.min(gapMs, waitedMs);
+    if (this.#gapMs === 0) {
+      this.#gapMsMax = paceBelievedFactor * Math.min(gapMs, waitedMs);
+    }
     // Pauses for other reasons are in the time too, so a gap grows in steps.
-    const stepMs = paceStepMax * this.#gapMs * cost || Infinity;
+    const stepMs = paceStepMax * this.#gapMs || Infinity;
     this.#gapMs = gapMs <= this.#gapMsMax ? Math.min(gapMs, stepMs) : 0;
-    this.#size = size;
   }
 }

@@ -7,21 +7,21 @@ import { Ceiling } from "./ceiling.ts";
 import {
   growthMax,
   newTimeWeight,
-  passesAfterDoubt,
   passesAfterTooLarge,
   passesAfterTooMany,
-  recordsForChance,
   refusedSizeDivisor,
   usualRefusalsMax,
 } from "./limits.ts";
 import { type CountedCall, Pace } from "./pace.ts";
+import { SmallCalls } from "./small_calls.ts";
 
 /** What a refusal is put down to. */
 export type Excess = "records" | "calls" | "chance" | "pace";
 
 export class Quota {
-  readonly records: Ceiling = new Ceiling();
+  readonly #records = new Ceiling();
   readonly pace: Pace = new Pace();
+  readonly #smallCalls = new SmallCalls();
   /** The largest call that has passed, and the latest call that was too large. */
   #largest = 0;
   #tooLarge = Infinity;
@@ -36,18 +36,20 @@ export class Quota {
   #callMs = 0;
   #beganMs = 0;
 
+  get recordsMax(): number {
+    return Math.min(this.#records.value, this.#smallCalls.recordsMax);
+  }
+
   /** Time until one more call is allowed beside these open ones. */
   waitMs(open: number, nowMs: number): number {
     const paceMs = this.pace.waitMs(nowMs), most = this.#callsMax;
     if (open === 0 || most === Infinity) return paceMs;
     if (open >= most + this.#passes) return Infinity;
-    const { records, endMs } = this.#refused!;
-    // A refusal costs less for each record if calls are large, so their number grows sooner.
-    const passes = passesAfterTooMany / Math.sqrt(records);
+    const { endMs } = this.#refused!;
     // Calls that end together must not begin together again, as a quota allows only small bursts.
     const apartMs = this.#callMs /
-      (most + this.#passes / passes + 2);
-    const rounds = passes / most + Math.log((open + 1) / most);
+      (most + this.#passes / passesAfterTooMany + 2);
+    const rounds = passesAfterTooMany / most + Math.log((open + 1) / most);
     const dueMs = Math.max(
       this.#beganMs + apartMs,
       open < most ? 0 : endMs + rounds * this.#callMs,
@@ -68,12 +70,11 @@ export class Quota {
     if (this.#refused === undefined) return;
     this.#passes++;
     this.pace.passed(call);
+    this.#smallCalls.passed(call);
     this.#resize(records, this.#refused.records);
     if (this.#excess === "chance") {
       this.#chances = Math.min(this.#chances + 2, usualRefusalsMax);
-    } else if (this.#chances < 1) {
-      this.#chances = Math.min(1, this.#chances + records / recordsForChance);
-    }
+    } else this.#chances ||= 1;
     this.#excess = undefined;
   }
 
@@ -83,12 +84,12 @@ export class Quota {
     this.#refused = call;
     this.pace.countFrom(undefined);
     if (records > Math.max(1, this.#largest)) {
-      const passes = this.pace.countsRecords ? passesAfterTooLarge : 1;
-      this.records.lower(Math.max(this.#largest, smaller), passes);
+      const passes = this.#countsRecords ? passesAfterTooLarge : 1;
+      this.#records.lower(Math.max(this.#largest, smaller), passes);
       return this.#excess = "records";
     }
     if (before >= usualRefusalsMax && records > 1) {
-      this.records.lower(this.#largest = smaller, 1);
+      this.#records.lower(this.#largest = smaller, 1);
     } else if (others === 0 && records > 1 && this.#chances >= 1) {
       this.#chances--;
       return this.#excess = "chance";
@@ -99,18 +100,27 @@ export class Quota {
     return this.#excess = others > 0 ? "calls" : "pace";
   }
 
+  /** Notes that the latest refusal has asked for a pause. So it came from a quota, and not by chance. */
+  askedToWait(): void {
+    if (!this.#refused) return;
+    this.#smallCalls.refused(this.#refused);
+    // If the next call passes, the pause can be the cause, and not its size.
+    if (this.#excess === "records") this.pace.refused(this.#refused);
+    this.#excess = "pace";
+  }
+
+  get #countsRecords(): boolean {
+    return this.#tooLarge < Infinity;
+  }
+
   /** Calls grow quickly as long as their size does not seem to matter. */
   #resize(records: number, refused: number): void {
     if (this.#excess === "records" && records < refused) {
-      // A smaller call has passed at once, so the size was the cause. The first time, that can be chance.
-      const passes = this.pace.countsRecords
-        ? passesAfterTooLarge
-        : passesAfterDoubt;
-      this.records.lower(Infinity, passes);
+      // A smaller call has passed at once, so the size was the cause.
+      this.#records.lower(Infinity, passesAfterTooLarge);
       this.#tooLarge = refused;
     } else if (records > this.#tooLarge) this.#tooLarge = Infinity;
-    this.pace.countsRecords = this.#tooLarge < Infinity;
-    const growth = this.pace.countsRecords ? 2 : growthMax;
-    this.records.passed(records, growth * records);
+    const growth = this.#countsRecords ? 2 : growthMax;
+    this.#records.passed(records, growth * records);
   }
 }

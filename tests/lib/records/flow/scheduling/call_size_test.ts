@@ -21,7 +21,7 @@ Deno.test("A given size counts until a call is cut, and calls then take half of 
   const size = new CallSize({ ...settings, isGiven: true });
   assertEquals(size.of(2_000, 1), 2_000);
   size.cut(2_000, 5_000);
-  assertEquals(sizesOf(size, 30), [1, 1, 8, 64, 83]);
+  assertEquals(sizesOf(size, 30), [1, 8, 64, 83, 83]);
 });
 
 Deno.test("A failure halves the calls until a record turns out to be its cause", () => {

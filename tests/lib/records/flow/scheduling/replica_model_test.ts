@@ -24,6 +24,6 @@ Deno.test("A replica that hangs is avoided for long, and then gets one record", 
   const model = newModel(), call = model.begin(50, 0);
   model.end(call, 1_000);
   model.timedOut(call);
-  assertEquals([model.isAvoided(4_999), model.isAvoided(5_000)], [true, false]);
+  assertEquals([model.isAvoided(2_999), model.isAvoided(3_000)], [true, false]);
   assertEquals(model.recordsOf(50), 1);
 });
