@@ -19,7 +19,7 @@ class Embed(rpc.TransformServiceServicer):
         return response
 
 
-server = grpc.server(ThreadPoolExecutor())
+server = grpc.server(ThreadPoolExecutor(), options=[("grpc.max_receive_message_length", 64 << 20)])
 rpc.add_TransformServiceServicer_to_server(Embed(), server)
 server.add_insecure_port("127.0.0.1:50061")
 server.start()

@@ -5,7 +5,7 @@
 import type { Driver, OnGap, Role, StageName } from "./contract.ts";
 import type { Facts } from "./facts.ts";
 import type { Group } from "./option.ts";
-import type { Advice } from "../monitor/problems/advice.ts";
+import type { Advice } from "../base/advice.ts";
 
 export interface Connector {
   /** The name in a pipeline file. */

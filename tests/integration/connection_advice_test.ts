@@ -1,6 +1,6 @@
 /** Goal: the advice for a connector's errors is right. Method: `once` meets a real server, and each step is followed. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { advice } from "../../lib/monitor/problems/advice.ts";
+import { advice } from "../../lib/base/advice.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 

@@ -23,7 +23,8 @@ class Lookup(rpc.LookupServiceServicer):
         return response
 
 
-server = grpc.server(ThreadPoolExecutor())
+# By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
+server = grpc.server(ThreadPoolExecutor(), options=[("grpc.max_receive_message_length", 64 << 20)])
 rpc.add_LookupServiceServicer_to_server(Lookup(), server)
 server.add_insecure_port(sys.argv[1])
 server.start()

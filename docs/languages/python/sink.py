@@ -39,7 +39,8 @@ class Sink(rpc.SinkServiceServicer):
         )
 
 
-server = grpc.server(ThreadPoolExecutor())
+# By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
+server = grpc.server(ThreadPoolExecutor(), options=[("grpc.max_receive_message_length", 64 << 20)])
 rpc.add_SinkServiceServicer_to_server(Sink(sys.argv[2]), server)
 server.add_insecure_port(sys.argv[1])
 server.start()

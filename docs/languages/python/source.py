@@ -8,6 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 import grpc
 from conveyor import common_pb2 as common, source_pb2_grpc as rpc
 
+# A batch must fit into a message, so long lines end it early.
+BATCH_BYTES = 1 << 20
+
 
 class Source(rpc.SourceServiceServicer):
     def __init__(self, path):
@@ -18,17 +21,21 @@ class Source(rpc.SourceServiceServicer):
         start = next((at.next_sequence for at in request.start if at.partition == 0), 1)
         size = min(request.max_batch_records or 100, 100)
         batch = common.RecordBatch()
+        batch_bytes = 0
         with open(self.path, "rb") as lines:
             for number, line in enumerate(lines, 1):
                 if number < start:
                     continue
+                is_full = len(batch.records) == size or batch_bytes + len(line) > BATCH_BYTES
+                if batch.records and is_full:
+                    yield batch
+                    batch = common.RecordBatch()
+                    batch_bytes = 0
                 batch.records.add(
                     id=common.RecordId(source_id=request.source_id, sequence_number=number),
                     payload=line.rstrip(b"\r\n"),
                 )
-                if len(batch.records) == size:
-                    yield batch
-                    batch = common.RecordBatch()
+                batch_bytes += len(line)
         if batch.records:
             yield batch
 

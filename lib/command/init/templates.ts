@@ -93,6 +93,18 @@ export const templates: readonly Template[] = [
     }
   },
   {
+    "name": "media",
+    "title": "Send images or audio to a model",
+    "steps": "conveyor proto .\npython -m grpc_tools.protoc -I . conveyor/*.proto --python_out=. --grpc_python_out=.\npython model.py 127.0.0.1:50061 &\nfind media -type f | sort > paths.txt\nconveyor once media.yaml --data-dir state\ncat results.jsonl",
+    "files": {
+      "media.test.yaml": "# This test calls model.py, so start that first.\ncases:\n  - name: describes an image\n    input:\n      - text: media/line.pbm\n    sinks:\n      save:\n        - json: { path: media/line.pbm, bytes: 13 }\n",
+      "media.yaml": "id: media\nstages:\n  - { id: paths, connector: { file: { path: paths.txt, format: text } } }\n  - { id: model, transform: { url: \"http://127.0.0.1:50061\" } }\n  - { id: save, connector: { file: { path: results.jsonl } } }\nedges: [paths -> model -> save]\n",
+      "media/cross.pbm": "P1\n3 3\n0 1 0\n1 1 1\n0 1 0\n",
+      "media/line.pbm": "P1\n3 1\n1 1 1\n",
+      "model.py": "\"\"\"A transform that gets the path of a file, and returns what a model says about the file.\n\npip install grpcio-tools\npython model.py 127.0.0.1:50061\n\"\"\"\nimport json\nimport sys\nfrom concurrent.futures import ThreadPoolExecutor\nfrom pathlib import Path\n\nimport grpc\nfrom conveyor import transform_pb2 as pb, transform_pb2_grpc as rpc\n\nFOLDER = Path(\"media\").resolve()\n\n\ndef describe(content):\n    \"\"\"Call your model here. Raise ValueError for a file that it cannot decode.\"\"\"\n    return {\"bytes\": len(content)}\n\n\ndef read(path):\n    file = Path(path).resolve()\n    if not file.is_relative_to(FOLDER):\n        raise ValueError(f\"{path} is not in {FOLDER}\")\n    return file.read_bytes()\n\n\ndef process(record):\n    try:\n        path = record.payload.decode()\n        description = describe(read(path))\n    except (FileNotFoundError, ValueError) as error:\n        # No retry can help, so the record becomes a dead letter at once.\n        return dict(original_id=record.id, status=pb.TRANSFORM_STATUS_ERROR, error_message=str(error), record_at_fault=True)\n    record.payload = json.dumps({\"path\": path, **description}).encode()\n    return dict(original_id=record.id, status=pb.TRANSFORM_STATUS_SUCCESS, output_records=[record])\n\n\nclass Model(rpc.TransformServiceServicer):\n    def ProcessBatch(self, request, context):\n        return pb.ProcessBatchResponse(results=[process(record) for record in request.input_batch.records])\n\n\nserver = grpc.server(ThreadPoolExecutor())\nrpc.add_TransformServiceServicer_to_server(Model(), server)\nserver.add_insecure_port(sys.argv[1])\nserver.start()\nserver.wait_for_termination()\n"
+    }
+  },
+  {
     "name": "poll",
     "title": "Load a paged API into a table",
     "steps": "export API_TOKEN=s3cret\nconveyor once tickets.yaml --data-dir state",

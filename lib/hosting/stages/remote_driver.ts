@@ -60,7 +60,7 @@ import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { SourceAcks } from "./source_acks.ts";
 import type { SourceRequests } from "./source_requests.ts";
 import type { ValueCounts } from "./value_counts.ts";
-import { withAdviceByPhrase } from "../../monitor/problems/advice.ts";
+import { withAdviceByPhrase } from "../../base/advice.ts";
 
 /** The router, as far as its connectors need it. */
 export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {

@@ -2,7 +2,7 @@
  * Describes a failure for the list of problems. Most messages come from other systems, and can quote a record or a
  * secret anywhere. So the history keeps only known phrases. These phrases choose no advice.
  */
-import { splitAdvice } from "./advice.ts";
+import { splitAdvice } from "../../base/advice.ts";
 import type { Finding } from "./finding.ts";
 
 const name = '"[\\w.-]{1,64}"';

@@ -6,6 +6,7 @@
  */
 import { Code, ConveyorError, isTooLargeForProxy } from "../../base/errors.ts";
 import { answers } from "../../base/released_texts.ts";
+import { advice } from "../../base/advice.ts";
 
 /**
  * The texts of this error: first that of this package, then those of grpc-js and the C core, Go,
@@ -44,9 +45,13 @@ export function asOversized(
   const isOther = sizes !== undefined && found !== null &&
     !found.some((size) => sizes.includes(Number(size)));
   if (isOther) return error;
+  // Otherwise the answer is too large, or the receiver is a router.
+  const isAtService = sizes !== undefined && found?.includes(`${sizes[0]}`) &&
+    !found.includes(`${sizes[1]}`);
+  const wayOut = isAtService ? `. ${advice.largeRequest.text}` : "";
   return new ConveyorError(
     Code.OutOfRange,
-    `${error.message}: the message with this record is larger than its receiver accepts`,
+    `${error.message}: the message with this record is larger than its receiver accepts${wayOut}`,
     { cause: error, details: error.details, metadata: error.metadata },
   );
 }

@@ -24,6 +24,7 @@ import { checks as dedupe } from "./checks/dedupe.ts";
 import { checks as deploy } from "./checks/deploy.ts";
 import { checks as functions } from "./checks/functions.ts";
 import { checks as lookups } from "./checks/lookups.ts";
+import { checks as media } from "./checks/media.ts";
 import { checks as mysql } from "./checks/mysql.ts";
 import { checks as nightly } from "./checks/nightly.ts";
 import { checks as parquet } from "./checks/parquet.ts";
@@ -45,6 +46,7 @@ const checks: RecipeChecks = {
   ...deploy,
   ...functions,
   ...lookups,
+  ...media,
   ...mysql,
   ...nightly,
   ...parquet,

@@ -1,6 +1,6 @@
 /** Goal: services in Python need only the generated stubs. Method: the manual's services and commands. */
 import { DatabaseSync } from "node:sqlite";
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes, fail } from "@std/assert";
 import { serveSink } from "../../../lib/connector/connector.ts";
 import { python } from "../../connectors/servers/grpc_python.ts";
 import { blockUnder, root } from "../../fixtures/manual/manual_blocks.ts";
@@ -170,6 +170,38 @@ edges: [in -> find -> out]`,
     "conveyor once p.yaml 2>&1 || true",
   );
   assertStringIncludes(printed, "80 refused");
+});
+
+test("the dead letter of a large record names the option that lets its replay pass", async () => {
+  using project = new LanguageProject(python);
+  await project.generateStubs(".");
+  const port = freePort();
+  const start = (script: string) =>
+    project.start(`python ${script} 127.0.0.1:${port} out.jsonl`, port);
+  const row = JSON.stringify({ image: "x".repeat(5e6) });
+  project.write("in.jsonl", `${row}\n`);
+  project.write(
+    "plain.py",
+    project.read("sink.py").replace(/, options=\[.*\]/, ""),
+  );
+  project.write(
+    "p.yaml",
+    `id: p
+stages:
+  - { id: in, connector: { file: { path: in.jsonl } } }
+  - { id: out, sink: { url: "http://127.0.0.1:${port}" } }
+edges: [in -> out]`,
+  );
+  await using plain = await start("plain.py");
+  const { stderr } = await project.shell.run(
+    "conveyor once p.yaml --data-dir state",
+  );
+  assertStringIncludes(stderr, "grpc.max_receive_message_length");
+  await plain.end("SIGKILL");
+  await using _raised = await start("sink.py");
+  const [replay] = /conveyor .*replay.*/.exec(stderr) ?? fail(stderr);
+  await project.shell.output(replay);
+  assertEquals(JSON.parse(project.read("out.jsonl")).payload, row);
 });
 
 const mistakes = [

@@ -103,6 +103,18 @@ export async function weatherSteps(
     project.write("wet.jsonl", '{"half a line');
     await services.restart("sink");
   };
+  const once = async (): Promise<string> => {
+    project.write(
+      "weather.yaml",
+      services.pipeline((port) => `http://127.0.0.1:${port}`),
+    );
+    const { stderr } = await runServer(["once", "weather.yaml"], {
+      script: "clients/ctl/conveyor.ts",
+      deno: onLoopback,
+      cwd: project.folder,
+    });
+    return stderr;
+  };
 
   await t.step("check-service passes each service", async () => {
     for (const [role, port] of services.ports) {
@@ -121,20 +133,26 @@ export async function weatherSteps(
     async () => {
       await emptySink();
       project.write("days.jsonl", `${linesOf(days)}no day\n`);
-      project.write(
-        "weather.yaml",
-        services.pipeline((port) => `http://127.0.0.1:${port}`),
-      );
-      const { stderr } = await runServer(["once", "weather.yaml"], {
-        script: "clients/ctl/conveyor.ts",
-        deno: onLoopback,
-        cwd: project.folder,
-      });
       assertStringIncludes(
-        stderr,
+        await once(),
         "1462 read, 623 written, 838 filtered, 1 refused",
       );
       assertEquals(written(project), days.flatMap(expected));
+    },
+  );
+
+  await t.step(
+    "a record above 4 MiB passes, and so do 70 lines of 1 MB",
+    async () => {
+      await emptySink();
+      const large = days.slice(0, 71).map((day, at) => ({
+        ...day,
+        precipitation: at % 35 === 0 ? 1 : 0,
+        image: "x".repeat(at === 35 ? 5e6 : 1e6),
+      }));
+      project.write("days.jsonl", linesOf(large));
+      assertStringIncludes(await once(), "71 read, 3 written, 68 filtered");
+      assertEquals(written(project), large.flatMap(expected));
     },
   );
 

@@ -42,7 +42,8 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	server := grpc.NewServer()
+	// By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
+	server := grpc.NewServer(grpc.MaxRecvMsgSize(64 << 20))
 	pb.RegisterLookupServiceServer(server, lookup{})
 	log.Fatal(server.Serve(listener))
 }

@@ -16,6 +16,9 @@ import (
 	"google.golang.org/grpc"
 )
 
+// A batch must fit into a message, so long lines end it early.
+const batchBytesMax = 1 << 20
+
 type source struct {
 	pb.UnimplementedSourceServiceServer
 	path string
@@ -36,22 +39,26 @@ func (s source) PullRecords(request *pb.PullRequest, stream pb.SourceService_Pul
 	}
 	defer file.Close()
 	batch := &commonpb.RecordBatch{}
+	batchBytes := 0
 	lines := bufio.NewScanner(file)
 	lines.Buffer(nil, 64<<20) // the largest message
 	for number := uint64(1); lines.Scan(); number++ {
 		if number < start {
 			continue
 		}
-		batch.Records = append(batch.Records, &commonpb.Record{
-			Id:      &commonpb.RecordId{SourceId: request.SourceId, SequenceNumber: number},
-			Payload: bytes.Clone(lines.Bytes()),
-		})
-		if len(batch.Records) == size {
+		isFull := len(batch.Records) == size || batchBytes+len(lines.Bytes()) > batchBytesMax
+		if len(batch.Records) > 0 && isFull {
 			if err := stream.Send(batch); err != nil {
 				return err
 			}
 			batch = &commonpb.RecordBatch{}
+			batchBytes = 0
 		}
+		batch.Records = append(batch.Records, &commonpb.Record{
+			Id:      &commonpb.RecordId{SourceId: request.SourceId, SequenceNumber: number},
+			Payload: bytes.Clone(lines.Bytes()),
+		})
+		batchBytes += len(lines.Bytes())
 	}
 	if len(batch.Records) > 0 {
 		if err := stream.Send(batch); err != nil {

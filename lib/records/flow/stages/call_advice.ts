@@ -1,9 +1,5 @@
 /** Names the option of a stage that can mend a failed call. Only the code and the facts of the call decide. */
-import {
-  type Advice,
-  advice,
-  withAdvice,
-} from "../../../monitor/problems/advice.ts";
+import { type Advice, advice, withAdvice } from "../../../base/advice.ts";
 import { timedOutShare } from "../../limits.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import type { Failure } from "../failure.ts";

@@ -22,8 +22,11 @@ export const checks: RecipeChecks = {
     ]);
 
     if (!Deno.args.includes("long")) return;
-    // The types and the cases of all recipes.
-    for (const { name } of templates) {
+    // The types and the cases of all recipes. The case of "media" needs its service, so its own check runs it.
+    const names = templates.map(({ name }) => name).filter((name) =>
+      name !== "media"
+    );
+    for (const name of names) {
       init({ words: [name, `${recipe.folder}/all/${name}`], say: () => {} });
     }
     const output = await recipe.shell(
@@ -31,7 +34,7 @@ export const checks: RecipeChecks = {
     );
     assertEquals(
       new Set(output.match(/(?<=^ok +all\/)\w+/gm)),
-      new Set(templates.map(({ name }) => name)),
+      new Set(names),
     );
   },
   "Test a pipeline in CI": async (recipe) => {

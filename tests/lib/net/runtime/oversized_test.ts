@@ -40,3 +40,20 @@ Deno.test("asOversized() returns every other error unchanged", () => {
     assertStrictEquals(asOversized(error, sizes), error);
   }
 });
+
+Deno.test("asOversized() names the service's option only if the service has refused the request", () => {
+  const namesOption = (wording: string) => {
+    const error = new ConveyorError(Code.ResourceExhausted, call + wording);
+    return `${asOversized(error, sizes)}`.includes(
+      "max_receive_message_length",
+    );
+  };
+  assertEquals(
+    [
+      "SERVER: Received message larger than max (5 vs. 4)",
+      "gRPC message exceeds maximum size 4: 5",
+      "Received message larger than max (70000000 vs 67108864)",
+    ].map(namesOption),
+    [true, true, false],
+  );
+});

@@ -50,6 +50,8 @@ public class Sink extends SinkServiceGrpc.SinkServiceImplBase {
   public static void main(String[] args) throws Exception {
     var address = URI.create("//" + args[0]);
     NettyServerBuilder.forAddress(new InetSocketAddress(address.getHost(), address.getPort()))
+        // By default, gRPC refuses a message above 4 MiB. The router sends up to 64 MiB.
+        .maxInboundMessageSize(64 << 20)
         .addService(new Sink(args[1]))
         .build()
         .start()

@@ -18,6 +18,9 @@ import java.nio.file.Path;
  * 127.0.0.1:50060 days.jsonl
  */
 public class Source extends SourceServiceGrpc.SourceServiceImplBase {
+  // A batch must fit into a message, so long lines end it early.
+  private static final int BATCH_BYTES = 1 << 20;
+
   private final Path path;
 
   Source(Path path) {
@@ -46,18 +49,24 @@ public class Source extends SourceServiceGrpc.SourceServiceImplBase {
     }
     int size = request.getMaxBatchRecords() > 0 ? Math.min(request.getMaxBatchRecords(), 100) : 100;
     var batch = RecordBatch.newBuilder();
+    long batchBytes = 0;
     long number = 0;
     for (String line; !stream.isCancelled() && (line = lines.readLine()) != null; ) {
       if (Long.compareUnsigned(++number, start) < 0) continue;
+      var payload = ByteString.copyFromUtf8(line);
+      boolean isFull = batch.getRecordsCount() == size || batchBytes + payload.size() > BATCH_BYTES;
+      if (batch.getRecordsCount() > 0 && isFull) {
+        // onNext never blocks. Without this wait, a slow pipeline would fill the memory.
+        while (!stream.isReady() && !stream.isCancelled()) Thread.sleep(10);
+        stream.onNext(batch.build());
+        batch.clear();
+        batchBytes = 0;
+      }
       batch
           .addRecordsBuilder()
           .setId(RecordId.newBuilder().setSourceId(request.getSourceId()).setSequenceNumber(number))
-          .setPayload(ByteString.copyFromUtf8(line));
-      if (batch.getRecordsCount() < size) continue;
-      // onNext never blocks. Without this wait, a slow pipeline would fill the memory.
-      while (!stream.isReady() && !stream.isCancelled()) Thread.sleep(10);
-      stream.onNext(batch.build());
-      batch.clear();
+          .setPayload(payload);
+      batchBytes += payload.size();
     }
     if (batch.getRecordsCount() > 0) stream.onNext(batch.build());
   }

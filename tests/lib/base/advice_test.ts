@@ -1,11 +1,11 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { redis } from "../../../../lib/builtin/redis/definition.ts";
+import { redis } from "../../../lib/builtin/redis/definition.ts";
 import {
   advice,
   splitAdvice,
   withAdviceByPhrase,
-} from "../../../../lib/monitor/problems/advice.ts";
-import { explained } from "../../../../lib/monitor/problems/usual_causes.ts";
+} from "../../../lib/base/advice.ts";
+import { explained } from "../../../lib/monitor/problems/usual_causes.ts";
 
 const phrases = [
   ["connect ECONNREFUSED 127.0.0.1:1", advice.refused],
