@@ -385,6 +385,8 @@ export const functionMemoryMibMax = 16_384;
 /** The largest settings of a function with hosts. A pipeline with more is refused. */
 export const functionHostsMax = 100;
 export const functionConcurrencyMax = 1_000;
+/** Pauses of `Retry-After` that a function needs to judge a refused record. After more, its stage reports trouble. */
+export const functionQuotaPausesMax = 10;
 /** Records that a function with `hosts` has behind a slow one. With more, its free places wait. */
 export const functionAheadBytesMax = 4 * 1024 * 1024;
 export const functionRateMax = 100_000;

@@ -5,8 +5,10 @@ import {
   isTooLargeForProxy,
   UnansweredError,
 } from "../../../base/errors.ts";
+import { blame } from "../../../base/blame.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import {
+  functionQuotaPausesMax,
   overlapBatchesMax,
   overlapPauseMs,
   unavailableAfterFailures,
@@ -21,7 +23,7 @@ import type {
   ServedStage,
   ServiceInstance,
 } from "../ports.ts";
-import { callGoalMs } from "../scheduling/limits.ts";
+import { callGoalMs, quotaFillMs } from "../scheduling/limits.ts";
 import { Overflow } from "../scheduling/overflow.ts";
 import { Refusals } from "../scheduling/refusals.ts";
 import type { Call, ReplicaModel } from "../scheduling/replica_model.ts";
@@ -84,6 +86,8 @@ export class StageService {
   /** As the latest answer has shown it, and the time before which no batch is taken ahead. */
   #overlap: Overlap | undefined;
   #overlapFromMs = -Infinity;
+  /** The first refusal of a function's server since the last success. */
+  #refusedSinceMs: number | undefined;
 
   constructor(stage: StageScope, kind: ServedKind) {
     this.#stage = stage;
@@ -255,6 +259,7 @@ export class StageService {
     const isBack = this.#outages > 0, ms = timed.endMs - timed.startMs;
     this.#outages = this.#failures = this.unproven = 0;
     this.trouble = undefined;
+    this.#refusedSinceMs = undefined;
     counters.countCall(ms, records, timed.endMs);
     // Records at another sidecar are measured there.
     if (this.#served.kind !== "relay") counters.latency.observe(ms, records);
@@ -273,7 +278,7 @@ export class StageService {
     const model = this.scheduler.modelOf(instance);
     if (model.away(this.#nowMs, leastMs)) this.#failures++;
     if (this.#failures >= unavailableAfterFailures) this.#kept.leave();
-    this.trouble = failure;
+    if (!this.#awaitsFunctionQuota(failure, leastMs)) this.trouble = failure;
   }
 
   /** Notes that many records failed in a row and none passed, so the service is at fault. */
@@ -321,6 +326,18 @@ export class StageService {
     const { retry, onUnavailable } = this.#stage.settings;
     const isLong = this.#nowMs - startMs > retry.attemptTimeoutMs;
     if (isLong && onUnavailable === "block") this.trouble = undefined;
+  }
+
+  /** A function's quota is no trouble while it may still fill, or while the function tests whether a record is the cause. */
+  #awaitsFunctionQuota({ message }: Failure, pauseMs = 0): boolean {
+    const { selector, onUnavailable } = this.#stage.settings;
+    const isUsual = selector.hosted?.kind === "function" &&
+      onUnavailable === "block" && pauseMs <= quotaFillMs &&
+      blame({ message }) === "quota";
+    if (!isUsual) return false;
+    this.#refusedSinceMs ??= this.#nowMs;
+    return this.#nowMs - this.#refusedSinceMs <
+      quotaFillMs + functionQuotaPausesMax * pauseMs;
   }
 
   #missInstance(): number {
