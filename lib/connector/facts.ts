@@ -159,6 +159,8 @@ interface SinkFacts {
   readonly writesText?: boolean;
   /** Names the place in which its records must have different idempotency keys: `the index "orders"`. */
   readonly keyScope?: string | undefined;
+  /** True for a sink that does not know the errors of its server. The stage then reads their words. */
+  readonly callsAnyApi?: boolean;
   /** What harm an old record can do there. The text follows the name of the stage. */
   readonly overwrites?: string | undefined;
   /**

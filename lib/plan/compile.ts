@@ -62,6 +62,7 @@ export function compileWithFacts(
       },
       ...targetKey && { targetKey },
       ...facts.keysFrom && { keysByContent: true },
+      ...facts.callsAnyApi && { callsAnyApi: true },
       ...facts.overwrites && { overwrites: true },
       ...facts.worksBetweenWrites && { worksBetweenWrites: true },
       ...facts.requestsPer && { requestsPer: facts.requestsPer },

@@ -290,6 +290,14 @@ export const proofMs = 100;
 export const slowFailureMs = 1_000;
 /** Calls in a row that a service refuses as unavailable before a record may be the cause. */
 export const turnedAwayMax = 10;
+/** Wait for a quota after one bad record has got the same refusal. It shrinks with each further one. */
+export const knownRefusalMs = 10_000;
+/** Lost connections of one batch after which a record of it may crash the service. A single loss is usually a restart. */
+export const crashesBeforeInquiry = 2;
+/** Longest time for which such a record leaves the restarted service to other batches. */
+export const crashRestMs = 60_000;
+/** Time after which a batch looks again whether another one still has the service to itself. */
+export const isolationLookMs = 1_000;
 /** A slow failure of a function's server counts as this many, so that `once` finds a bad record within its wait. */
 export const slowFailureWeight = 3;
 /** Pending records at a sink. Above this, the stage waits for a flush. */

@@ -200,6 +200,7 @@ export const httpSink: Spec<HttpSinkOptions> = {
     writes: urlPlace(url),
     needsJson: needsJson(format),
     needsKey: options.method !== "POST",
+    callsAnyApi: true,
     requestsPer: format === "raw" ? "record" : "batch",
     subjectStart: pipelineId,
     keyScope: hasReference(url)

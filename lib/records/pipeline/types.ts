@@ -51,6 +51,8 @@ export interface StageSettings {
   readonly onUnavailable: "block" | "dead_letter" | "drop";
   /** True if a failed record stops the stage until it passes. It is never overtaken, and never a dead letter. */
   readonly stopsAtFailure?: boolean;
+  /** True for a sink that does not know the errors of its server. The stage then reads their words. */
+  readonly callsAnyApi?: boolean;
   /** True for a sink that replaces rows by a field. A late record could overwrite a newer one there. */
   readonly overwrites?: boolean;
   /** Undefined if a call that arrives late can replace no newer record at the target. */

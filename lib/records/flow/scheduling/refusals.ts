@@ -1,21 +1,32 @@
 // Pure: no I/O, no clock, no randomness.
 /** Remembers what the answer "busy" has meant at a stage: a quota, or a record that the service cannot take. */
-import { turnedAwayMax } from "../../limits.ts";
 import { quotaFillMs, quotaKnownMs } from "./limits.ts";
+import { knownRefusalMs } from "../../limits.ts";
 
 export class Refusals {
   /** The last time at which refused records passed after all, and at which a quota held records back. */
   #passedMs = -Infinity;
   #pacedMs = -Infinity;
-  #meansRecord = false;
+  /** The words with which the latest bad record was refused, if the service showed no quota then. */
+  #ofRecord: string | undefined;
+  /** The bad records in a row that have got these words. */
+  #records = 0;
 
-  /** Refusals of the same records after which an inquiry begins. */
-  get patience(): number {
-    return this.#meansRecord ? 0 : turnedAwayMax;
+  /** True if a refused record has ever passed. */
+  get hasShownQuota(): boolean {
+    return this.#passedMs > -Infinity;
   }
 
-  mayHaveQuota(nowMs: number): boolean {
-    return nowMs - this.#passedMs < quotaKnownMs;
+  /** For how long a record with this refusal has the service to itself, before other records are tested. */
+  patienceMs(message: string): number {
+    return this.meansRecord(message)
+      ? knownRefusalMs / this.#records ** 2
+      : quotaFillMs;
+  }
+
+  /** True if these words have meant a bad record. */
+  meansRecord(message: string): boolean {
+    return this.#ofRecord === withoutNumbers(message);
   }
 
   isPaced(nowMs: number): boolean {
@@ -33,11 +44,19 @@ export class Refusals {
     const calmMs = refusedMs - this.#passedMs;
     if (calmMs >= 0 && calmMs < quotaFillMs) this.#pacedMs = nowMs;
     this.#passedMs = nowMs;
-    this.#meansRecord = false;
+    this.#ofRecord = undefined;
   }
 
   /** Notes that a refused record was bad. Returns true if the service shows no quota. */
-  convicted(nowMs: number): boolean {
-    return this.#meansRecord = !this.mayHaveQuota(nowMs);
+  convicted(message: string, nowMs: number): boolean {
+    const hasQuota = nowMs - this.#passedMs < quotaKnownMs;
+    this.#records = this.meansRecord(message) ? this.#records + 1 : 1;
+    this.#ofRecord = hasQuota ? undefined : withoutNumbers(message);
+    return !hasQuota;
   }
+}
+
+/** Counts and ids differ between two refusals with the same reason. */
+function withoutNumbers(message: string): string {
+  return message.split(/\s/).filter((word) => !/\d/.test(word)).join(" ");
 }

@@ -9,12 +9,14 @@ import {
   ServerFailure,
   unreadableAnswer,
 } from "../failure.ts";
-import { type Hint, hintOf } from "./dead_letter_decision.ts";
+import { type Blame, blame } from "../../../base/blame.ts";
+import { crashRestMs } from "../../limits.ts";
+import { seenIn, wordsIn } from "./seen_failure.ts";
 import { type FailedCall, Inquiry, type Step } from "./inquiry.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 import { type Symptom, symptomOf } from "../scheduling/symptom.ts";
 import { backoffMs } from "../../../base/retry.ts";
-import type { ConveyorError } from "../../../base/errors.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import {
   noteOvertaken,
   stoppedAt,
@@ -65,6 +67,7 @@ const nothingTried: Failure = {
 
 export class BatchRetries {
   readonly inquiry: Inquiry;
+  readonly #calling: CallingBatch;
   readonly #stage: LaneStage;
   readonly #service: StageService;
   readonly #batch: LaneBatch;
@@ -76,6 +79,7 @@ export class BatchRetries {
 
   constructor(calling: CallingBatch, neighbours: Neighbours) {
     const { stage, service, batch, calls } = calling;
+    this.#calling = calling;
     this.#stage = stage;
     this.#service = service;
     this.#batch = batch;
@@ -101,7 +105,9 @@ export class BatchRetries {
 
   failed(error: ConveyorError, call: ServiceCall): NextStep {
     const { positions } = this.#calls.next, { model, timed } = call;
-    const hint = hintOf(error), symptom = this.#symptomOf(error, call);
+    const seen = seenIn(error, this.#calling);
+    const hint = blame(seen);
+    const symptom = this.#symptomOf(error, hint, call);
     const isOfServer = error instanceof ServerFailure;
     if ((this.#isConnector || isOfServer) && !this.inquiry.instanceId) {
       this.#turnedAway.countFrom(positions[0]!);
@@ -112,7 +118,9 @@ export class BatchRetries {
       : reason;
     this.#stage.counters.errors++;
     noteError(this.#stage, failureOf(error));
-    if (this.#isTurnedAway(symptom, error, failure, call)) return nextCall;
+    if (this.#isTurnedAway(symptom, hint, error, failure, call)) {
+      return nextCall;
+    }
     if (this.#stage.settings.stopsAtFailure && positions.length === 1) {
       this.#batch.failures.set(positions[0]!, failureOf(error));
       return this.#stopAt(positions[0]!, call);
@@ -127,8 +135,20 @@ export class BatchRetries {
     this.#batch.failures.set(positions[0]!, reason);
     const hasNoProof = isOfServer && !error.servesOthers;
     const lastPass = hasNoProof ? undefined : timed.lastPass;
-    const how = { hint, symptom, lastPass, isRefusal: false };
-    return this.#failedAlone(how, call, failure);
+    const how = {
+      // Words alone must not make the last records wait for ever.
+      hint: this.#service.refusals.hasShownQuota
+        ? hint
+        : blame({ ...seen, message: "" }),
+      symptom,
+      lastPass,
+      isRefusal: false,
+      isCrash: seen.noAnswer === "lost",
+    };
+    const next = this.#failedAlone(how, call, failure);
+    const askedMs = symptom === "busy" && error.retryDelayMs;
+    if (askedMs && this.inquiry.mayDelayTests) model.away(timed.endMs, askedMs);
+    return next;
   }
 
   /** Handles an answer that cannot be read, or that reports a failure of the whole call. */
@@ -171,10 +191,12 @@ export class BatchRetries {
     const step = this.inquiry.passed();
     const { maxAttempts } = this.#stage.settings.retry;
     const isOver = (position: number): boolean =>
-      hasPassed && batch.attempts[position]! >= maxAttempts;
-    this.#countFailures(
-      hasPassed ? [...failedForGood, ...failed] : failedForGood,
-    );
+      hasPassed && batch.attempts[position]! >= maxAttempts &&
+      !this.#isOfQuota(position);
+    const counted = hasPassed
+      ? failed.filter((at) => !this.#isOfQuota(at))
+      : [];
+    this.#countFailures([...failedForGood, ...counted]);
     const again = failed.filter((position) => !isOver(position));
     const left = Uint32Array.from([...again, ...notTried]).sort();
     batch.setAll(left, RecordStatus.Open);
@@ -220,6 +242,10 @@ export class BatchRetries {
       this.#service.markUnavailable(call.instance, nothingTried);
       return nextCall;
     }
+    if (failed.every((at) => this.#isOfQuota(at))) {
+      const { message } = batch.failures.get(failed[0]!)!;
+      return this.failed(new ConveyorError(Code.Unknown, message), call);
+    }
     const areKnown = failed.length === 1 ||
       failed.every((position) => batch.overtaken.has(position));
     call.model.failed(call.timed, areKnown ? 1 : call.timed.records);
@@ -232,6 +258,12 @@ export class BatchRetries {
       call,
       batch.failures.get(failed[0]!)!,
     );
+  }
+
+  /** True if a service has reported the refusal of a quota as the error of this record. */
+  #isOfQuota(position: number): boolean {
+    const { message } = this.#batch.failures.get(position)!;
+    return blame(wordsIn(message, this.#calling, [position])) === "quota";
   }
 
   /** Sends all records again that have not passed, in their order. */
@@ -272,7 +304,10 @@ export class BatchRetries {
 
   /** Handles records that certainly failed. */
   #failedAlone(
-    how: Pick<FailedCall, "hint" | "isRefusal" | "symptom" | "lastPass">,
+    how: Pick<
+      FailedCall,
+      "hint" | "isRefusal" | "symptom" | "lastPass" | "isCrash"
+    >,
     call: ServiceCall,
     failure: Failure,
   ): NextStep {
@@ -308,24 +343,34 @@ export class BatchRetries {
   }
 
   /** Connectors and functions know more than a status says, and size their own requests. */
-  #symptomOf(error: ConveyorError, call: ServiceCall): Symptom | undefined {
-    const { settings: { selector, retry }, hasTimeout } = this.#stage;
-    if (selector.hosted || !hasTimeout) return undefined;
+  #symptomOf(
+    error: ConveyorError,
+    hint: Blame,
+    call: ServiceCall,
+  ): Symptom | undefined {
+    const { settings: { selector, retry, callsAnyApi }, hasTimeout } =
+      this.#stage;
+    if (!hasTimeout) return undefined;
+    if (selector.hosted) {
+      return callsAnyApi && hint === "quota" ? "busy" : undefined;
+    }
     if (call.isLeft) return "timeout";
-    // If records are turned away late twice, a limit can be new.
-    const longestMs = this.#turnedAway.count === 1
-      ? 0
-      : call.model.size.longestMs;
-    return symptomOf(error, call.timed, retry.attemptTimeoutMs, longestMs);
+    const { longestMs } = call.model.size;
+    return symptomOf(
+      error,
+      hint,
+      call.timed,
+      retry.attemptTimeoutMs,
+      longestMs,
+    );
   }
 
   #isTurnedAway(
     symptom: Symptom | undefined,
-    ...failed: [ConveyorError, Failure, ServiceCall]
+    ...failed: [Blame, ConveyorError, Failure, ServiceCall]
   ): boolean {
     if (symptom === "busy") {
-      this.inquiry.wasHeldBack = hintOf(failed[0]) === "unable";
-      return this.#turnedAway.busy(...failed, this.inquiry.testsQuota);
+      return !this.inquiry.testsQuota && this.#turnedAway.busy(...failed);
     }
     const isAway = !symptom && this.#turnedAway.outage(...failed);
     if (isAway) this.inquiry.wasHeldBack = false;
@@ -333,7 +378,7 @@ export class BatchRetries {
   }
 
   /** If one record gets no answer again and again, the status names it. */
-  #connectorFailure(failure: Failure, hint: Hint): Failure {
+  #connectorFailure(failure: Failure, hint: Blame): Failure {
     const { positions } = this.#calls.next;
     const isNamed = hint === "unavailable" && positions.length === 1 &&
       this.#turnedAway.count > 0;
@@ -367,13 +412,19 @@ export class BatchRetries {
         const { trouble = this.#batch.failures.get(first!)! } = this.#service;
         this.#service.markAtFault(trouble);
         if (this.#service.isGivenUp) return this.withoutService();
-        const { ms } = this.#pauseAfter(step.rounds);
+        this.#service.isolation.release(this.#batch);
+        // Only other batches can show that the service works, and this record would crash it before them.
+        const yields = this.inquiry.isOfCrash && this.#calls.count === 1 &&
+          this.#stage.unfinished > 1;
+        const ms = yields ? crashRestMs : this.#pauseAfter(step.rounds).ms;
         return { ...nextCall, pause: { ms, until: "service is back" } };
       }
       case "dead letters":
         this.#service.recordsAtFault(
           step.isProven ? 0 : step.positions.length,
-          this.inquiry.isOfQuota,
+          this.inquiry.isOfQuota
+            ? this.#batch.failures.get(step.positions[0]!)
+            : undefined,
         );
         if (this.inquiry.isOfQuota) this.#turnedAway.reset();
         for (const model of this.#hung) model.recover();

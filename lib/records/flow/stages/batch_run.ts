@@ -25,6 +25,8 @@ import type { ServiceCall, StageService } from "./stage_service.ts";
 import type { Held } from "./target_keys.ts";
 import { callWitness } from "./witness.ts";
 import { feedOf } from "./function_feed.ts";
+import { invariant } from "../../../base/invariant.ts";
+import { isolationLookMs } from "../../limits.ts";
 
 /** The service of a stage, and the form of its calls. */
 export interface Callee {
@@ -110,6 +112,7 @@ export class BatchRun {
   plan(from: number): void {
     const positions = firstPositions(this.batch.count);
     if (from > 0) return this.#calls.append(positions.subarray(from));
+    invariant(this.#calls.isEmpty, "a batch begins without planned calls");
     this.#calls.begin(positions);
     this.#state = "ready";
   }
@@ -124,7 +127,7 @@ export class BatchRun {
       if (endMs > nowMs) return endMs - nowMs;
       this.#pause = undefined;
       if (this.#stage.run.isPaused || !this.#stage.mayContinue()) break;
-      if (this.#awaitsFlush) break;
+      if (this.#awaitsFlush) return this.#awaitOthers();
       const waitMs = this.#step(nowMs, chosen);
       if (waitMs !== undefined) return waitMs;
     }
@@ -171,6 +174,12 @@ export class BatchRun {
     this.#state = "closed";
   }
 
+  /** A batch that waits for other calls must not hold them back. */
+  #awaitOthers(): number {
+    this.#callee.service.isolation.release(this.batch);
+    return Infinity;
+  }
+
   get #awaitsFlush(): boolean {
     const { flusher } = this.#stage;
     if (!flusher) return false;
@@ -193,7 +202,13 @@ export class BatchRun {
     const choice = nextCall(this.#calling, { chosen, only, holder }, nowMs);
     if (choice?.kind !== "call") return choice && this.#withoutCall(choice);
     const { instance } = choice, { positions } = this.#calls.next;
-    if ((instance.batchesMax ?? 1) === 1 && lane.isAhead(this)) return Infinity;
+    if ((instance.batchesMax ?? 1) === 1 && lane.isAhead(this)) {
+      return this.#awaitOthers();
+    }
+    if (!this.#callee.service.isolation.admits(this.batch)) {
+      return isolationLookMs;
+    }
+    inquiry?.calls(instance.id);
     const witness = inquiry?.witness;
     if (witness) return void this.#callWitness(instance, witness);
     const call = this.#callee.planCall(this.batch, positions, instance);
@@ -210,12 +225,15 @@ export class BatchRun {
   }
 
   #withoutCall(choice: Exclude<NextCall, ChosenCall>): number | undefined {
-    if (choice.kind === "gone") return void this.#failures.inquiry.end();
+    if (choice.kind === "gone") {
+      return void this.#failures.inquiry.lostInstance();
+    }
     if (choice.kind === "unaccepted") {
       return void this.#follow(unaccepted(this.#calling));
     }
     const inquiry = this.#retries?.inquiry;
-    if (inquiry && choice.kind === "busy") inquiry.wasHeldBack = true;
+    const awaitsRate = choice.kind === "busy" && this.#stage.rate;
+    if (inquiry && awaitsRate) inquiry.wasHeldBack = true;
     return this.#callee.service.waitMsAfter(choice) ??
       void this.#follow(this.#failures.withoutService());
   }
@@ -227,6 +245,7 @@ export class BatchRun {
     nowMs: number,
   ): void {
     const { service } = this.#callee;
+    invariant(!this.busy, "a batch has one call at a time");
     const request = call.encode(service.nextBatchId(), nowMs);
     this.#state = "calling";
     if (request === undefined) {
@@ -346,8 +365,11 @@ export class BatchRun {
     }
     this.#done = done;
     if (this.#state === "closed") return;
+    invariant(!this.isFinished, "a batch finishes once");
+    invariant(done >= 0, "a batch plans only its own records");
     this.#state = this.#calls.isEmpty ? "finished" : "ready";
     if (this.isFinished) {
+      if (this.#retries) this.#callee.service.isolation.delete(this.batch);
       this.resultBytes = this.batch.outputBytes;
       this.#lane.finished(this);
     }

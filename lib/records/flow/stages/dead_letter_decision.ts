@@ -5,53 +5,12 @@
  * sends another record to the same instance. If that record passes and the first one fails again, the first record is
  * at fault. So an outage never turns all records into dead letters, and one bad record never stops a stage.
  */
-import {
-  Code,
-  type ConveyorError,
-  UnansweredError,
-} from "../../../base/errors.ts";
+import type { Blame } from "../../../base/blame.ts";
 import { givenUpInARowMax } from "../../limits.ts";
-
-/** What an error says about the fault. */
-export type Hint =
-  /** The service did not process the call, or could not be reached. */
-  | "service"
-  /** The service, or a proxy in front of it, reports that it is unavailable. A record may have caused this. */
-  | "unavailable"
-  /** The service reports that it cannot work now. This may be true for one record only. */
-  | "unable"
-  /** The service reports that the request is invalid. */
-  | "record"
-  | "either";
-
-/** Reads from an error who may be at fault. */
-export function hintOf(error: ConveyorError): Hint {
-  if (error instanceof UnansweredError) {
-    const { reason } = error;
-    if (reason === "unsent" || reason === "refused") return "service";
-    if (reason === "lost") return "either";
-  }
-  switch (error.code) {
-    case Code.InvalidArgument:
-    case Code.OutOfRange:
-      // A proxy does not know the records.
-      return error instanceof UnansweredError ? "either" : "record";
-    case Code.Unavailable:
-      return "unavailable";
-    case Code.Aborted:
-    case Code.Canceled:
-    case Code.ResourceExhausted:
-    case Code.Unauthenticated:
-    case Code.Unimplemented:
-      return "unable";
-    default:
-      return "either";
-  }
-}
 
 /** What is known about a record that failed alone, or about several that failed while others passed. */
 export interface Evidence {
-  readonly hint: Hint;
+  readonly hint: Blame;
   /** Failed attempts, including this one, and their limit. */
   readonly attempts: number;
   readonly attemptsMax: number;

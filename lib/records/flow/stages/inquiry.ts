@@ -10,8 +10,12 @@
  *
  * If the suspect got "busy", a test can pass only because it took the next token of a quota. So the suspect goes
  * first in each round, two tests must pass, and after each the suspect has the quota to itself for a while.
+ *
+ * If the suspect crashes its replica, the test goes first as soon as any replica takes calls.
  */
+import type { Blame } from "../../../base/blame.ts";
 import {
+  crashesBeforeInquiry,
   givenUpInARowMax,
   proofMs,
   quotaProofs,
@@ -23,12 +27,14 @@ import type { Symptom } from "../scheduling/symptom.ts";
 import type { Held } from "./target_keys.ts";
 import { type TestRecords, testRecords } from "./test_records.ts";
 import type { CallQueue } from "./call_queue.ts";
-import { type Hint, judge } from "./dead_letter_decision.ts";
+import { judge } from "./dead_letter_decision.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 
 /** A call in which all records failed. */
 export interface FailedCall {
-  readonly hint: Hint;
+  readonly hint: Blame;
+  /** True if the connection was lost while this was its only call. */
+  readonly isCrash?: boolean;
   readonly symptom?: Symptom | undefined;
   /** True if the service may get the records in any order. Later ones can then have passed already. */
   readonly isUnordered?: boolean;
@@ -74,6 +80,8 @@ export type Step =
 interface LastFailure {
   readonly instanceId: string;
   readonly ms: number;
+  /** How often a test has passed right after a failure of the record. */
+  proofs: number;
 }
 
 const send: Step = { kind: "send" };
@@ -95,11 +103,13 @@ export class Inquiry {
   #mayBeLate = false;
   #late: number | undefined;
   #isUnordered = false;
-  /** Tests that have passed for the suspects. */
-  #proofs = 0;
+  /** The failures of the suspects and of their tests in this round. */
+  #failedInRound: LastFailure[] = [];
+  /** The latest suspect, and how often in a row it has crashed its replica. */
+  #crashes = { position: -1, count: 0 };
   /** Calls that the suspects still get before the next test. */
   #ownTurns = 0;
-  /** True if the next call has waited for a quota or a rate. A proof may then be older. */
+  /** True if the next call has waited for the `rate` of the stage. A proof may then be older. */
   wasHeldBack = false;
   /** True if the latest suspects got "busy". */
   isOfQuota = false;
@@ -133,6 +143,27 @@ export class Inquiry {
     return this.isOfQuota && this.#tested !== undefined;
   }
 
+  get isOfCrash(): boolean {
+    return this.#crashes.count >= crashesBeforeInquiry;
+  }
+
+  /** False if the next test could overtake a good suspect for good, merely because a pause has ended. */
+  get mayDelayTests(): boolean {
+    return this.#mayBeLate || this.#tested === undefined ||
+      this.#keyOf(this.#tested) !== this.#keyOf(this.#calls.rest[0]!);
+  }
+
+  /** Notes the instance of the next call. The suspects follow their test there. */
+  calls(instanceId: string): void {
+    if (this.isTesting) this.#instanceId = instanceId;
+  }
+
+  /** Notes that the instance takes no calls. If the suspect has crashed it, the test goes first at any other. */
+  lostInstance(): void {
+    if (this.isOfCrash) this.#instanceId = undefined;
+    else this.end();
+  }
+
   witnessed(hasPassed: boolean): Step {
     this.witness = undefined;
     return hasPassed ? this.#proved() : this.#wait();
@@ -143,12 +174,17 @@ export class Inquiry {
     if (this.#tested !== undefined) this.#calls.pushBack();
     this.#tested = this.#late = undefined;
     this.#instanceId = this.witness = undefined;
-    this.#rounds = this.#proofs = this.#ownTurns = 0;
+    this.#rounds = this.#ownTurns = 0;
+    this.wasHeldBack = false;
   }
 
   /** Handles a successful call, which was removed from the queue. */
   passed(): Step {
     if (this.#tested === undefined) {
+      // The suspects were good, so their tests have passed by chance.
+      if (this.#instanceId || this.#rounds > 0) {
+        for (const failure of this.#failures.values()) failure.proofs = 0;
+      }
       this.end();
       return send;
     }
@@ -177,6 +213,8 @@ export class Inquiry {
     const { instanceId, attemptsMax, symptom } = call;
     this.isOfQuota = symptom === "busy";
     this.#isUnordered = call.isUnordered === true;
+    this.#countCrash(positions[0]!, call);
+    this.#failedInRound = [];
     if (this.isOfQuota && this.#ownTurns-- > 0) {
       return { kind: "pause", attempts: 1 };
     }
@@ -219,7 +257,7 @@ export class Inquiry {
 
   /** The longer tests have failed, the rarer the tokens of a quota can be. */
   #proved(): Step {
-    this.#proofs++;
+    for (const failure of this.#failedInRound) failure.proofs++;
     if (!this.isOfQuota) return send;
     this.#ownTurns = 2 * this.#rounds;
     return { kind: "pause", attempts: 1 };
@@ -233,12 +271,20 @@ export class Inquiry {
 
   /** True if another record was sent after the last failure and passed recently. This proves that the service works. */
   #isProven({ instanceId, startMs, lastPass }: FailedCall): boolean {
-    const suspect = this.#calls.next.positions[0]!;
-    if (this.isOfQuota) return this.#proofs >= this.#proofsNeeded;
-    const last = this.#failures.get(suspect);
-    return last?.instanceId === instanceId && lastPass !== undefined &&
-      lastPass.startMs >= last.ms &&
+    const last = this.#failures.get(this.#calls.next.positions[0]!);
+    if (this.isOfQuota) return (last?.proofs ?? 0) >= this.#proofsNeeded;
+    if (!last || !lastPass || lastPass.startMs < last.ms) return false;
+    // A replica can have a new id after its crash.
+    if (this.isOfCrash) return true;
+    return last.instanceId === instanceId &&
       (this.wasHeldBack || lastPass.endMs >= startMs - proofMs);
+  }
+
+  #countCrash(position: number, { isCrash }: FailedCall): void {
+    const before = this.#crashes.position === position
+      ? this.#crashes.count
+      : 0;
+    this.#crashes = { position, count: isCrash ? before + 1 : 0 };
   }
 
   /**
@@ -254,16 +300,21 @@ export class Inquiry {
     position: number,
     { instanceId, nowMs: ms }: FailedCall,
   ): void {
-    this.#failures.set(position, { instanceId, ms });
+    const { proofs = 0 } = this.#failures.get(position) ?? {};
+    const failure = { instanceId, ms, proofs };
+    this.#failures.set(position, failure);
+    this.#failedInRound.push(failure);
   }
 
   /** Chooses the records to test in this round. */
   #lookForOthers(
-    { waiting, startMs, nowMs, hint, isConnector, isFunction }: FailedCall,
+    call: FailedCall,
   ): TestRecords["kind"] {
+    const { waiting, startMs, nowMs, hint } = call;
+    const { isConnector, isFunction, overwrites } = call;
     const isSlow = nowMs - startMs >= slowFailureMs;
     // An outage often ends during a slow call. A successor would then overtake a good record.
-    const keepsOrder = hint === "unavailable" &&
+    const keepsOrder = (hint === "unavailable" || this.isOfQuota) &&
       (isFunction
         ? !this.#mayBeLate
         : isConnector && (isSlow || !this.#mayBeLate));
@@ -273,7 +324,10 @@ export class Inquiry {
       takeMore: this.#takeMore,
       waiting,
       keepsOrder,
-      isSlow,
+      testsFew: isSlow ||
+        this.isOfQuota &&
+          (overwrites || this.#hasKey(this.#calls.next.positions[0]!)),
+      mayReorder: this.isOfQuota && this.#mayBeLate,
       isOfQuota: this.isOfQuota,
       isUnordered: this.#isUnordered,
     });
@@ -320,7 +374,10 @@ export class Inquiry {
       others: "none",
     });
     if (verdict === "dead letter") return this.#giveUp(call.attemptsMax, false);
-    if (!this.#isUnordered) return this.#wait();
+    const mayRepeat = this.#isUnordered ||
+      !this.#hasKey(this.#calls.next.positions[0]!) && !call.isSink &&
+        !call.isFunction;
+    if (!mayRepeat) return this.#wait();
     this.witness = call.passedBehind?.(this.#calls.next.positions[0]!);
     this.#instanceId = call.instanceId;
     return this.witness ? send : this.#wait();
@@ -362,6 +419,6 @@ function allowsLate(call: FailedCall): boolean {
   if (call.overwrites) return false;
   if (call.isConnector) return true;
   return call.isSink
-    ? call.symptom === "busy" && call.hint === "unable"
+    ? call.symptom === "busy" && call.hint !== "unavailable"
     : call.symptom !== undefined;
 }

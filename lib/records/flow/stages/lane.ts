@@ -13,6 +13,7 @@ import { watchTaken } from "./fenced_call.ts";
 import { LaneQueue } from "./lane_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import type { Held } from "./target_keys.ts";
+import { invariant } from "../../../base/invariant.ts";
 
 /** Records that a batch has taken at one time, up to the position `end`. A batch in doubt takes more later. */
 interface Part {
@@ -127,6 +128,7 @@ export class Lane implements BatchLane {
   }
 
   finished(run: BatchRun): void {
+    invariant(this.working > 0, "only a working batch finishes");
     this.working--;
     this.hasJustFinished = true;
     this.#heldBytes += run.resultBytes;
@@ -149,6 +151,11 @@ export class Lane implements BatchLane {
       this.#stage.finished(count);
     }
     this.#isForwarding = false;
+    invariant(this.working <= this.open, "each working batch is in the window");
+    invariant(
+      this.open > 0 || this.#records === 0 && this.#heldBytes === 0,
+      "an empty window holds nothing",
+    );
   }
 
   #take(run: BatchRun, records: number): void {

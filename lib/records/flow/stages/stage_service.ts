@@ -34,6 +34,7 @@ import { allowsOverlap, isByPartition, keepsPod } from "./lane_rules.ts";
 import { type OverdueWatch, watchOverdue } from "./overdue_call.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { noteError } from "./stage_errors.ts";
+import { Isolation } from "./isolation.ts";
 
 export interface ServiceCall {
   readonly instance: ServiceInstance;
@@ -65,6 +66,9 @@ export interface Overlap {
 export class StageService {
   readonly scheduler: StageScheduler;
   readonly refusals: Refusals = new Refusals();
+  readonly isolation: Isolation = new Isolation();
+  /** When the latest call has passed. */
+  passedMs: number | undefined;
   /** Why the stage waits for its service. Undefined if calls succeed. */
   trouble: Failure | undefined;
   /** Bytes of records in one call that a proxy before the service lets pass. */
@@ -213,10 +217,12 @@ export class StageService {
     const timed = scheduler.begin(model, records, this.#nowMs);
     const call: ServiceCall = { instance, model, timed };
     const number = calls.begin(id);
+    this.isolation.calls++;
     const watch = sent.mayLeave ? this.#watch(call) : undefined;
     const end = (): void => {
       watch?.end();
       calls.end(id);
+      this.isolation.calls--;
       scheduler.end(model, timed, this.#nowMs);
     };
     rate?.spend(records, timed.startMs);
@@ -264,6 +270,7 @@ export class StageService {
     // Records at another sidecar are measured there.
     if (this.#served.kind !== "relay") counters.latency.observe(ms, records);
     model.passed(timed);
+    this.passedMs = timed.endMs;
     this.#kept.passed(call.instance.id);
     this.#overlap = this.#overlapAfter(call, ms);
     if (isBack) this.#stage.wake(true);
@@ -288,9 +295,11 @@ export class StageService {
     this.trouble = failure;
   }
 
-  /** Notes that records were at fault and not the service. `unproven` is the number of records without proof. */
-  recordsAtFault(unproven: number, wereRefused: boolean): void {
-    const hasNoQuota = wereRefused && this.refusals.convicted(this.#nowMs);
+  /** Notes that records were at fault and not the service. `unproven` is the number of records without proof. `refusal` is their "busy". */
+  recordsAtFault(unproven: number, refusal: Failure | undefined): void {
+    const hasNoQuota = refusal !== undefined &&
+      this.refusals.convicted(refusal.message, this.#nowMs);
+    this.isolation.clear();
     for (const model of this.scheduler.models) model.acquit(hasNoQuota);
     this.unproven += unproven;
     this.trouble = undefined;

@@ -21,7 +21,10 @@ export interface Round {
   readonly waiting: number;
   /** True if no record may overtake one with its key. */
   readonly keepsOrder: boolean;
-  readonly isSlow: boolean;
+  /** True if each round may test many successors. */
+  readonly mayReorder: boolean;
+  /** True if an outage could well end during a long round, and that would do harm. */
+  readonly testsFew: boolean;
   readonly isOfQuota: boolean;
   readonly isUnordered: boolean;
 }
@@ -38,8 +41,10 @@ export function testRecords(calls: CallQueue, round: Round): TestRecords {
   const { keyOf, keepsOrder } = round;
   let firsts = firstsOfOtherKeys(calls, keyOf);
   const further = keepsOrder ? 0 : furtherIn(round, firsts.length);
+  // The rounds under a quota are far apart, so each tests many records.
+  const least = round.isOfQuota ? othersAskedMax : 0;
   const wanted = (): number =>
-    Math.max(further, firsts.length === 0 ? othersLookedAtMax : 0);
+    Math.max(further, firsts.length === 0 ? othersLookedAtMax : least);
   while (calls.rest.length < wanted() && round.takeMore()) {
     firsts = firstsOfOtherKeys(calls, keyOf);
   }
@@ -54,14 +59,17 @@ export function testRecords(calls: CallQueue, round: Round): TestRecords {
   }
   if (firsts.length > 0) {
     // Unordered batches make their tests side by side.
-    const asked = round.isOfQuota || round.isUnordered ? 1 : othersAskedMax;
+    const asked = round.isUnordered && !round.isOfQuota ? 1 : othersAskedMax;
     const from = round.number * asked % firsts.length;
     const turned = [...firsts.slice(from), ...firsts.slice(0, from)];
     return { kind: "another key", positions: turned.slice(0, asked) };
   }
   // Other lanes have records with other keys, whose results will show whether the service works.
   if (keepsOrder || round.waiting > calls.count) return none;
-  return { kind: "successor", positions: rest.slice(0, 1) };
+  return {
+    kind: "successor",
+    positions: rest.slice(0, round.mayReorder ? othersAskedMax : 1),
+  };
 }
 
 /**
@@ -74,7 +82,7 @@ function furtherIn(round: Round, firsts: number): number {
   const every = firsts < othersAskedMax || round.isUnordered ? 4 : 16;
   const longer = (round.number + 1) / every;
   if (!Number.isInteger(longer)) return 0;
-  const least = round.isSlow || round.isOfQuota ? 2 : othersAskedMax;
+  const least = round.testsFew ? 2 : othersAskedMax;
   return least * (longer & -longer);
 }
 

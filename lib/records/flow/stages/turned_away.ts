@@ -2,19 +2,19 @@
  * Decides whether a failed call only turned its records away, so that they wait and no attempt counts. After many such
  * failures of the same records, one of them may be the cause, and an inquiry begins.
  */
-import { Code, type ConveyorError } from "../../../base/errors.ts";
+import type { Blame } from "../../../base/blame.ts";
+import type { ConveyorError } from "../../../base/errors.ts";
 import {
+  crashesBeforeInquiry,
   slowFailureMs,
   slowFailureWeight,
   turnedAwayMax,
 } from "../../limits.ts";
 import { type Failure, ServerFailure } from "../failure.ts";
-import { quotaFillMs } from "../scheduling/limits.ts";
 import { usualRefusalsMax } from "../scheduling/quota/limits.ts";
-import { namesQuota } from "../scheduling/symptom.ts";
-import { hintOf } from "./dead_letter_decision.ts";
 import type { CallingBatch } from "./next_call.ts";
 import type { ServiceCall } from "./stage_service.ts";
+import { quotaFillMs } from "../scheduling/limits.ts";
 
 export class TurnedAway {
   /** The failures in a row. */
@@ -24,7 +24,12 @@ export class TurnedAway {
   #first: number | undefined;
   /** The last position of the latest call that got "busy", and the time of the first such answer. */
   #refused: { readonly last: number; readonly sinceMs: number } | undefined;
-  #stuck: { readonly first: number; readonly sinceMs: number } | undefined;
+  /** The first position of the refused calls, and since when it waits for a quota to fill. */
+  #filling: { readonly first: number; readonly sinceMs: number } | undefined;
+  /** The position for which that wait is over. */
+  #filled: number | undefined;
+  /** Calls that have lost their connection beside other calls, and the last position of the latest. */
+  #lost: { readonly count: number; readonly last: number } | undefined;
 
   constructor(calling: CallingBatch) {
     this.#calling = calling;
@@ -37,8 +42,13 @@ export class TurnedAway {
 
   /** Notes that records have passed. If all refused ones have, none of them was the cause. */
   passed(positions: Uint32Array): void {
+    const { service, stage, batch } = this.#calling;
+    const suspect = this.#lost?.last ?? this.#filling?.first;
+    if (suspect !== undefined && positions.includes(suspect)) {
+      service.isolation.delete(batch);
+      this.#lost = this.#filling = undefined;
+    }
     if (!this.#refused || !positions.includes(this.#refused.last)) return;
-    const { service, stage } = this.#calling;
     const nowMs = stage.run.context.ports.clock.monotonicMs();
     service.refusals.passed(this.#refused.sinceMs, nowMs);
     this.reset();
@@ -50,64 +60,86 @@ export class TurnedAway {
   }
 
   /** Returns true if the records wait for a service that is away. */
-  outage(error: ConveyorError, failure: Failure, call: ServiceCall): boolean {
-    const { stage, service } = this.#calling, hint = hintOf(error);
+  outage(
+    blame: Blame,
+    error: ConveyorError,
+    failure: Failure,
+    call: ServiceCall,
+  ): boolean {
+    const { stage, service } = this.#calling;
     const { retryDelayMs } = error, { startMs, endMs } = call.timed;
     const isSlow = endMs - startMs >= slowFailureMs;
     const weight = error instanceof ServerFailure && isSlow
       ? slowFailureWeight
       : 1;
-    const mayBeAway = hint === "unavailable" || call.mayBeOthers ||
+    const mayBeAway = blame === "unavailable" || call.mayBeOthers ||
       retryDelayMs !== undefined;
-    const isAway = hint === "service" ||
-      !stage.hasTimeout && hint !== "record" ||
+    const isAway = blame === "server" ||
+      call.mayBeOthers && this.#lostBesideOthers() ||
+      !stage.hasTimeout && blame !== "record" ||
       mayBeAway && (this.count += weight) <= turnedAwayMax;
     if (isAway) service.markUnavailable(call.instance, failure, retryDelayMs);
     return isAway;
   }
 
-  /** Returns true if the records wait for a service that is busy. With `isTest`, they test the service for suspects that got "busy". */
+  /** Returns true if the records wait for a service that is busy. */
   busy(
-    error: ConveyorError,
+    blame: Blame,
+    { message, retryDelayMs }: ConveyorError,
     failure: Failure,
     { instance, model, timed }: ServiceCall,
-    isTest: boolean,
   ): boolean {
-    if (isTest) return false;
-    const { stage: { settings }, service, calls } = this.#calling;
-    const { refusals } = service, { endMs: nowMs } = timed;
+    const { stage: { settings }, service, calls, batch } = this.#calling;
+    const { refusals } = service;
+    const { endMs: nowMs } = timed;
     const { sinceMs = nowMs } = this.#refused ?? {};
     this.#refused = { last: calls.next.positions.at(-1)!, sinceMs };
-    const { retryDelayMs } = error, isUsual = this.count < usualRefusalsMax;
-    const isExhausted = error.code === Code.ResourceExhausted;
-    const stuckMs = this.#stuckMs(isUsual, nowMs);
-    // A test would take the tokens that a costly record needs.
-    const mayFill = stuckMs < quotaFillMs &&
-      (namesQuota(error) || isExhausted && refusals.mayHaveQuota(nowMs));
-    if (this.count >= refusals.patience && !mayFill) return false;
+    const isKnown = refusals.meansRecord(message);
+    const isUsual = !isKnown && this.count < usualRefusalsMax;
     // A rare UNAVAILABLE is more likely an outage, after which the calls should be as before.
-    const isQuota = isExhausted || mayFill || refusals.isPaced(nowMs);
-    const excess = isQuota || !isUsual
-      ? model.refused(timed, this.count)
-      : "pace";
+    const isQuota = blame === "quota" || refusals.isPaced(nowMs);
+    // A test would take the tokens that a costly record needs.
+    const mayFill = isQuota &&
+      this.#mayFill(refusals.patienceMs(message), nowMs);
+    if (isQuota && !isUsual) service.isolation.add(batch);
+    if ((isKnown || this.count >= turnedAwayMax) && !mayFill) return false;
+    // A connector sizes its own requests.
+    const learns = !settings.selector.hosted && (isQuota || !isUsual);
+    const excess = learns ? model.refused(timed, this.count) : "pace";
     if (isQuota && excess !== "pace" && retryDelayMs === undefined) return true;
     this.count++;
-    const fills = mayFill && model.lastPass !== undefined;
+    const fills = blame === "quota" && mayFill &&
+      (retryDelayMs ?? 0) <= quotaFillMs;
     if (fills && !isUsual) refusals.waited(nowMs);
     const isCalm = settings.onUnavailable === "block"
-      ? fills || isQuota && stuckMs < settings.retry.maxBackoffMs
-      : isExhausted && model.failures < usualRefusalsMax;
+      ? fills || learns && isUsual
+      : blame === "quota" && model.failures < usualRefusalsMax;
     if (isCalm) model.away(nowMs, retryDelayMs);
     else service.markUnavailable(instance, failure, retryDelayMs);
     return true;
   }
 
-  /** For how long the first record of the call has had more refusals than usual. */
-  #stuckMs(isUsual: boolean, nowMs: number): number {
-    const first = this.#calling.calls.next.positions[0]!;
-    if (isUsual || this.#stuck?.first !== first) {
-      this.#stuck = { first, sinceMs: nowMs };
+  /** True until the first record of the call was refused for the whole time in which a quota fills, and no other passed. */
+  #mayFill(patienceMs: number, nowMs: number): boolean {
+    const { calls, service: { passedMs } } = this.#calling;
+    const first = calls.next.positions[0]!;
+    if (this.#filling?.first !== first) {
+      this.#filling = { first, sinceMs: nowMs };
     }
-    return nowMs - this.#stuck.sinceMs;
+    if (passedMs === undefined || this.#filled === first) return false;
+    const calmMs = nowMs - Math.max(this.#filling.sinceMs, passedMs);
+    if (calmMs < patienceMs) return true;
+    this.#filled = first;
+    return false;
+  }
+
+  /** Returns false if the call was alone in its stage already. Only another stage can then share the blame. */
+  #lostBesideOthers(): boolean {
+    const { service: { isolation }, calls, batch } = this.#calling;
+    if (isolation.has(batch)) return false;
+    const count = (this.#lost?.count ?? 0) + 1;
+    this.#lost = { count, last: calls.next.positions.at(-1)! };
+    if (count >= crashesBeforeInquiry) isolation.add(batch);
+    return true;
   }
 }

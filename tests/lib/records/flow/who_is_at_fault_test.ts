@@ -17,8 +17,15 @@ import {
   writesAll,
 } from "../../../fixtures/flow/world_services.ts";
 import { order, orders } from "../../../fixtures/flow/world_source.ts";
+import { testSeed } from "../../../fixtures/test_seed.ts";
+import {
+  drawTrouble,
+  runTrouble,
+  type Trouble,
+} from "../../../fixtures/flow/troubled_model.ts";
 
 const encoder = new TextEncoder();
+const seeds = Number(Deno.env.get("SEEDS") ?? 60);
 
 /** True if one of the records has this sequence number. */
 function has(records: readonly SeenRecord[], sequence: number): boolean {
@@ -26,7 +33,7 @@ function has(records: readonly SeenRecord[], sequence: number): boolean {
 }
 
 Deno.test("Flow makes dead letters only of bad records, and never stops, while a service fails at random", () => {
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = testSeed; seed < testSeed + seeds; seed++) {
     const days = liveThrough(seed);
     const about = `SEED ${seed}: ${days.about}`;
     assertEquals(days.stuck, [], about);
@@ -37,6 +44,58 @@ Deno.test("Flow makes dead letters only of bad records, and never stops, while a
     assert(days.innocent.length <= innocentMax, `${days.innocent}, ${about}`);
     assertEquals(days.late, [], about);
     assert(days.largest[0] <= days.largest[1], `${days.largest}, ${about}`);
+  }
+});
+
+Deno.test("Flow blames exactly the bad records under drawn quotas, wordings and crashes", () => {
+  for (let seed = testSeed; seed < testSeed + seeds; seed++) {
+    const trouble = drawTrouble(seed);
+    assertEquals(
+      runTrouble(trouble, seed).faults,
+      [],
+      `SEED=${seed}: ${JSON.stringify(trouble)}`,
+    );
+  }
+});
+
+Deno.test("Ten records that are always refused cost one wait for a quota, not ten", () => {
+  for (const kind of ["transform", "sink"] as const) {
+    for (
+      const [parallelism, step] of [[1, 1], [1, 2], [8, 1], [8, 2]] as const
+    ) {
+      const trouble: Trouble = {
+        kind,
+        parallelism,
+        rows: 22,
+        keys: 0,
+        replicas: 1,
+        bad: Array.from({ length: 10 }, (_, n) => 2 + step * n),
+        refusal: {
+          error: Code.ResourceExhausted,
+          message: "Rate limit reached",
+        },
+      };
+      const { faults, ms } = runTrouble(trouble, 1);
+      assertEquals(faults, []);
+      assert(ms < 2 * 60_000, `${ms} ms for ${JSON.stringify(trouble)}`);
+    }
+  }
+});
+
+Deno.test("A record that crashes its replica, and is alone in its lane, lets the other lanes go first", () => {
+  for (const row of [1, 2, 3, 4, 5, 6]) {
+    const trouble: Trouble = {
+      kind: "transform",
+      parallelism: 16,
+      rows: 8,
+      keys: 8,
+      replicas: 1,
+      bad: [row],
+      refusal: { message: "" },
+      restartMs: 30_000,
+    };
+    const { faults } = runTrouble(trouble, 1);
+    assertEquals(faults, [], `row ${row}`);
   }
 });
 

@@ -13,9 +13,10 @@ Deno.test("A stage is paced after two separate refusals, and only for a while", 
 
 Deno.test("A bad record ends the patience with refusals, unless the service shows a quota", () => {
   const refusals = new Refusals();
-  refusals.convicted(0);
-  assertEquals(refusals.patience, 0);
+  refusals.convicted("900 tokens are too many", 0);
+  assertEquals(refusals.meansRecord("950 tokens are too many"), true);
+  assertEquals(refusals.meansRecord("rate limit reached"), false);
   refusals.passed(0, 100);
-  refusals.convicted(200);
-  assertEquals(refusals.patience, 10);
+  refusals.convicted("busy", 200);
+  assertEquals(refusals.meansRecord("busy"), false);
 });

@@ -1,11 +1,18 @@
 import { assertEquals } from "@std/assert";
 import { symptomOf } from "../../../../../lib/records/flow/scheduling/symptom.ts";
 import { Code, ConveyorError } from "../../../../../lib/base/errors.ts";
+import { blame } from "../../../../../lib/base/blame.ts";
 
 function after(endMs: number, code: Code, message = "no"): string | undefined {
   const counts = { records: 8, calls: 1, load: 8, passes: 0 };
   const call = { ...counts, startMs: 0, endMs, lastPass: undefined };
-  return symptomOf(new ConveyorError(code, message), call, 30_000, 1_000);
+  return symptomOf(
+    new ConveyorError(code, message),
+    blame({ code, message }),
+    call,
+    30_000,
+    1_000,
+  );
 }
 
 Deno.test("The code and the time of a failure tell a timeout, a cut and a quota apart", () => {

@@ -1,34 +1,10 @@
 import { assertEquals } from "@std/assert";
 import {
   type Evidence,
-  hintOf,
   judge,
   type Verdict,
 } from "../../../../../lib/records/flow/stages/dead_letter_decision.ts";
-import {
-  Code,
-  ConveyorError,
-  type NoAnswer,
-  UnansweredError,
-} from "../../../../../lib/base/errors.ts";
 import { givenUpInARowMax } from "../../../../../lib/records/limits.ts";
-
-Deno.test("hintOf() blames a record for a status code only if the service sent it", () => {
-  const said = (code: Code) => hintOf(new ConveyorError(code, "x"));
-  assertEquals(said(Code.InvalidArgument), "record");
-  assertEquals(said(Code.OutOfRange), "record");
-  assertEquals(said(Code.NotFound), "either");
-  assertEquals(said(Code.Unavailable), "unavailable");
-  assertEquals(said(Code.ResourceExhausted), "unable");
-  const unanswered = (reason: NoAnswer, code: Code) =>
-    hintOf(new UnansweredError(reason, code, "x"));
-  assertEquals(unanswered("unsent", Code.InvalidArgument), "service");
-  assertEquals(unanswered("refused", Code.Unavailable), "service");
-  assertEquals(unanswered("lost", Code.Unavailable), "either");
-  assertEquals(unanswered("proxy", Code.OutOfRange), "either");
-  assertEquals(unanswered("proxy", Code.Unavailable), "unavailable");
-  assertEquals(unanswered("proxy", Code.Unimplemented), "unable");
-});
 
 Deno.test("judge() makes a dead letter after the last attempt, with proof or if too few records wait", () => {
   const last: Evidence = {

@@ -21,7 +21,8 @@ function tested(keys: string, more: Partial<Round> = {}): readonly number[] {
     takeMore,
     waiting: keys.length,
     keepsOrder: false,
-    isSlow: false,
+    testsFew: false,
+    mayReorder: false,
     isOfQuota: false,
     isUnordered: false,
     ...more,
@@ -30,8 +31,8 @@ function tested(keys: string, more: Partial<Round> = {}): readonly number[] {
 
 Deno.test("testRecords() prefers the first record of each other key", () => {
   assertEquals(tested("aabbc"), [2, 4]);
-  assertEquals(tested("aabbc", { isOfQuota: true }), [2]);
-  assertEquals(tested("aabbc", { isOfQuota: true, number: 1 }), [4]);
+  assertEquals(tested("aabbc", { isUnordered: true }), [2]);
+  assertEquals(tested("aabbc", { isUnordered: true, number: 1 }), [4]);
 });
 
 Deno.test("testRecords() takes the successor only if nothing else can show that the service works", () => {
@@ -43,5 +44,5 @@ Deno.test("testRecords() takes the successor only if nothing else can show that 
 
 Deno.test("testRecords() takes records of all keys in every fourth round", () => {
   assertEquals(tested("aabbc", { number: 3 }), [2, 3, 4, 1]);
-  assertEquals(tested("aabbc", { number: 3, isSlow: true }), [2, 3]);
+  assertEquals(tested("aabbc", { number: 3, testsFew: true }), [2, 3]);
 });

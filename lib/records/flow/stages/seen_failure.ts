@@ -1,0 +1,42 @@
+/** Collects the facts about a failed call from which `blame` decides. */
+import { blame, type Seen } from "../../../base/blame.ts";
+import {
+  Code,
+  type ConveyorError,
+  isTooLargeForProxy,
+  UnansweredError,
+} from "../../../base/errors.ts";
+import type { CallingBatch } from "./next_call.ts";
+
+const decoder = new TextDecoder();
+
+export function seenIn(error: ConveyorError, calling: CallingBatch): Seen {
+  const { code, message } = error;
+  if (isTooLargeForProxy(error.cause)) return { code, noAnswer: "proxy" };
+  const noAnswer = error instanceof UnansweredError ? error.reason : undefined;
+  const words = code === Code.ResourceExhausted
+    ? { message }
+    : wordsIn(message, calling, calling.calls.next.positions);
+  // A connector reports each reason to wait as a refused call.
+  const isAnswer = noAnswer === "refused" &&
+    calling.stage.settings.callsAnyApi &&
+    blame(words) === "quota";
+  return { ...words, code, noAnswer: isAnswer ? undefined : noAnswer };
+}
+
+/**
+ * The words of an error about these records. They do not count if the stage would drop records for them, or at a
+ * connector or a function that has judged the error itself.
+ */
+export function wordsIn(
+  message: string,
+  calling: CallingBatch,
+  positions: Iterable<number>,
+): Seen {
+  const { batch, stage: { settings } } = calling;
+  const isKnown = settings.selector.hosted && !settings.callsAnyApi;
+  if (isKnown || settings.onUnavailable !== "block") return {};
+  const textAt = (at: number): string =>
+    decoder.decode(batch.buffer(at).view.payload(batch.indexes[at]!));
+  return { message, sent: () => Array.from(positions, textAt).join() };
+}
