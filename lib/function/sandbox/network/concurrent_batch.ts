@@ -32,7 +32,7 @@ export class ConcurrentBatches {
     const batch = BatchView.ofRequest(request);
     const jobs = this.#kept.take(batch);
     // The flow tests a failing server with single records. A kept result would not ask the server.
-    if (jobs.length === 1 && this.#isInDoubt) jobs[0]!.result = undefined;
+    if (jobs.length === 1 && this.#isInDoubt) this.#kept.repeat(jobs[0]!);
     const context = {
       config: configOf(request),
       signal: new AbortController().signal,

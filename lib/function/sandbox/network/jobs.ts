@@ -56,6 +56,15 @@ export class KeptJobs {
     else this.#jobs.set(name, [job]);
   }
 
+  /** Makes a job run again. The later records of its key run again too, so that the newest reaches the server last. */
+  repeat(job: Job): void {
+    job.result = undefined;
+    if (job.key === "") return;
+    for (const other of [...this.#jobs.values()].flat()) {
+      if (other.key === job.key) other.result = undefined;
+    }
+  }
+
   #take(batch: BatchView, i: number): Job | undefined {
     if (this.#jobs.size === 0) return undefined;
     const name = latin1.decode(recordAt(batch, i));

@@ -52,9 +52,11 @@ export class PoolCall {
     this.#call = call;
     const lastOfKey = new Map<string, number>();
     call.jobs.forEach((job, i) => {
+      const last = lastOfKey.get(job.key);
+      // If the result of an earlier record was dropped, that record must not be the last of its key to run.
+      if (last !== undefined) job.result = undefined;
       this.#resultBytes += sizeOf(job);
       if (job.result) return;
-      const last = lastOfKey.get(job.key);
       if (pool.running.has(job)) this.#running.set(job, i);
       else if (last === undefined) this.#ready.push(i);
       else this.#successors.set(last, i);
