@@ -5,6 +5,8 @@ export const passesAfterTooLarge = 32;
 export const passesAfterTooMany = 3;
 /** A call that was too large is divided by this. */
 export const refusedSizeDivisor = 4;
+/** Records that must pass before a refused call is sent again at once, if that has not helped the last time. */
+export const recordsForChance = 50;
 /** The weight of the latest call in the usual time of a call. */
 export const newTimeWeight = 0.25;
 /** Accepted calls in a row after which the pace has doubled. */

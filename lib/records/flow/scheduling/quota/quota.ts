@@ -9,6 +9,7 @@ import {
   newTimeWeight,
   passesAfterTooLarge,
   passesAfterTooMany,
+  recordsForChance,
   refusedSizeDivisor,
   usualRefusalsMax,
 } from "./limits.ts";
@@ -74,7 +75,9 @@ export class Quota {
     this.#resize(records, this.#refused.records);
     if (this.#excess === "chance") {
       this.#chances = Math.min(this.#chances + 2, usualRefusalsMax);
-    } else this.#chances ||= 1;
+    } else if (this.#chances < 1) {
+      this.#chances = Math.min(1, this.#chances + records / recordsForChance);
+    }
     this.#excess = undefined;
   }
 
