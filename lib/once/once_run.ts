@@ -47,6 +47,8 @@ export interface OnceProgress {
 export interface OnceOptions {
   /** How long a server may stay away. */
   readonly waitMs: number;
+  /** True if the user has chosen that time. It then also limits the wait for a function's quota. */
+  readonly isWaitGiven?: boolean | undefined;
   /** True if a server may stay away only after a record was written. Before that, its address is likely wrong. */
   readonly needsServers?: boolean | undefined;
   /** Set if the next run goes on where this one ends. */
@@ -179,7 +181,8 @@ export class OnceRun {
         if (await inTime(onceLookMs, done)) return;
         this.#router.failed.throwIfAborted();
         if (signal.aborted) throw interrupted();
-        const troubles = this.#troubles(), nowMs = systemClock.monotonicMs();
+        const troubles = this.#troubles(this.#options.isWaitGiven === true);
+        const nowMs = systemClock.monotonicMs();
         const last = stall.observe(
           nowMs - lastMs,
           this.#progress(),
@@ -290,14 +293,17 @@ export class OnceRun {
       .reduce((sum, { processed }) => sum + processed, 0);
   }
 
-  #troubles(): readonly Trouble[] {
+  #troubles(withQuotas = true): readonly Trouble[] {
     const { state } = this.#router.records, { id } = this.#pipeline;
     const troubles: Trouble[] = [];
     for (const { stageId, gaps } of openGaps(state, id)) {
       if (gaps.waits) troubles.push({ ...atGap, stageId });
     }
-    for (const [stageId, { trouble, buffered }] of this.reports) {
-      if (trouble && buffered > 0) troubles.push({ ...trouble, stageId });
+    for (const [stageId, report] of this.reports) {
+      const trouble = report.trouble ?? (withQuotas && report.awaitedQuota);
+      if (trouble && report.buffered > 0) {
+        troubles.push({ ...trouble, stageId });
+      }
     }
     for (const [stageId, { trouble }] of this.#sources) {
       if (trouble) troubles.push({ ...trouble, stageId });

@@ -16,7 +16,7 @@ export async function replayLocally(
   replay: () => Promise<void>,
 ): Promise<void> {
   const { flags, session, note } = call;
-  const waitMs = waitOf(flags), path = flags.text("file");
+  const wait = waitOf(flags), path = flags.text("file");
   const file = path === undefined
     ? undefined
     : await chosenPipeline({ ...call, words: [path] });
@@ -26,7 +26,7 @@ export async function replayLocally(
   const router = await session.local(), { records } = router;
   const warn = (text: string): void => note(`Warning: ${text}`);
   if (file) await store(router, file, session.patient, warn);
-  const options = { waitMs, signal, progress: () => {} };
+  const options = { ...wait, signal, progress: () => {} };
   const runs = new Map<Plan, OnceRun>();
   for (const plan of hostedPlans(records.state.pipelines.list())) {
     const mend = await new LocalLetters(records, plan).mending();
@@ -36,7 +36,7 @@ export async function replayLocally(
   }
   // A replay has too few records in flight to fill a batch.
   records.flow.endLingering();
-  const work = replay().then(() => records.finishSinks(waitMs));
+  const work = replay().then(() => records.finishSinks(wait.waitMs));
   await Promise.all([work, ...runs.values().map((run) => run.watch(work))]);
   for (const [plan, { reports, counts }] of runs) {
     findingsOf(plan, reports, counts, false).warnings.forEach(warn);

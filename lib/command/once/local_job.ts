@@ -58,11 +58,11 @@ export async function store(
   }
 }
 
-export function waitOf(flags: Flags): number {
+export function waitOf(flags: Flags): { waitMs: number; isWaitGiven: boolean } {
   const text = flags.text("wait");
-  if (text === undefined) return onceWaitMs;
+  if (text === undefined) return { waitMs: onceWaitMs, isWaitGiven: false };
   const waitMs = msOf(readDuration(text)) ?? -1;
-  if (waitMs >= 0) return waitMs;
+  if (waitMs >= 0) return { waitMs, isWaitGiven: true };
   throw invalidArgument("--wait", durationRule, text);
 }
 

@@ -33,6 +33,7 @@ export async function runCall(
     ...options,
     ...more,
     waitMs,
+    isWaitGiven: options.waitMs !== undefined,
     signal,
     workers,
     storing: { timeoutMs: callTimeoutMs },

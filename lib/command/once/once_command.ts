@@ -18,7 +18,7 @@ export async function onceCommand(
 ): Promise<void> {
   const { flags, note, session } = call;
   const replay = flags.text("replay"), fromSource = flags.isSet("from-source");
-  const waitMs = waitOf(flags);
+  const wait = waitOf(flags);
   await using stack = new AsyncDisposableStack();
   stack.use(trimWhenLarge());
   const prints = pipeline.plan.stages.some(({ facts }) => facts.prints);
@@ -36,7 +36,7 @@ export async function onceCommand(
     dataDir: flags.text("data-dir"),
     replay,
     fromSource,
-    waitMs,
+    ...wait,
     workers,
     borrowed,
     needsServers: manner.needsServers,

@@ -38,6 +38,8 @@ export interface StageReport {
   readonly sent: ReadonlyMap<string, number> | undefined;
   /** Why the stage waits. Undefined if it does not wait. */
   readonly trouble: Failure | undefined;
+  /** A refusal that is no trouble yet, because its quota may still fill. */
+  readonly awaitedQuota?: Failure | undefined;
   /** How the stage could be faster. */
   readonly advice?: string | undefined;
   /** Defined if the stage limits its pipeline. */
@@ -95,6 +97,7 @@ function sum(
     latency: counters.latency,
     sent: counters.sent,
     trouble: before?.trouble ?? stage.trouble,
+    awaitedQuota: before?.awaitedQuota ?? stage.awaitedQuota,
     advice: before?.advice ?? (facts && idleAdvice(facts)),
     isHeldBack: before?.isHeldBack || facts && isHeldBack(facts),
     limit: before?.limit ?? limit,

@@ -142,6 +142,10 @@ export class StageRun implements LaneStage, FlushedStage {
       this.flusher?.trouble;
   }
 
+  get awaitedQuota(): Failure | undefined {
+    return this.#service?.awaitedQuota;
+  }
+
   /** True if the stage continues without its service, and waits for nothing else. */
   get isGivenUp(): boolean {
     return this.#service?.isGivenUp === true && !this.deadLetters.trouble &&

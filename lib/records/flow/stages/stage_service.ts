@@ -71,6 +71,8 @@ export class StageService {
   passedMs: number | undefined;
   /** Why the stage waits for its service. Undefined if calls succeed. */
   trouble: Failure | undefined;
+  /** The latest refusal of a function's server that is no trouble yet. */
+  awaitedQuota: Failure | undefined;
   /** Bytes of records in one call that a proxy before the service lets pass. */
   bytesMax = Infinity;
   /** Dead letters without proof since the last success. */
@@ -199,7 +201,7 @@ export class StageService {
   forgetFailures(): void {
     for (const model of this.scheduler.models) model.recover();
     this.#outages = this.#failures = 0;
-    this.trouble = undefined;
+    this.trouble = this.awaitedQuota = undefined;
     this.#stage.wake(true);
   }
 
@@ -265,7 +267,7 @@ export class StageService {
     const isBack = this.#outages > 0, ms = timed.endMs - timed.startMs;
     this.#outages = this.#failures = this.unproven = 0;
     this.trouble = undefined;
-    this.#refusedSinceMs = undefined;
+    this.awaitedQuota = this.#refusedSinceMs = undefined;
     counters.countCall(ms, records, timed.endMs);
     // Records at another sidecar are measured there.
     if (this.#served.kind !== "relay") counters.latency.observe(ms, records);
@@ -285,7 +287,9 @@ export class StageService {
     const model = this.scheduler.modelOf(instance);
     if (model.away(this.#nowMs, leastMs)) this.#failures++;
     if (this.#failures >= unavailableAfterFailures) this.#kept.leave();
-    if (!this.#awaitsFunctionQuota(failure, leastMs)) this.trouble = failure;
+    if (this.#awaitsFunctionQuota(failure, leastMs)) {
+      this.awaitedQuota = failure;
+    } else this.trouble = failure;
   }
 
   /** Notes that many records failed in a row and none passed, so the service is at fault. */
