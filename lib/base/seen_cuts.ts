@@ -1,12 +1,17 @@
 /**
  * If a reused connection is cut, the runtime sends its request again and says nothing, although the server can still
- * apply the first one. It does not do that for a Blob. That costs a little time, so only PUT and PATCH get one,
- * and the requests of a stage with `replaces_by`.
+ * apply the first one. It does not do that for a Blob. That costs a little time, so a sink uses one only for
+ * PUT and PATCH, and with `replaces_by`.
  */
 import { messageOf } from "./errors.ts";
 
 export function replaces(method: string | undefined): boolean {
   return method === "PUT" || method === "PATCH";
+}
+
+/** A body that the runtime does not repeat, unless it is empty. An empty Blob would go without a Content-Length. */
+export function sentOnce(bytes: Uint8Array<ArrayBuffer>): BodyInit {
+  return bytes.length > 0 ? new Blob([bytes]) : bytes;
 }
 
 /** Repeats a request once after a cut, as the runtime would, and calls `wasCut` before. */
@@ -15,8 +20,7 @@ export async function withSeenCuts(
   send: (body: BodyInit) => Promise<Response>,
   wasCut: () => void,
 ): Promise<Response> {
-  // An empty Blob would go without a Content-Length.
-  const body = bytes.length > 0 ? new Blob([bytes]) : bytes;
+  const body = sentOnce(bytes);
   try {
     return await send(body);
   } catch (error) {

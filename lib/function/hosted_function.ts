@@ -231,10 +231,13 @@ export class HostedFunction implements TransformPort {
       atLeaseEnd(lease, () => void runner.process?.close());
     const answer = await (await running()).run(
       request,
-      (state) =>
-        signal.aborted
-          ? { kind: "finish" }
-          : callOrder(state, feed, runner.pending > 1),
+      (state) => {
+        if (signal.aborted) return { kind: "finish" };
+        const hasWaitingCalls = runner.pending > 1;
+        // An empty call only fills the time until the next one.
+        if (request.length === 0 && hasWaitingCalls) return { kind: "answer" };
+        return callOrder(state, feed, hasWaitingCalls);
+      },
     );
     if (answer instanceof Uint8Array) return answer;
     await running();

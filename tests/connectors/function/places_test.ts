@@ -161,3 +161,62 @@ Deno.test("after a test of a failing server, the newest record of each key arriv
   assertEquals(answeredIn(folder).sort(), [1, 2, 3, 4, 5]);
   assertEquals(api.requests.findLast((path) => /[135]/.test(path)), "/5");
 });
+
+Deno.test("a call waits for a place that records of another call hold", async () => {
+  let questions = 0;
+  await using api = new LoopbackApi(async ({ pathname }) => {
+    if (pathname === "/slow") await until(() => questions > 1);
+    return new Response("fine");
+  });
+  await using it = fed(api);
+  await it.call(['get("/quick")', 'get("/slow")', 'get("/slow")']);
+  await it.call(['get("/other")'], () => ++questions > 0);
+  await until(() => api.requests.includes("/other"));
+});
+
+Deno.test("a call that comes after a break does not wait for a slow request", async () => {
+  await using api: LoopbackApi = new LoopbackApi(async ({ pathname }) => {
+    const awaited = pathname === "/slow" ? "/other" : pathname;
+    await until(() => isAnswered && api.requests.includes(awaited));
+    return new Response("fine");
+  });
+  let isAnswered = false;
+  await using it = fed(api);
+  await it.call(['get("/first").then(() => get("/slow"))']);
+  isAnswered = true;
+  await until(() => api.requests.includes("/slow"));
+  const other = it.call(['get("/other")']);
+  await until(() => api.requests.includes("/other"));
+  await other;
+});
+
+Deno.test("a kill with open requests loses no record", async () => {
+  const killed = Promise.withResolvers<void>();
+  await using api = new LoopbackApi(async (url) => {
+    if (numberIn(url) === 30) await killed.promise;
+    return new Response("fine");
+  });
+  using folder = askingFolder(api, { rows: 100, stage: small });
+  await using first = folder.start("once p.yaml --data-dir data");
+  try {
+    await until(() =>
+      answeredIn(folder).length === 30 && api.requests.length === 100
+    );
+    first.signal("SIGKILL");
+    await first.ended();
+  } finally {
+    killed.resolve();
+  }
+  await folder.once("--data-dir data");
+  assertEquals([...new Set(answeredIn(folder))], numbersTo(100));
+});
+
+Deno.test("a given --wait also limits the wait for a quota", async () => {
+  const headers = { "retry-after": "1" };
+  await using api: LoopbackApi = new LoopbackApi(() =>
+    new Response("", { status: api.requests.length > 10 ? 200 : 429, headers })
+  );
+  using folder = askingFolder(api, { rows: 1 });
+  const { code, stderr } = await folder.run("once p.yaml --wait 100ms");
+  assertEquals([code, /answered 429/.test(stderr)], [69, true], stderr);
+});

@@ -125,23 +125,35 @@ function sending(method: string, bodies: readonly string[]): string[] {
 
 Deno.test("a function sends each kind of body as plain fetch does", async () => {
   await assertAlike([
-    ...sending("POST", [...wholeBodies, ...streams, "new Blob([])"]),
-    ...sending("DELETE", [...wholeBodies, ...streams]),
+    ...["POST", "DELETE"].flatMap((method) => [
+      ...sending(method, wholeBodies),
+      ...streams.map((body) =>
+        `fetch(api, { method: "${method}", body: ${body} })`
+      ),
+    ]),
     ...sending("PUT", wholeBodies),
     ...sending("PATCH", wholeBodies),
   ]);
   await assertAlike(sending("POST", wholeBodies), { isReplacing: true });
 });
 
-Deno.test("a function sends the stream of a replacing write with its length", async () => {
+Deno.test("a function sends the stream of a Request or of a replacing write with its length", async () => {
   const plainCall = (call: string) =>
     call.replace("stream()", 'new Blob(["früh"])');
-  await assertAlike(sending("PUT", ["stream()"]), { plainCall });
+  await assertAlike([
+    ...sending("PUT", ["stream()"]),
+    'fetch(new Request(api, { method: "POST", body: stream() }))',
+  ], { plainCall });
   await assertAlike(sending("POST", ["stream()"]), {
     plainCall,
     isReplacing: true,
   });
 });
+
+Deno.test("a function sends an empty Blob with its length", () =>
+  assertAlike(sending("POST", ["new Blob([])"]), {
+    plainCall: (call) => call.replace("new Blob([])", "new Uint8Array(0)"),
+  }));
 
 Deno.test("a function sends methods, addresses and headers as plain fetch does", () =>
   assertAlike([

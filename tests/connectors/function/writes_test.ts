@@ -91,6 +91,16 @@ Deno.test("a function reports the writes that a server can still apply", async (
       ["Deno.stdout.close()", "replaces lost"],
     ]);
     assertEquals(repeats, ["text/plain;charset=UTF-8 b"]);
+    for (
+      const post of [
+        'send("POST", "/once", { body: "c" })',
+        `fetch(new Request("http://${api}/once", { method: "POST", body: "c" }))`,
+      ]
+    ) {
+      hasCut = false;
+      await check([['send("GET", "/keep")', "reads"], [post, "writes lost"]]);
+    }
+    assertEquals(repeats.length, 1);
     await check([[`dial(${port})`, "writes"]]);
     await check([[`Deno.connect({ port: ${port} })`, "writes"]]);
   } finally {

@@ -85,6 +85,8 @@ export class PoolCall {
   /** If nothing runs after an outage, the stage does the waiting, because it shows the reason to operators. */
   #isOver(next: number | undefined): boolean {
     if (next !== undefined && this.#failed.size === 0) return false;
+    // Records of other calls can hold all places, and they make progress only during a call.
+    if (this.#pool.isFull && this.#ready.at(-1) === 0) return false;
     const isLast = this.#order.kind === "finish" || this.#failed.has(0) ||
       this.#call.jobs.length === 0;
     return (isLast ? this.#pool.running : this.#running).size === 0;

@@ -10,7 +10,7 @@ import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
 import { isGivenUp } from "../../../base/gateway.ts";
 import { retryAfterMs } from "../../../base/retry_after.ts";
-import { replaces, withSeenCuts } from "../../../base/seen_cuts.ts";
+import { replaces, sentOnce, withSeenCuts } from "../../../base/seen_cuts.ts";
 import { blamesRecord, reasonToWait } from "../../../base/thrown_errors.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { JsonDocument } from "../../../data/json_document.ts";
@@ -96,7 +96,9 @@ export class Requests {
       if (pause && pause.untilMs > systemClock.monotonicMs()) {
         throw new Outage(pause.message, { ...pause, origin: undefined });
       }
-      return await this.#checked(await this.#send(request, origin), origin);
+      const isStream = Symbol.asyncIterator in Object(given[1]?.body);
+      const response = await this.#send(request, origin, isStream);
+      return await this.#checked(response, origin);
     } catch (error) {
       if (error instanceof Outage) this.lastOutage = error;
       throw error;
@@ -181,8 +183,12 @@ export class Requests {
     return turn;
   }
 
-  async #send(request: Request, origin: string): Promise<Response> {
-    const { standIns, isSource, isReplacing } = this.#setup;
+  async #send(
+    request: Request,
+    origin: string,
+    isStream: boolean,
+  ): Promise<Response> {
+    const { standIns, isSource } = this.#setup;
     if (standIns) return standInFor(request, standIns);
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), this.#timeoutMs);
@@ -190,14 +196,7 @@ export class Requests {
     if (request.signal.aborted) end(false);
     try {
       const signal = AbortSignal.any([request.signal, late.signal]);
-      // Reading `body` turns it into a stream, which would go without a Content-Length. So that check comes last.
-      const response = (isReplacing || replaces(request.method)) && request.body
-        ? await withSeenCuts(
-          await request.bytes(),
-          (body) => realFetch(request, { signal, body }),
-          () => this.writes.lose(),
-        )
-        : await realFetch(request, { signal });
+      const response = await this.#transmit(request, isStream, signal);
       if (response.status < 500) end(false);
       // A connection that breaks within the body is an outage too. A source may stream a large body.
       const body = isSource ? undefined : await response.clone().arrayBuffer();
@@ -224,6 +223,22 @@ export class Requests {
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  /** Keeps the runtime from repeating a write unseen. It never repeats a stream. */
+  async #transmit(
+    request: Request,
+    isStream: boolean,
+    signal: AbortSignal,
+  ): Promise<Response> {
+    const mayRepeat = this.#setup.isReplacing || replaces(request.method);
+    if (!request.body || isStream && !mayRepeat) {
+      return await realFetch(request, { signal });
+    }
+    const bytes = await request.bytes();
+    const send = (body: BodyInit) => realFetch(request, { signal, body });
+    if (!mayRepeat) return await send(sentOnce(bytes));
+    return await withSeenCuts(bytes, send, () => this.writes.lose());
   }
 
   async #checked(response: Response, origin: string): Promise<Response> {
