@@ -218,7 +218,9 @@ export class OnceRun {
     const { records: { flow }, failed } = this.#router, { id } = this.#pipeline;
     const canDrain = this.#options.signal.aborted &&
       this.#troubles().length === 0;
-    const limitMs = canDrain ? drainTimeoutMs : lastingTroubleMs;
+    const limitMs = canDrain
+      ? drainTimeoutMs + this.#requestMs()
+      : lastingTroubleMs;
     const endMs = systemClock.monotonicMs() + limitMs + 2 * this.#callMs();
     while (!failed.aborted && systemClock.monotonicMs() < endMs) {
       const held = this.#holds.whileStopping();
@@ -278,6 +280,17 @@ export class OnceRun {
   /** The usual duration of a call at the slowest stage. */
   #callMs(): number {
     return Math.max(0, ...this.reports.values().map((it) => it.avgLatencyMs));
+  }
+
+  /** The longest time that an open request of a function can take. Without its answer, all results behind it are lost. */
+  #requestMs(): number {
+    const { reports } = this;
+    const times = this.#pipeline.stages
+      .filter(({ id }) => reports.get(id)?.buffered)
+      .map(({ selector: { hosted } }) =>
+        hosted?.kind === "function" && hosted.network ? hosted.timeoutMs : 0
+      );
+    return Math.max(0, ...times);
   }
 
   /** The longest time for which a retry waits for the rate of its stage. */
