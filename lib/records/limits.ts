@@ -395,6 +395,8 @@ export const functionHostsMax = 100;
 export const functionConcurrencyMax = 1_000;
 /** Pauses of `Retry-After` that a function needs to judge a refused record. After more, its stage reports trouble. */
 export const functionQuotaPausesMax = 10;
+/** During a stop or after an edit, a function works so long behind a slow request. Then its free places wait. */
+export const functionEndingMsMax = 2_000;
 /** Records that a function with `hosts` has behind a slow one. With more, its free places wait. */
 export const functionAheadBytesMax = 4 * 1024 * 1024;
 export const functionRateMax = 100_000;

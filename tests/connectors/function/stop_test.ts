@@ -1,4 +1,4 @@
-/** Goal: a stop of `once` keeps the results behind a slow request. Method: an answer that outlasts the usual time of a stop. */
+/** Goal: a stop or an edit wastes little work behind a slow request. Method: an answer that outlasts the usual time of a stop. */
 import { assert, assertEquals } from "@std/assert";
 import { drainTimeoutMs } from "../../../lib/net/limits.ts";
 import {
@@ -8,6 +8,7 @@ import {
   numbersTo,
 } from "../../fixtures/drivers/asking_folder.ts";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 
 Deno.test("a stop behind a slow request repeats no request", async () => {
@@ -29,4 +30,42 @@ Deno.test("a stop behind a slow request repeats no request", async () => {
     numbersTo(rows),
     rows,
   ]);
+});
+
+Deno.test("a replaced function does not work on behind a slow request", async () => {
+  const rows = 300;
+  const edited = Promise.withResolvers<void>();
+  await using api: LoopbackApi = new LoopbackApi(async ({ pathname }) => {
+    if (pathname === "/new") return new Response("new");
+    const ms = api.requests.length === 1 ? drainTimeoutMs + 2_000 : 100;
+    await edited.promise;
+    await new Promise((go) => setTimeout(go, ms));
+    return new Response("old");
+  });
+  await using sink = new LoopbackApi(() => new Response());
+  await using router = await HostedRouter.start();
+  const apply = (path: string) =>
+    router.apply(`
+id: p
+enabled: true
+stages:
+  - { id: in, connector: { generate: { count: ${rows}, rate: 100000 } } }
+  - id: ask
+    function:
+      hosts: ["${api.host}"]
+      concurrency: 4
+      timeout: 2m
+      code: "export default async () => ({ text: await (await fetch('${api.url}${path}')).text() })"
+  - { id: out, connector: { http: { url: "${sink.url}" } } }
+edges: [in -> ask -> out]`);
+  try {
+    await apply("/old");
+    await until(() => api.requests.length > 0);
+    await apply("/new");
+  } finally {
+    edited.resolve();
+  }
+  await until(() => sink.requests.length >= rows);
+  assertEquals(sink.requests.length, rows);
+  assert(api.requests.length < 1.3 * rows, `${api.requests.length} requests`);
 });

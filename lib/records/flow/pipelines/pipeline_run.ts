@@ -77,8 +77,11 @@ export class PipelineRun implements PipelineScope {
 
   /** True while records wait for a service or for the store of dead letters. An open relay is at work, whatever failed before. */
   get isWaiting(): boolean {
-    return this.stages.some(({ trouble, buffered, busy, settings }) =>
-      trouble && buffered > 0 && !(busy && settings.kind === "relay")
+    return this.stages.some((
+      { trouble, awaitedQuota, buffered, busy, settings },
+    ) =>
+      (trouble ?? awaitedQuota) && buffered > 0 &&
+      !(busy && settings.kind === "relay")
     );
   }
 
@@ -236,6 +239,10 @@ export class PipelineRun implements PipelineScope {
     this.#onIdle = undefined;
     this.#abortUntimed = new AbortController();
     for (const stage of this.stages) stage.wake();
+  }
+
+  get endsSoon(): boolean {
+    return this.context.isDraining || this.#onCallFailed !== undefined;
   }
 
   get lingerMsMax(): number {

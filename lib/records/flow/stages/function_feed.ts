@@ -1,5 +1,9 @@
 /** Lets a function with `hosts` take further records of its lane, so that a slow request leaves no other place idle. */
-import { functionAheadBytesMax, stageQueueBytesMax } from "../../limits.ts";
+import {
+  functionAheadBytesMax,
+  functionEndingMsMax,
+  stageQueueBytesMax,
+} from "../../limits.ts";
 import type { Fence } from "../acks/fence.ts";
 import { RecordStatus } from "../calls/lane_batch.ts";
 import type { Feed } from "../ports.ts";
@@ -18,10 +22,14 @@ export function feedOf(
   const { concurrency } = hosted.network;
   // A batch is split only after a failure, whose cause further records would hide.
   const isWhole = calls.count === calls.next.positions.length;
+  const { clock } = stage.run.context.ports;
+  const lateMs = clock.monotonicMs() + functionEndingMsMax;
+  const isLate = () => stage.run.endsSoon && clock.monotonicMs() > lateMs;
   return {
     retry,
     goesOn: () =>
-      !stage.run.isPaused && !stage.isHeld && stage.mayContinue() &&
+      !stage.run.isPaused && !stage.isHeld && !isLate() &&
+      stage.mayContinue() &&
       !fences.some(({ isClosed }) => isClosed),
     takeMore: () => {
       const { count } = batch;
@@ -35,6 +43,7 @@ export function feedOf(
 
 /** A batch keeps its finished records in memory too, until it ends. */
 function mayGrow({ stage, batch }: CallingBatch): boolean {
+  if (stage.run.endsSoon) return false;
   const { parallelism } = stage.settings;
   if (batch.count * parallelism >= stage.windowRecords) return false;
   let bytes = 0;

@@ -13,6 +13,8 @@ export interface PipelineScope {
   readonly pipeline: CompiledPipeline;
   /** True while no new calls are allowed. */
   readonly isPaused: boolean;
+  /** True during a stop, and once the version is replaced. Work that does not finish in time is repeated. */
+  readonly endsSoon: boolean;
   /** No batch waits longer than this to be full. */
   readonly lingerMsMax: number;
   /** Aborts the calls of the pipeline. Calls without a timeout may be aborted earlier. */
