@@ -84,7 +84,7 @@ function ofStatus(status = 0): Blame | undefined {
   return byStatus.find(([, statuses]) => statuses.includes(status))?.[0];
 }
 
-function namesQuota({ message = "", sent }: Seen): boolean {
+export function namesQuota({ message = "", sent }: Seen): boolean {
   const words = message.toLowerCase().match(quotaWords);
   if (!words) return false;
   const text = sent?.().toLowerCase() ?? "";

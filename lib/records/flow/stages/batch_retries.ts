@@ -430,7 +430,7 @@ export class BatchRetries {
         for (const model of this.#hung) model.recover();
         this.#hung.clear();
         if (step.isOvertaken && this.#isConnector) {
-          noteOvertaken(this.#batch, step.positions[0]!);
+          for (const at of step.positions) noteOvertaken(this.#batch, at);
         }
         // The other records may pass without the bad ones.
         this.#calls.join();

@@ -73,7 +73,7 @@ export type Step =
     readonly kind: "dead letters";
     readonly positions: Uint32Array;
     readonly isProven: boolean;
-    /** True if the only proof is that the successor has passed. The record was not sent again. */
+    /** True if the only proof is that a successor has passed. The records were not sent again. */
     readonly isOvertaken?: boolean;
   };
 
@@ -190,17 +190,17 @@ export class Inquiry {
     }
     const tested = this.#tested;
     this.#tested = undefined;
-    const { positions } = this.#calls.next;
-    if (!this.#isOvertakenBy(tested, positions)) return this.#proved();
-    if (this.#mayBeLate) {
-      this.#late = positions[0];
-      return this.#proved();
+    const { positions: suspects } = this.#calls.next;
+    if (this.#mayBeLate && this.#isOvertakenBy(tested, suspects)) {
+      this.#late = suspects[0];
     }
-    this.#calls.take();
+    const overtaken = new Set(this.#overtakenBy(tested));
+    if (overtaken.size === 0) return this.#proved();
+    this.#calls.takeOut((at) => overtaken.has(at));
     this.end();
     return {
       kind: "dead letters",
-      positions,
+      positions: Uint32Array.from(overtaken),
       isProven: true,
       isOvertaken: true,
     };
@@ -260,13 +260,21 @@ export class Inquiry {
     for (const failure of this.#failedInRound) failure.proofs++;
     if (!this.isOfQuota) return send;
     this.#ownTurns = 2 * this.#rounds;
-    return { kind: "pause", attempts: 1 };
+    const goesOn = this.#failedInRound[0]!.proofs >= quotaProofs &&
+      this.#others.length > 0 &&
+      this.#others.every((at) => this.#overtakenBy(at).length === 0);
+    if (!goesOn) return { kind: "pause", attempts: 1 };
+    // If the good records pass now, the refused ones can share one wait for the quota.
+    this.#test(this.#instanceId!);
+    return send;
   }
 
-  /** At the end of a file, no record may be left for a second test. Many further refusals then take its place. */
+  /** At the end of a file, only refused records may be left for a second test. Many further refusals then take its place. */
   get #proofsNeeded(): number {
-    const isAlone = this.#calls.rest.length === 0;
-    return isAlone && this.#rounds >= suspectFirstRounds ? 1 : quotaProofs;
+    const areLast = this.#calls.rest.every((at) =>
+      this.#failures.get(at)?.proofs
+    );
+    return areLast && this.#rounds >= suspectFirstRounds ? 1 : quotaProofs;
   }
 
   /** True if another record was sent after the last failure and passed recently. This proves that the service works. */
@@ -386,6 +394,21 @@ export class Inquiry {
   #wait(): Step {
     this.#instanceId = undefined;
     return { kind: "wait", rounds: ++this.#rounds };
+  }
+
+  /** The records that must not be sent once this test has passed. A long round has tested those before it in vain. */
+  #overtakenBy(test: number): number[] {
+    const { positions } = this.#calls.next;
+    const { overtaken, statuses } = this.#batch;
+    const isLost = !this.#mayBeLate && this.#isOvertakenBy(test, positions);
+    const suspects = isLost ? [...positions] : [];
+    const isRefused = statuses[test] === RecordStatus.FailedForGood;
+    if (isRefused || !this.#hasKey(test)) return suspects;
+    return suspects.concat(
+      this.#calls.rest.filter((at) =>
+        at < test && !overtaken.has(at) && this.#keyOf(at) === this.#keyOf(test)
+      ),
+    );
   }
 
   /** True if the record that has passed is a later one with the key of the one suspect. */

@@ -2,7 +2,7 @@
  * Decides whether a failed call only turned its records away, so that they wait and no attempt counts. After many such
  * failures of the same records, one of them may be the cause, and an inquiry begins.
  */
-import type { Blame } from "../../../base/blame.ts";
+import { type Blame, namesQuota } from "../../../base/blame.ts";
 import type { ConveyorError } from "../../../base/errors.ts";
 import {
   crashesBeforeInquiry,
@@ -100,7 +100,7 @@ export class TurnedAway {
     const isQuota = blame === "quota" || refusals.isPaced(nowMs);
     // A test would take the tokens that a costly record needs.
     const mayFill = isQuota &&
-      this.#mayFill(refusals.patienceMs(message), nowMs);
+      this.#mayFill(message, nowMs);
     if (isQuota && !isUsual) service.isolation.add(batch);
     if ((isKnown || this.count >= turnedAwayMax) && !mayFill) return false;
     // A connector sizes its own requests.
@@ -120,15 +120,19 @@ export class TurnedAway {
   }
 
   /** True until the first record of the call was refused for the whole time in which a quota fills, and no other passed. */
-  #mayFill(patienceMs: number, nowMs: number): boolean {
-    const { calls, service: { passedMs } } = this.#calling;
+  #mayFill(message: string, nowMs: number): boolean {
+    const { calls, service: { passedMs, refusals } } = this.#calling;
     const first = calls.next.positions[0]!;
     if (this.#filling?.first !== first) {
       this.#filling = { first, sinceMs: nowMs };
     }
     if (passedMs === undefined || this.#filled === first) return false;
-    const calmMs = nowMs - Math.max(this.#filling.sinceMs, passedMs);
-    if (calmMs < patienceMs) return true;
+    // A quota has the same words for a costly record as for a bad one. So the wait stays whole, but records share it.
+    const endMs = refusals.meansRecord(message) && namesQuota({ message })
+      ? passedMs + quotaFillMs
+      : Math.max(this.#filling.sinceMs, passedMs) +
+        refusals.patienceMs(message);
+    if (nowMs < endMs) return true;
     this.#filled = first;
     return false;
   }

@@ -58,28 +58,79 @@ Deno.test("Flow blames exactly the bad records under drawn quotas, wordings and 
   }
 });
 
-Deno.test("Ten records that are always refused cost one wait for a quota, not ten", () => {
-  for (const kind of ["transform", "sink"] as const) {
-    for (
-      const [parallelism, step] of [[1, 1], [1, 2], [8, 1], [8, 2]] as const
-    ) {
-      const trouble: Trouble = {
-        kind,
-        parallelism,
-        rows: 22,
-        keys: 0,
-        replicas: 1,
-        bad: Array.from({ length: 10 }, (_, n) => 2 + step * n),
-        refusal: {
-          error: Code.ResourceExhausted,
-          message: "Rate limit reached",
-        },
-      };
-      const { faults, ms } = runTrouble(trouble, 1);
-      assertEquals(faults, []);
-      assert(ms < 2 * 60_000, `${ms} ms for ${JSON.stringify(trouble)}`);
+const refusedRows: Trouble = {
+  kind: "transform",
+  parallelism: 1,
+  rows: 22,
+  keys: 0,
+  replicas: 1,
+  bad: [],
+  refusal: { error: Code.ResourceExhausted, message: "Rate limit reached" },
+};
+
+for (
+  const [message, waits] of [["out of memory", 1], [
+    "Rate limit reached",
+    3,
+  ]] as const
+) {
+  Deno.test(`Ten records that always get "${message}" share their waits for a quota`, () => {
+    const refusal = { error: Code.ResourceExhausted, message };
+    for (const kind of ["transform", "sink"] as const) {
+      for (
+        const [parallelism, step] of [[1, 1], [1, 2], [8, 1], [8, 2]] as const
+      ) {
+        const bad = Array.from({ length: 10 }, (_, n) => 2 + step * n);
+        const trouble = { ...refusedRows, kind, parallelism, bad, refusal };
+        const { faults, ms } = runTrouble(trouble, 1);
+        assertEquals(faults, []);
+        assert(
+          Math.floor(ms / 60_000) <= waits,
+          `${ms} ms for ${JSON.stringify(trouble)}`,
+        );
+      }
     }
-  }
+  });
+}
+
+Deno.test("A costly record passes although bad ones have got the same words of a quota", () => {
+  const { faults } = runTrouble({
+    ...refusedRows,
+    rows: 80,
+    bad: [3, 8, 13],
+    quota: "uneven",
+  }, 1);
+  assertEquals(faults, []);
+});
+
+Deno.test("Two refused records do not hold the one good record behind them for ever", () => {
+  const { faults } = runTrouble({
+    ...refusedRows,
+    rows: 4,
+    keys: 4,
+    bad: [2, 3],
+  }, 1);
+  assertEquals(faults, []);
+});
+
+Deno.test("A key keeps its order if an outage ends during a long round of tests", () => {
+  const world = new FlowWorld();
+  const written: number[] = [];
+  let isDown = true;
+  world.serve("archive", (records) => {
+    if (records.length === 1 && has(records, 4)) isDown = false;
+    if (isDown) return { error: Code.Unknown };
+    written.push(...records.map(({ id }) => Number(id.sequenceNumber)));
+    return writesAll(records);
+  });
+  world.flow.setPipeline(straight());
+  const source = world.source();
+  source.push(
+    [1, 2, 3, 4, 5, 6].map((n) => order(n, { key: encoder.encode("a") })),
+  );
+  world.time.runUntil(() => source.acks.length === 6, 600_000);
+  assertEquals(written, [4, 5, 6]);
+  assertEquals(world.deadSequences, [1, 2, 3]);
 });
 
 Deno.test("A record that crashes its replica, and is alone in its lane, lets the other lanes go first", () => {
