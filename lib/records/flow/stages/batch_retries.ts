@@ -426,6 +426,8 @@ export class BatchRetries {
             ? this.#batch.failures.get(step.positions[0]!)
             : undefined,
         );
+        // A call of another batch would make the next refused record wait for the quota again.
+        if (!this.inquiry.hasMoreRefused) this.#service.isolation.clear();
         if (this.inquiry.isOfQuota) this.#turnedAway.reset();
         for (const model of this.#hung) model.recover();
         this.#hung.clear();

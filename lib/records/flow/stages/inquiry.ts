@@ -17,6 +17,7 @@ import type { Blame } from "../../../base/blame.ts";
 import {
   crashesBeforeInquiry,
   givenUpInARowMax,
+  othersAskedMax,
   proofMs,
   quotaProofs,
   slowFailureMs,
@@ -143,6 +144,11 @@ export class Inquiry {
     return this.isOfQuota && this.#tested !== undefined;
   }
 
+  /** True if a planned record has got "busy" right before a test passed. */
+  get hasMoreRefused(): boolean {
+    return this.isOfQuota && this.#calls.some((at) => this.#hasProof(at));
+  }
+
   get isOfCrash(): boolean {
     return this.#crashes.count >= crashesBeforeInquiry;
   }
@@ -260,8 +266,12 @@ export class Inquiry {
     for (const failure of this.#failedInRound) failure.proofs++;
     if (!this.isOfQuota) return send;
     this.#ownTurns = 2 * this.#rounds;
-    const goesOn = this.#failedInRound[0]!.proofs >= quotaProofs &&
-      this.#others.length > 0 &&
+    const { proofs } = this.#failedInRound[0]!;
+    // In their order, so that the refused records are tested before the good ones are used up.
+    if (proofs === quotaProofs) {
+      this.#others = this.#calls.rest.slice(0, othersAskedMax);
+    }
+    const goesOn = proofs >= quotaProofs && this.#others.length > 0 &&
       this.#others.every((at) => this.#overtakenBy(at).length === 0);
     if (!goesOn) return { kind: "pause", attempts: 1 };
     // If the good records pass now, the refused ones can share one wait for the quota.
@@ -271,9 +281,7 @@ export class Inquiry {
 
   /** At the end of a file, only refused records may be left for a second test. Many further refusals then take its place. */
   get #proofsNeeded(): number {
-    const areLast = this.#calls.rest.every((at) =>
-      this.#failures.get(at)?.proofs
-    );
+    const areLast = this.#calls.rest.every((at) => this.#hasProof(at));
     return areLast && this.#rounds >= suspectFirstRounds ? 1 : quotaProofs;
   }
 
@@ -286,6 +294,10 @@ export class Inquiry {
     if (this.isOfCrash) return true;
     return last.instanceId === instanceId &&
       (this.wasHeldBack || lastPass.endMs >= startMs - proofMs);
+  }
+
+  #hasProof(position: number): boolean {
+    return (this.#failures.get(position)?.proofs ?? 0) > 0;
   }
 
   #countCrash(position: number, { isCrash }: FailedCall): void {
@@ -315,11 +327,8 @@ export class Inquiry {
   }
 
   /** Chooses the records to test in this round. */
-  #lookForOthers(
-    call: FailedCall,
-  ): TestRecords["kind"] {
-    const { waiting, startMs, nowMs, hint } = call;
-    const { isConnector, isFunction, overwrites } = call;
+  #lookForOthers(call: FailedCall): TestRecords["kind"] {
+    const { waiting, startMs, nowMs, hint, isConnector, isFunction } = call;
     const isSlow = nowMs - startMs >= slowFailureMs;
     // An outage often ends during a slow call. A successor would then overtake a good record.
     const keepsOrder = (hint === "unavailable" || this.isOfQuota) &&
@@ -332,9 +341,7 @@ export class Inquiry {
       takeMore: this.#takeMore,
       waiting,
       keepsOrder,
-      testsFew: isSlow ||
-        this.isOfQuota &&
-          (overwrites || this.#hasKey(this.#calls.next.positions[0]!)),
+      testsFew: isSlow || this.isOfQuota && !this.#mayBeLate,
       mayReorder: this.isOfQuota && this.#mayBeLate,
       isOfQuota: this.isOfQuota,
       isUnordered: this.#isUnordered,

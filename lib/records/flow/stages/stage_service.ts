@@ -303,7 +303,6 @@ export class StageService {
   recordsAtFault(unproven: number, refusal: Failure | undefined): void {
     const hasNoQuota = refusal !== undefined &&
       this.refusals.convicted(refusal.message, this.#nowMs);
-    this.isolation.clear();
     for (const model of this.scheduler.models) model.acquit(hasNoQuota);
     this.unproven += unproven;
     this.trouble = undefined;

@@ -121,14 +121,17 @@ export class TurnedAway {
 
   /** True until the first record of the call was refused for the whole time in which a quota fills, and no other passed. */
   #mayFill(message: string, nowMs: number): boolean {
-    const { calls, service: { passedMs, refusals } } = this.#calling;
+    const { calls, service: { passedMs, refusals, isolation } } = this.#calling;
     const first = calls.next.positions[0]!;
     if (this.#filling?.first !== first) {
       this.#filling = { first, sinceMs: nowMs };
     }
     if (passedMs === undefined || this.#filled === first) return false;
     // A quota has the same words for a costly record as for a bad one. So the wait stays whole, but records share it.
-    const endMs = refusals.meansRecord(message) && namesQuota({ message })
+    // An open call may just have taken the tokens.
+    const isShared = isolation.calls === 0 && refusals.meansRecord(message) &&
+      namesQuota({ message });
+    const endMs = isShared
       ? passedMs + quotaFillMs
       : Math.max(this.#filling.sinceMs, passedMs) +
         refusals.patienceMs(message);
