@@ -68,14 +68,14 @@ export class AddressDirectory {
       selected = { service: this.#open(role, selector), set };
       this.#selected.set(selector, selected);
     }
-    const { healthy } = selected.service;
+    const { healthy, tokens: { hide } } = selected.service;
     if (healthy && healthy !== selected.links) {
       selected.links = healthy;
       // Such a service keeps state for each key, which another pod behind its address would lack.
       if (selector.loadBalance === "consistent_hash") {
         for (const link of healthy) link.pin();
       }
-      selected.set.set(healthy.map((link) => this.#replica(role, link)));
+      selected.set.set(healthy.map((link) => this.#replica(role, link, hide)));
     }
     return selected;
   }
@@ -101,10 +101,10 @@ export class AddressDirectory {
     return service;
   }
 
-  #replica(role: Role, link: Link): Replica {
+  #replica(role: Role, link: Link, hide: Replica["hide"]): Replica {
     const { url: id, incarnation, hold, call } = link;
     const replica = this.#replicas.get(link) ??
-      new Replica({ id, role, incarnation, hold, call });
+      new Replica({ id, role, incarnation, hold, call, hide });
     this.#replicas.set(link, replica);
     return replica;
   }

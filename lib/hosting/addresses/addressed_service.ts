@@ -14,7 +14,7 @@ import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, ConveyorError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import { onBeat, systemScheduler } from "../../base/scheduler.ts";
-import { ChannelPool } from "../../net/channel_pool.ts";
+import type { ChannelPool } from "../../net/channel_pool.ts";
 import type { AddressStage } from "../../plan/address_checks.ts";
 import { serviceConnectTimeoutMs } from "../../records/limits.ts";
 import type { Grants } from "../stages/grants.ts";
@@ -31,6 +31,8 @@ import {
 } from "./replica_health.ts";
 import { healthAt } from "./service_health.ts";
 import { replicaUrls, type ServiceTarget, targetOf } from "./service_target.ts";
+import { HiddenTokens, HidingPool } from "./hidden_tokens.ts";
+import { hasReference } from "../../connector/references/secret_references.ts";
 
 export interface AddressHost {
   readonly grants: Grants;
@@ -66,6 +68,7 @@ export class AddressedService {
   readonly found: Promise<void>;
   /** Resolves when its connections are closed. That happens by itself if nobody uses it. */
   readonly ended: Promise<void>;
+  readonly tokens: HiddenTokens;
   readonly #address: ServiceAddress;
   readonly #role: AddressStage["role"];
   readonly #host: AddressHost;
@@ -86,6 +89,8 @@ export class AddressedService {
   ) {
     const found = Promise.withResolvers<void>();
     this.found = found.promise;
+    const { token } = address;
+    this.tokens = new HiddenTokens(hasReference(token) ? token : "…");
     this.#address = address;
     this.#role = role;
     this.#host = host;
@@ -200,6 +205,7 @@ export class AddressedService {
     for (const member of this.#members) {
       if (!kept.includes(member)) this.#left.add(member);
     }
+    if (target.token) this.tokens.add(target.token);
     this.#target = target;
     this.#members = urls.map((url) =>
       kept.find((each) => each.url === url) ?? this.#link(url, target)
@@ -211,7 +217,7 @@ export class AddressedService {
     // A certificate and a proxy know the name, and not its addresses.
     const byName = url === named ? undefined : new URL(named);
     const newPool = () =>
-      new ChannelPool({
+      new HidingPool(this.tokens.hide, {
         connectTimeoutMs: serviceConnectTimeoutMs,
         tls: { ...byName && { serverName: byName.hostname }, ...tls },
         ...byName && { authority: byName.host },

@@ -31,3 +31,5 @@ export const quietStreamMs = 1_000;
 export const emptyStreamMs = 5_000;
 /** The time for which grpc-js keeps a timer after it has begun to connect, and a little more. */
 export const connectTimerMs = 300;
+/** The latest tokens of an address that its errors hide. An older one has long been replaced. */
+export const hiddenTokensMax = 32;

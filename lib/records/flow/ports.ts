@@ -116,6 +116,8 @@ export interface ServiceInstance<Kind extends ServedKind = ServedKind> {
   readonly batchesMax?: number;
   /** True if the service has stated `any_order`. */
   readonly anyOrder?: boolean;
+  /** Removes secrets from the error of a record. Defined if the service can know any. */
+  readonly hide?: ((text: string) => string) | undefined;
   /** Defined if the service has stated the record types that it accepts. */
   readonly accepts?: ((recordType: string) => boolean) | undefined;
 }

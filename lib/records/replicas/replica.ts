@@ -39,6 +39,7 @@ export interface ReplicaParts extends InstanceConnection {
   /** What its registration states. */
   readonly registered?: Statement;
   readonly weight?: number;
+  readonly hide?: ServiceInstance["hide"];
 }
 
 const empty = new Uint8Array(0);
@@ -51,6 +52,7 @@ const asking: CallLimits = {
 export class Replica implements ServiceInstance, Instance {
   readonly id: string;
   readonly weight: number;
+  readonly hide: ServiceInstance["hide"];
   readonly port: StagePorts[Role];
   /** Without the question for its limits. Lanes would otherwise crowd at the replica that has answered first. */
   calls = 0;
@@ -73,6 +75,7 @@ export class Replica implements ServiceInstance, Instance {
   constructor(parts: ReplicaParts) {
     this.#parts = parts;
     this.id = parts.id;
+    this.hide = parts.hide;
     this.weight = parts.weight ?? 1;
     this.#registered = parts.registered ?? {};
     const connection = { ...parts, call: this.#call };

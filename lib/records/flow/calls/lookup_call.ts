@@ -45,6 +45,7 @@ export class LookupCall implements StageCall {
   readonly #views: Views;
   readonly #cache: LookupCache | undefined;
   readonly #batch: LaneBatch;
+  readonly #hide: (text: string) => string;
   /** Answers from the cache or the service, by position. */
   readonly #answers: Map<number, LookupAnswer> = new Map();
   readonly #isTagged: boolean;
@@ -58,12 +59,14 @@ export class LookupCall implements StageCall {
     cache: LookupCache | undefined,
     batch: LaneBatch,
     positions: Uint32Array,
+    hide: (text: string) => string = String,
   ) {
     this.#settings = settings;
     this.#stageHash = stageHash;
     this.#views = views;
     this.#cache = cache;
     this.#batch = batch;
+    this.#hide = hide;
     const isInOrder = settings.selector.hosted?.kind === "connector";
     const ids = callIds(batch, positions, isInOrder ? "in order" : "together");
     this.positions = this.sent = ids.positions;
@@ -154,7 +157,8 @@ export class LookupCall implements StageCall {
       case LookupStatus.Timeout:
         return batch.fail(position, RecordStatus.Failed, {
           code: "DEADLINE_EXCEEDED",
-          message: view.error(result) || "the lookup of the record timed out",
+          message: this.#hide(view.error(result)) ||
+            "the lookup of the record timed out",
         });
       default: {
         // A connector fails the whole call in an outage, and a single record only if the record is at fault.
@@ -164,7 +168,8 @@ export class LookupCall implements StageCall {
             : RecordStatus.Failed;
         batch.fail(position, status, {
           code: "INVALID_ARGUMENT",
-          message: view.error(result) || "the lookup of the record failed",
+          message: this.#hide(view.error(result)) ||
+            "the lookup of the record failed",
         });
       }
     }

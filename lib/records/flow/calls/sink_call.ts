@@ -117,6 +117,7 @@ export class SinkCall implements StageCall {
   /** Sets the status of each record. */
   #readResults(view: WriteResultView): void {
     const batch = this.#batch;
+    const { hide = String } = this.#sink.instance;
     match.match(view, batch, this.positions, this.#isTagged);
     for (let result = 0; result < view.count; result++) {
       const position = match.positions[result]!;
@@ -127,7 +128,7 @@ export class SinkCall implements StageCall {
           batch.statuses[position] = RecordStatus.Done;
         } else batch.fail(position, RecordStatus.Failed, batchFailed);
       } else {
-        const message = view.error(result) ||
+        const message = hide(view.error(result)) ||
           "the sink did not write the record";
         if (view.retryables[result]) {
           batch.fail(position, RecordStatus.Failed, {

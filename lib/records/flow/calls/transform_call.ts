@@ -61,6 +61,7 @@ export class TransformCall implements StageCall {
   readonly #stageHash: number;
   readonly #views: Views["transforms"];
   readonly #batch: LaneBatch;
+  readonly #hide: (text: string) => string;
   readonly #instanceId: string;
   readonly #isTagged: boolean;
   readonly #filtered: number[] = [];
@@ -73,7 +74,7 @@ export class TransformCall implements StageCall {
     { transforms }: Views,
     batch: LaneBatch,
     positions: Uint32Array,
-    { id }: Pick<ServiceInstance, "id">,
+    { id, hide = String }: Pick<ServiceInstance, "id" | "hide">,
     isClosure = false,
   ) {
     this.#isFunction = isClosure || settings.selector.hosted !== undefined;
@@ -81,6 +82,7 @@ export class TransformCall implements StageCall {
     this.#stageHash = stageHash;
     this.#views = transforms;
     this.#batch = batch;
+    this.#hide = hide;
     this.#instanceId = id;
     const equalIds = repeatingTags.get(settings)?.has(id)
       ? "together"
@@ -221,7 +223,7 @@ export class TransformCall implements StageCall {
         : RecordStatus.Failed;
       return batch.fail(position, failed, {
         code: "INVALID_ARGUMENT",
-        message: view.error(result) ||
+        message: this.#hide(view.error(result)) ||
           `the transform returned status ${status} without a message`,
       });
     }

@@ -52,8 +52,8 @@ export function workersOf(stage: Stage): Workers {
       const workers = serve(
         stage,
         "lookup",
-        (batch, positions) =>
-          new LookupCall(settings, hash, views, cache, batch, positions),
+        (batch, positions, { hide }) =>
+          new LookupCall(settings, hash, views, cache, batch, positions, hide),
       );
       return { ...workers, isCached: cache && cachedIn(cache, keyFields) };
     }

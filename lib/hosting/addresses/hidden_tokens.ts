@@ -1,0 +1,62 @@
+/** Keeps the token of a stage out of the errors of its service, which can quote the token that it refuses. */
+import { secretHider } from "../../base/secret_hider.ts";
+import type { ConnectOptions } from "../../net/channel_options.ts";
+import { ChannelPool } from "../../net/channel_pool.ts";
+import { hiddenTokensMax } from "./limits.ts";
+
+type Hide = (text: string) => string;
+
+/** Knows earlier tokens too, because a call or a stream can outlast its token. */
+export class HiddenTokens {
+  readonly #shown: string;
+  #tokens: readonly string[] = [];
+  #hide: Hide = secretHider([]);
+
+  /** `shown` takes the place of each token. */
+  constructor(shown: string) {
+    this.#shown = shown;
+  }
+
+  readonly hide: Hide = (text) => this.#hide(text);
+
+  add(token: string): void {
+    if (token === this.#tokens.at(-1)) return;
+    this.#tokens = [...this.#tokens, token].slice(-hiddenTokensMax);
+    this.#hide = secretHider(this.#tokens.map((each) => [this.#shown, each]));
+  }
+}
+
+/** A pool whose errors show no token. */
+export class HidingPool extends ChannelPool {
+  readonly #hide: Hide;
+
+  constructor(hide: Hide, options: ConnectOptions) {
+    super(options);
+    this.#hide = hide;
+  }
+
+  override call(...call: Parameters<ChannelPool["call"]>): Promise<Uint8Array> {
+    return super.call(...call).catch((error) => this.#rethrow(error));
+  }
+
+  override async *stream(
+    ...call: Parameters<ChannelPool["stream"]>
+  ): AsyncGenerator<Uint8Array, void, void> {
+    try {
+      yield* super.stream(...call);
+    } catch (error) {
+      this.#rethrow(error);
+    }
+  }
+
+  /** Changes the error itself, because its class and its cause decide about the retry. */
+  #rethrow(error: unknown): never {
+    for (let each = error; each instanceof Error; each = each.cause) {
+      const message = this.#hide(each.message);
+      if (message === each.message) continue;
+      each.message = message;
+      if (each.stack) each.stack = this.#hide(each.stack);
+    }
+    throw error;
+  }
+}
