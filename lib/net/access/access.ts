@@ -85,34 +85,14 @@ export class Access {
     return this.#callers?.get(tokenKey(token));
   }
 
-  /** The name of a caller in the tokens file, or undefined. */
-  nameOf(credentials: Credentials): string | undefined {
-    const caller = this.#identify(credentials);
-    return typeof caller === "string" ? undefined : caller.name;
-  }
-
-  /** Says which role a caller needs and lacks. Undefined if it has one of `permitted`. */
-  missingRole(
-    permitted: readonly Role[],
-    credentials: Credentials,
-  ): string | undefined {
-    const caller = this.#identify(credentials);
-    const isKnown = typeof caller !== "string";
-    if (isKnown && permitted.includes(caller.role)) return undefined;
-    const needed = permitted.join(", ").replace(/, (\w+)$/, " or $1");
-    return `the call needs the role ${needed}, but ${
-      isKnown ? `${quote(caller.name)} has the role ${caller.role}` : caller
-    }`;
-  }
-
   /** Why a request with this header may not read `/metrics`. Undefined if it may. */
   metricsRefusal(authorization: string | undefined): string | undefined {
     if (!this.#isRequiredForMetrics) return undefined;
-    return this.missingRole(readerRoles, { authorization });
+    return missingRole(readerRoles, this.identify({ authorization }));
   }
 
   /** The caller, or why it is unknown. If there is a token, the certificate does not count. */
-  #identify({ authorization, certificateNames }: Credentials): Caller | string {
+  identify({ authorization, certificateNames }: Credentials): Caller | string {
     if (authorization === anonymous) return "it has no token";
     if (authorization !== undefined) {
       const token = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
@@ -128,4 +108,17 @@ export class Access {
     const name = quote(names[0]);
     return `it has no token, and its certificate ${name} is not in the tokens file`;
   }
+}
+
+/** Says which role a caller needs and lacks. Undefined if it has one of `permitted`. */
+export function missingRole(
+  permitted: readonly Role[],
+  caller: ReturnType<Access["identify"]>,
+): string | undefined {
+  const isKnown = typeof caller !== "string";
+  if (isKnown && permitted.includes(caller.role)) return undefined;
+  const needed = permitted.join(", ").replace(/, (\w+)$/, " or $1");
+  return `the call needs the role ${needed}, but ${
+    isKnown ? `${quote(caller.name)} has the role ${caller.role}` : caller
+  }`;
 }

@@ -8,7 +8,7 @@ import { Code } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { RareWarnings } from "../rare_warnings.ts";
 import type { grpc } from "../runtime/grpc.ts";
-import type { Access, Credentials } from "./access.ts";
+import { type Access, type Credentials, missingRole } from "./access.ts";
 import { callerNames } from "./caller_names.ts";
 import { permittedAt } from "./method_roles.ts";
 
@@ -77,12 +77,9 @@ export class CallGate {
   ): string | undefined {
     const permitted = permittedAt(path);
     if (permitted === "anyone") return undefined;
-    const credentials = credentialsOf(call, metadata);
-    if (permitted.length === 1 || auditedOfNodes.test(path)) {
-      const name = this.#access.nameOf(credentials);
-      if (name !== undefined) callerNames.set(metadata, name);
-    }
-    const reason = this.#access.missingRole(permitted, credentials);
+    const caller = this.#access.identify(credentialsOf(call, metadata));
+    if (typeof caller !== "string") callerNames.set(metadata, caller.name);
+    const reason = missingRole(permitted, caller);
     if (reason === undefined) return undefined;
     this.#callsWithoutRole++;
     const { isRequired } = this.#access;
@@ -97,9 +94,6 @@ export class CallGate {
     return isRequired ? reason : undefined;
   }
 }
-
-/** The audited calls that routers may make too. All others are for operators alone. */
-const auditedOfNodes = /\/(Discard|Replay|AddNode|PromoteLearner)$/;
 
 function credentialsOf(call: Call, metadata: grpc.Metadata): Credentials {
   return {

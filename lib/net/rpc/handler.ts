@@ -19,7 +19,7 @@ export interface CallContext {
   readonly metadata: CallMetadata;
   /** Address of the caller. */
   readonly peer: string;
-  /** Name of the caller's token or certificate. Only audited calls are sure to have it. */
+  /** Name of the caller's token or certificate. */
   readonly caller?: string | undefined;
   /** The address of this server that the caller has used: `host:port`. */
   readonly host?: string;

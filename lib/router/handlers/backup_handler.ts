@@ -82,11 +82,14 @@ export class BackupHandler implements BackupHandlers {
     const createdAtMs = systemClock.nowMs();
     const head = { commitIndex, term, createdAtMs, services, pipelines };
     const bytes = drawn(encodeHead(head), state.snapshot(), signal);
-    return createdOf(await this.#store.save(snapshotId || ownName, bytes));
+    const saved = await this.#store.save(snapshotId || ownName, bytes);
+    audit(context, "backup create", { snapshot: saved.id });
+    return createdOf(saved);
   };
 
   async *streamSnapshot(
     { snapshotId, compression }: StreamSnapshotRequest,
+    context: CallContext,
   ): AsyncGenerator<MessageInit<DataChunk>, void, void> {
     requiredString("snapshot_id", snapshotId);
     let data: Uint8Array | undefined;
@@ -97,6 +100,9 @@ export class BackupHandler implements BackupHandlers {
       if (data) {
         yield { data, offset, isLast: false };
         offset += BigInt(data.length);
+      } else {
+        // Before the first byte, because the caller can break the download off.
+        audit(context, "backup download", { snapshot: snapshotId });
       }
       data = next;
     }
@@ -110,6 +116,7 @@ export class BackupHandler implements BackupHandlers {
     const snapshotId = nameFrom(requestIdOf(context));
     const bytes = decompressed(dataOf(chunks));
     await this.#store.save(snapshotId, new BackupCheck().watch(bytes));
+    audit(context, "backup upload", { snapshot: snapshotId });
     return { success: true, snapshotId };
   }
 
@@ -125,9 +132,12 @@ export class BackupHandler implements BackupHandlers {
 
   deleteSnapshot: BackupHandlers["deleteSnapshot"] = async (
     { snapshotId },
+    context,
   ) => {
     requiredString("snapshot_id", snapshotId);
-    return { success: await this.#store.delete(snapshotId) };
+    const success = await this.#store.delete(snapshotId);
+    if (success) audit(context, "backup delete", { snapshot: snapshotId });
+    return { success };
   };
 
   getStateMetadata: BackupHandlers["getStateMetadata"] = async (

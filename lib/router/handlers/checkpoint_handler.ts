@@ -185,9 +185,9 @@ export class CheckpointHandler implements CheckpointHandlers {
       context.signal,
       requestIdOf(context),
     );
+    audit(context, "offsets skip", { source: sourceId });
     // A sidecar that does not know would commit its hold again.
     await this.#sidecars?.skipRefused(request);
-    audit(context, "offsets skip", { source: sourceId });
     return { skipped: holds };
   };
 

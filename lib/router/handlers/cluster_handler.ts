@@ -201,8 +201,9 @@ export class ClusterHandler implements ClusterHandlers {
 
   transferLeadership: ClusterHandlers["transferLeadership"] = async (
     { nodeId },
-    { signal },
+    context,
   ) => {
+    const { signal } = context;
     await this.#lead(signal);
     const successor = nodeId === 0n
       ? await this.#successor(signal)
@@ -213,6 +214,7 @@ export class ClusterHandler implements ClusterHandlers {
       throw invalidArgument("node_id", "must be a voter", successor);
     }
     if (successor !== id) await this.#handOver(successor);
+    audit(context, "nodes transfer", { node: successor });
     return { leader: this.#leader() };
   };
 

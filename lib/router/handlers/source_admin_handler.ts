@@ -68,9 +68,12 @@ export class SourceAdminHandler implements SourceAdminHandlers {
 
   async *verify(
     request: VerifyRequest,
-    { signal }: CallContext,
+    context: CallContext,
   ): AsyncGenerator<MessageInit<VerifyResponse>> {
-    const plan = await this.#planOf(request.pipelineId, signal);
+    const { pipelineId, repair } = request;
+    const { signal } = context;
+    const plan = await this.#planOf(pipelineId, signal);
+    if (repair) audit(context, "verify --repair", { pipeline: pipelineId });
     const stored = storedPlace(this.#replicated.state, request);
     yield* shownStream(
       plan,

@@ -29,6 +29,7 @@ import {
 import { audit } from "../handlers/audit.ts";
 import type { LetterMover, LetterMoverParts } from "./letter_mover.ts";
 import type { OwnLetters } from "./shown_letters.ts";
+import type { LogFields } from "../../base/log.ts";
 
 const { methods } = deadLetterService;
 
@@ -95,7 +96,7 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
         yield result;
       }
     } finally {
-      if ("peer" in context) audit(context, "letters replay", counts);
+      auditLetters(context, "letters replay", request, counts);
     }
   }
 
@@ -114,7 +115,7 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
     const result = await this.#call(methods.discard, request, context) ??
       await this.#parts.own.discard(request);
     const discarded = Number(result.discarded);
-    if ("peer" in context) audit(context, "letters discard", { discarded });
+    auditLetters(context, "letters discard", request, { discarded });
     return result;
   }
 
@@ -196,4 +197,21 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
       `Cannot find node ${nodeId}: it is not a member`,
     );
   }
+}
+
+/** The line says which dead letters the caller has selected. */
+function auditLetters(
+  context: Context,
+  action: string,
+  { filter }: Filtered,
+  counts: LogFields,
+): void {
+  if (!("peer" in context)) return;
+  const selection = Object.entries({
+    pipeline: filter?.pipelineId,
+    stage: filter?.stageId,
+    code: filter?.errorCode,
+    ids: filter?.deadLetterIds.join(),
+  }).filter(([, text]) => text);
+  audit(context, action, { ...counts, ...Object.fromEntries(selection) });
 }

@@ -1,0 +1,235 @@
+/**
+ * Goal: the log names the caller of each change. Method: each rpc is listed as a change or as none. An operator
+ * then makes each change on real routers, by the command and in the dashboard.
+ */
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertStringIncludes,
+} from "@std/assert";
+import { RouterServer } from "@conveyor/grpc";
+import { configureLog } from "../../../lib/base/log.ts";
+import { readSource } from "../../../lib/pack/package_files.ts";
+import {
+  servedPaths,
+  tokenOf,
+  tokensFor,
+} from "../../fixtures/net/role_tokens.ts";
+import { ctl } from "../../fixtures/process/ctl.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { chain } from "../../fixtures/releases/pipelines.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+
+/** The start of the line that each rpc leaves below. */
+const changes: Readonly<Record<string, string>> = {
+  "RouterAdmin/CreatePipeline": "create pipeline=rows",
+  "RouterAdmin/UpdatePipeline": "update pipeline=rows",
+  "RouterAdmin/DeletePipeline": "delete pipeline=rows",
+  "RouterAdmin/EnablePipeline": "enable pipeline=rows",
+  "RouterAdmin/DisablePipeline": "disable pipeline=rows",
+  "SourceAdmin/AcceptGaps": "gaps accept pipeline=rows",
+  "SourceAdmin/Trigger": "trigger pipeline=rows",
+  "SourceAdmin/Recopy": "recopy pipeline=mirror",
+  "SourceAdmin/Verify": "verify --repair pipeline=mirror",
+  "SourceAdmin/Cutover": "cutover pipeline=mirror",
+  "CheckpointService/SkipRefusedRecords": "offsets skip source=rows/in",
+  "CheckpointService/ResetSourceOffset": "offsets reset source=rows/in by",
+  "CheckpointService/ResetSourceToTime": "offsets reset source=rows/in to=",
+  "DeadLetters/Replay": "letters replay settled=0 failed=1 pipeline=rows",
+  "DeadLetters/Discard": "letters discard discarded=1 pipeline=rows",
+  "DeadLetters/Move": "letters move node=1",
+  "BackupService/CreateSnapshot": "backup create snapshot=b",
+  "BackupService/StreamSnapshot": "backup download snapshot=b",
+  "BackupService/UploadSnapshot": "backup upload snapshot=",
+  "BackupService/RestoreSnapshot": "backup restore snapshot=",
+  "BackupService/DeleteSnapshot": "backup delete snapshot=b by",
+  "ClusterService/AddNode": "nodes add node=2",
+  "ClusterService/PromoteLearner": "nodes promote node=2",
+  "ClusterService/TransferLeadership": "nodes transfer node=2",
+  "ClusterService/RemoveNode": "nodes remove node=1",
+};
+
+const withoutLine = [
+  // Reads.
+  /\/(Get|List|Watch)\w*$/,
+  /\/(Stats|Status|Search|Tail|TraceRecord|PreviewEdit|Check|ServerReflectionInfo)$/,
+  // The work of sources and services.
+  /^(SourceRouter|SourceService)\//,
+  /\/(Register|Deregister|Heartbeat|JoinGroup|LeaveGroup)$/,
+  /\/(CommitOffset|CommitGroupOffset|ReportWatermark|SaveCheckpoint)$/,
+  // The work of routers and sidecars.
+  /^(StagePlacement|Founding|RaftTransport|PodServices|Sidecar\w+)\//,
+  /\/(HoldOffset|NoteTurn|Keep|Propose|ReadIndex|RenewLeases)$/,
+];
+
+const dashboardChanges = {
+  pause: "disable",
+  resume: "enable",
+  replay: "letters replay",
+  discard: "letters discard",
+};
+
+Deno.test("each rpc and each post of the dashboard is a listed change, or needs no line", () => {
+  const rpcs = servedPaths().map((path) => path.replace(/.*\./, ""))
+    .filter((rpc) => !withoutLine.some((form) => form.test(rpc)));
+  assertEquals(rpcs.sort(), Object.keys(changes).sort());
+  assertEquals(
+    readSource("lib/router/dashboard/dashboard.ts").match(
+      /(?<="POST \/api\/)\w+/g,
+    )?.slice(),
+    ["login", "logout", ...Object.keys(dashboardChanges)],
+  );
+});
+
+async function changeInDashboard(origin: string): Promise<void> {
+  const post = async (path: string, more: object) => {
+    const headers = { origin, ...more };
+    const answer = await fetch(`${origin}/api/${path}`, {
+      method: "POST",
+      headers,
+    });
+    assert(answer.ok, await answer.text());
+    return answer.headers;
+  };
+  const login = await post("login", {
+    authorization: `Bearer ${tokenOf("operator")}`,
+  });
+  const cookie = login.get("set-cookie")!.split(";")[0];
+  for (const path of Object.keys(dashboardChanges)) {
+    await post(`${path}?pipeline=rows`, { cookie });
+  }
+}
+
+testOrSkip(
+  postgresMissing,
+  "the audit names the caller of each change",
+  async () => {
+    await using database = await PostgresServer.start();
+    await using stack = new AsyncDisposableStack();
+    const folder = stack.adopt(
+      await Deno.makeTempDir(),
+      (path) => Deno.remove(path, { recursive: true }),
+    );
+    const lines: string[] = [];
+    configureLog({
+      write: (line) => lines.push(...line.split("Audit action=").slice(1)),
+    });
+    stack.defer(configureLog);
+    const access = { tokens: tokensFor(), nodeToken: tokenOf("node") };
+    const routers: string[] = [];
+    const start = async (nodeId: number) => {
+      const { grpc, http } = await stack.use(
+        new RouterServer({
+          nodeId,
+          grpcAddr: "127.0.0.1:0",
+          httpAddr: "127.0.0.1:0",
+          raftAddr: `127.0.0.1:${freePort()}`,
+          dataDir: `${folder}/${nodeId}`,
+          join: [...routers],
+          settings: { access, drainTimeoutMs: 1 },
+        }),
+      ).start();
+      routers.push(grpc);
+      return `http://${http}`;
+    };
+    const attempt = (command: string) =>
+      ctl([
+        ...command.split(" "),
+        "--router",
+        routers.map((each) => `http://${each}`).join(),
+        "--bearer-token",
+        tokenOf("operator"),
+      ]);
+    const run = async (...commands: string[]) => {
+      for (const command of commands) {
+        const { code, stderr } = await attempt(command);
+        assertEquals(code, 0, `${command}: ${stderr}`);
+      }
+    };
+    const shows = (command: string, text: string) =>
+      until(async () => (await attempt(command)).stdout.includes(text));
+    const { url, sql } = database;
+    const apply = async (id: string, source: object, sink: object) => {
+      await Deno.writeTextFile(
+        `${folder}/p.yaml`,
+        JSON.stringify(chain(id, {
+          in: { connector: { postgres: { url, ...source } } },
+          out: { connector: { postgres: { url, ...sink } } },
+        })),
+      );
+      await run(`apply -f ${folder}/p.yaml`);
+    };
+    await sql`create table t (n int primary key, at timestamptz not null)`;
+    await sql`insert into t values (1, '2020-01-02')`;
+    await sql`create table picky (n int primary key check (n < 0))`;
+    const dashboard = await start(1);
+
+    await apply("mirror", { tables: ["t"], existing_rows: true }, {
+      mirror: true,
+      table: "copied.{{table}}",
+    });
+    await shows("status mirror -o json", "following");
+    await run("verify mirror --repair", "recopy mirror");
+    // A cutover gets its line at its start, even if its checks then refuse it.
+    await attempt("cutover mirror");
+    await run("disable mirror");
+
+    const query = { query: "select * from t", cursor: "at", key: ["n"] };
+    await apply("rows", { ...query, every: "1h" }, { table: "picky" });
+    await shows("letters", "rows");
+    await attempt("letters replay --pipeline rows");
+    await run("letters discard --pipeline rows");
+    await changeInDashboard(dashboard);
+    await apply("rows", { ...query, every: "2h" }, { table: "picky" });
+    await run(
+      "rollback rows",
+      "trigger rows",
+      "gaps accept rows",
+      "disable rows",
+      "offsets skip rows/in",
+      "offsets reset rows/in --to 2020-01-01T00:00:00Z --yes",
+      "offsets reset rows/in --to earliest --yes",
+      "enable rows",
+      "backup create b",
+      `backup download b ${folder}/b`,
+      "backup delete b",
+      `backup restore --file ${folder}/b`,
+    );
+    await shows("letters", "rows");
+    await start(2);
+    await until(() => lines.some((line) => line.startsWith("nodes promote")));
+    await run("nodes transfer 2", "nodes remove 1");
+    routers.shift();
+    await run("delete rows --force");
+
+    const log = lines.join("\n");
+    for (const [rpc, start] of Object.entries(changes)) {
+      // A router that joins asks for its own seat.
+      const caller = /AddNode|Promote/.test(rpc) ? "node" : "operator";
+      const end = `by=${caller} (127.0.0.1)`;
+      assert(
+        lines.some((line) => line.startsWith(start) && line.endsWith(end)),
+        `${rpc} is not in:\n${log}`,
+      );
+    }
+    for (const action of Object.values(dashboardChanges)) {
+      assertMatch(
+        log,
+        new RegExp(
+          `^${action} .*pipeline=rows.* by=operator \\(dashboard\\)$`,
+          "m",
+        ),
+      );
+    }
+    for (const line of lines) {
+      assertMatch(line, / by=(operator|node) \(/);
+      assertStringIncludes(
+        readSource("docs/tasks/git.md"),
+        `\`${line.replace(/ \w+=.*/, "")}\``,
+      );
+    }
+  },
+);
