@@ -18,6 +18,16 @@ export function hasCronForm(text: string): boolean {
   return /^(@\w+|[^\s:]+(\s+[^\s:]+){4,5})$/.test(text.trim());
 }
 
+/**
+ * True for a pattern in the form of AWS, which ends with the year, and has `?` as its day or weekday. Here the
+ * first of six fields is the second, so that `?` stands for the hour or the month.
+ */
+export function endsWithYear(cron: string): boolean {
+  const fields = cron.trim().split(/\s+/);
+  const [, , hour, , month] = fields;
+  return fields.length === 6 && (hour === "?" || month === "?");
+}
+
 export function isTimeZone(timeZone: string): boolean {
   try {
     new Intl.DateTimeFormat("en", { timeZone });

@@ -25,6 +25,7 @@ import { withoutRoleFaults } from "./role_checks.ts";
 import { secretFaults, secretWarnings } from "./secret_checks.ts";
 import { snapshotFaults } from "./snapshot_checks.ts";
 import { wasFaults } from "./edits/renames.ts";
+import { scheduleWarnings } from "./schedule_checks.ts";
 
 /** The plan of a pipeline as a user wrote it. */
 export function planOf(written: PipelineConfig): Plan {
@@ -127,6 +128,7 @@ export class Plan {
       ...lateWriteWarnings(this),
       ...lookupWarnings(this),
       ...repeatWarnings(this),
+      ...scheduleWarnings(this),
       ...secretWarnings(this),
     ];
   }
