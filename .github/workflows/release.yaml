@@ -44,7 +44,7 @@ jobs:
       - run: .ci/release make ${{ matrix.part }}
       # JSR takes the sources.
       - if: matrix.part != 'jsr'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.part }}-${{ matrix.system }}
           path: release/
@@ -61,7 +61,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: npm-*
           path: release
@@ -102,7 +102,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: ${{ matrix.part }}-*
           path: release
@@ -123,7 +123,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: binary-*
           path: release
