@@ -608,6 +608,10 @@ export type PipelineConnector = {
     } | undefined;
     /** The largest request body, compressed and decompressed. @default 4194304 */
     max_bytes?: number | `\${${string}}` | undefined;
+    /** Requests need a Basic login with this user, or else `token`. */
+    username?: string | undefined;
+    /** The password of the Basic login. Write this secret as `${env:NAME}` or `${file:PATH}`. */
+    password?: string | undefined;
     /** The only path that is accepted. Default: any. */
     path?: string | undefined;
     /** Requests need a signature of their body. */

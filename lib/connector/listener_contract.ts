@@ -7,6 +7,8 @@ import type { Backlog } from "./backlog.ts";
 export interface Listener {
   /** Binds the port and resolves. The port stays open until `close`. */
   listen(deliver: Deliver, backlog: Backlog): void | Promise<void>;
+  /** The file of a secret has changed. Takes the credentials and the certificate of `options`. Throws if it keeps any old ones. */
+  renew?(options: unknown): void | Promise<void>;
   /** The router stops soon. Asks the senders to leave their open connections, and refuses nothing. It is called repeatedly. */
   dismissSenders?(): void;
   /** Closes the port, and waits for the answers to open requests. */

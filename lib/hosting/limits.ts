@@ -36,8 +36,10 @@ export const gapLogAgainMs = 600_000;
 export const gapRemovalsAtOnce = 64;
 /** Pause between two requests for the partitions of a hosted source. */
 export const partitionsLookMs = 3_000;
-/** The same for a source with a port. The request only shows that its thread is not blocked. */
+/** The same for a source with a port. The look shows that its thread is not blocked, and renews its secrets. */
 export const listenerLookMs = 15_000;
+/** Time for a port to take new secrets, which includes the wait for slow uploads. Then the looks go on. */
+export const listenerRenewalMs = 60_000;
 /** Partitions of a hosted source. With more, the source waits and says why. */
 export const hostedPartitionsMax = 10_000;
 /** Time between log lines for the failed partitions of a hosted source. The status shows the others. */

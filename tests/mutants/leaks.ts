@@ -10,6 +10,22 @@ export const leakMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "the error of a service shows the token of its stage",
+  job: "integration/hidden_tokens",
+  edits: [{
+    file: "lib/hosting/addresses/hidden_tokens.ts",
+    from: "each.message = message;",
+    to: "",
+  }],
+}, {
+  name: "a dead letter shows the token of its stage",
+  job: "integration/hidden_tokens",
+  edits: [{
+    file: "lib/records/replicas/replica.ts",
+    from: "this.hide = parts.hide;",
+    to: "",
+  }],
+}, {
   name: "access keeps the streams of a revoked token open",
   job: "lib/net/access/call_gate",
   edits: [{

@@ -21,6 +21,7 @@ import {
   headerName,
   listenFields,
   portFacts,
+  type PortLogin,
   urlPlace,
 } from "../../connector/http/http_options.ts";
 import { oauthField, oauthHosts } from "../../connector/login/oauth_option.ts";
@@ -33,6 +34,7 @@ import {
   integer,
   list,
   optional,
+  secret,
   text,
   type ValueOf,
 } from "../../connector/option.ts";
@@ -62,6 +64,14 @@ const rawSchemaFields = {
 
 const sourceOptions = group({
   ...listenFields,
+  username: optional(
+    text("must be a name without a colon", (name) => /^[^:]+$/.test(name)),
+    "Requests need a [Basic login](#logins) with this user, or else `token`.",
+    { since: 8 },
+  ),
+  password: secret(
+    optional(text(), "The password of the Basic login.", { since: 8 }),
+  ),
   path: optional(
     text(
       'must be a path such as "/orders"',
@@ -104,7 +114,13 @@ const sourceOptions = group({
     { unset: "by `Content-Type`" },
   ),
   ...rawSchemaFields,
-}, rawConflict);
+}, (options) => halfLogin(options) ?? rawConflict(options));
+
+function halfLogin({ username, password }: PortLogin): string | undefined {
+  return (username === undefined) === (password === undefined)
+    ? undefined
+    : 'must have both "username" and "password", or neither';
+}
 
 function rawConflict(
   options: SchemaOptions & { readonly format: string | undefined },

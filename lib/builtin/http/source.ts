@@ -3,10 +3,7 @@ import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, Code, quote } from "../../base/errors.ts";
 import type { SourceDriver, StageContext } from "../../connector/contract.ts";
 import type { Deliver, Listener } from "../../connector/listener_contract.ts";
-import {
-  requireSender,
-  senderOf,
-} from "../../connector/http/http_credentials.ts";
+import { PortCredentials } from "../../connector/http/http_credentials.ts";
 import { HttpPort } from "../../connector/http/http_port.ts";
 import { RefusedRequest } from "../../connector/http/refused_request.ts";
 import {
@@ -23,15 +20,29 @@ export const driver: SourceDriver<HttpSourceOptions> = {
 };
 
 const headersByStatus: Readonly<Record<number, HeadersInit>> = {
-  401: { "www-authenticate": "Bearer" },
   405: { allow: "POST, PUT" },
   429: { "retry-after": "1" },
   503: { "retry-after": "1" },
 };
 
+/** The checks of a request that can have secrets, and so can be renewed. */
+interface Checks {
+  readonly path: string | undefined;
+  readonly credentials: PortCredentials;
+  readonly signatures: Signatures | undefined;
+}
+
+function checksOf(options: HttpSourceOptions): Checks {
+  return {
+    path: options.path,
+    credentials: new PortCredentials(options),
+    signatures: options.signature && new Signatures(options.signature),
+  };
+}
+
 function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
   const port = new HttpPort(options);
-  const signatures = options.signature && new Signatures(options.signature);
+  let checks = checksOf(options);
   const typing = options.types && new RequestTyping(options.types, stage);
   const tally = new RequestTally(stage);
   // The body and its records end with this function, because the answer can take long.
@@ -40,7 +51,8 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
     try {
       const { headers, url } = request;
       const path = pathOf(url);
-      requireAllowed(request, path, options);
+      const { signatures } = checks;
+      requireAllowed(request, path, checks);
       body = await port.bodies.read(request);
       const coding = headers.get("content-encoding")?.toLowerCase();
       const plain = coding === undefined
@@ -88,10 +100,10 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
         : Response.json({ accepted, error: reasons[0] }, { status: 422 });
     } catch (error) {
       if (error instanceof RefusedRequest) {
-        const sender = senderTo(request, options, signatures);
+        const sender = senderTo(request, checks);
         tally.refused(error.reason, sender, request.headers);
       } else tally.refused("busy", "unknown");
-      return refusalOf(error);
+      return refusalOf(error, checks);
     } finally {
       port.finish();
     }
@@ -99,6 +111,10 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
   return {
     listen: (deliver, backlog) =>
       port.listen((request) => answer(request, deliver), backlog),
+    renew(renewed: HttpSourceOptions) {
+      checks = checksOf(renewed);
+      return port.renew(renewed.tls);
+    },
     dismissSenders: () => port.dismissSenders(),
     close: () => port.close().finally(() => tally.close()),
   };
@@ -119,9 +135,9 @@ function queryOf(url: string): string {
 function requireAllowed(
   { method, headers }: Request,
   pathname: string,
-  { path, token, signature }: HttpSourceOptions,
+  { path, credentials, signatures }: Checks,
 ): void {
-  requireSender(headers, token, signature !== undefined);
+  credentials.require(headers, signatures !== undefined);
   if (path !== undefined && pathname !== path) {
     throw new RefusedRequest(404, `The path ${quote(pathname)} is unknown`);
   }
@@ -135,18 +151,19 @@ function requireAllowed(
 
 function senderTo(
   request: Request,
-  { path, token }: HttpSourceOptions,
-  signatures: Signatures | undefined,
+  { path, credentials, signatures }: Checks,
 ): Sender {
   const hasPath = path === undefined || pathOf(request.url) === path;
   const isSigned = signatures?.isClaimed(request.headers);
-  return senderOf(request, hasPath, token, isSigned);
+  return credentials.senderOf(request, hasPath, isSigned);
 }
 
-function refusalOf(error: unknown): Response {
+function refusalOf(error: unknown, { credentials }: Checks): Response {
   const { code, message } = asConveyorError(error);
   const temporary = code === Code.ResourceExhausted ? 429 : 503;
   const status = error instanceof RefusedRequest ? error.status : temporary;
-  const headers = headersByStatus[status] ?? {};
+  const headers = status === 401
+    ? { "www-authenticate": credentials.challenge }
+    : headersByStatus[status] ?? {};
   return Response.json({ error: message }, { status, headers });
 }

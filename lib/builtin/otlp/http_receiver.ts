@@ -1,9 +1,6 @@
 /** Receives OTLP over HTTP. An answer has the encoding of its request. */
 import { asConveyorError, Code, quote } from "../../base/errors.ts";
-import {
-  requireSender,
-  senderOf,
-} from "../../connector/http/http_credentials.ts";
+import { PortCredentials } from "../../connector/http/http_credentials.ts";
 import { HttpPort } from "../../connector/http/http_port.ts";
 import {
   reasonOf,
@@ -26,6 +23,7 @@ export function httpReceiver(
   tally: RequestTally,
 ): Receiver {
   const port = new HttpPort(options);
+  let credentials = new PortCredentials(options);
   const answer = async (request: Request, accept: Accept) => {
     const { headers } = request;
     const encoding = encodingOf(headers);
@@ -34,7 +32,7 @@ export function httpReceiver(
     const onLeft = (left: () => void): void =>
       abortSignalOf(request).addEventListener("abort", left);
     try {
-      const signal = signalOf(request, options.token);
+      const signal = signalOf(request, credentials);
       if (encoding === undefined) throw unknownType(headers);
       body = await port.bodies.read(request);
       const coding = headers.get("content-encoding")?.toLowerCase();
@@ -51,7 +49,7 @@ export function httpReceiver(
     } catch (error) {
       tally.refused(
         refusalReason(error),
-        senderOf(request, signalAt(request.url) !== undefined, options.token),
+        credentials.senderOf(request, signalAt(request.url) !== undefined),
       );
       const { message } = asConveyorError(error);
       const words = encode(status, { message });
@@ -64,6 +62,10 @@ export function httpReceiver(
   return {
     listen: (accept, backlog) =>
       port.listen((request) => answer(request, accept), backlog),
+    renew(renewed) {
+      credentials = new PortCredentials(renewed);
+      return port.renew(renewed.tls);
+    },
     dismissSenders: () => port.dismissSenders(),
     close: () => port.close(),
   };
@@ -72,9 +74,9 @@ export function httpReceiver(
 /** Throws a RefusedRequest if the request is no allowed export. */
 function signalOf(
   { headers, method, url }: Request,
-  token: string | undefined,
+  credentials: PortCredentials,
 ): Signal {
-  requireSender(headers, token);
+  credentials.require(headers);
   const signal = signalAt(url);
   if (signal === undefined) {
     throw new RefusedRequest(

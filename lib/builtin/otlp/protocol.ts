@@ -6,7 +6,7 @@ import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { Misfit } from "../../formats/misfit.ts";
 import type { Backlog } from "../../connector/backlog.ts";
 import type { WriteCall } from "../../connector/contract.ts";
-import type { Signal } from "./definition.ts";
+import type { OtlpSourceOptions, Signal } from "./definition.ts";
 
 export const serviceNames: Readonly<Record<Signal, string>> = {
   traces: "opentelemetry.proto.collector.trace.v1.TraceService",
@@ -89,6 +89,7 @@ export interface Exporter {
 /** A transport of the source. */
 export interface Receiver {
   listen(accept: Accept, backlog: Backlog): void | Promise<void>;
+  renew(options: OtlpSourceOptions): void | Promise<void>;
   dismissSenders(): void;
   close(): void | Promise<void>;
 }

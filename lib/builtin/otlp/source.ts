@@ -11,7 +11,7 @@ import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import type { SourceDriver } from "../../connector/contract.ts";
 import type { Deliver, Listener } from "../../connector/listener_contract.ts";
 import { digest } from "../../connector/digest.ts";
-import { hasToken } from "../../connector/http/http_credentials.ts";
+import { PortCredentials } from "../../connector/http/http_credentials.ts";
 import { RequestTally } from "../../connector/http/request_tally.ts";
 import { brokenTextWarning } from "./broken_text.ts";
 import { type OtlpSourceOptions, type Signal, signals } from "./definition.ts";
@@ -40,6 +40,7 @@ export const driver: SourceDriver<OtlpSourceOptions> = {
     return {
       listen: (deliver, backlog) =>
         receiver.listen(acceptor(deliver, options.split, tally), backlog),
+      renew: (renewed: OtlpSourceOptions) => receiver.renew(renewed),
       dismissSenders: () => receiver.dismissSenders(),
       close: async () => {
         await receiver.close();
@@ -120,6 +121,7 @@ function grpcReceiver(
   log: Log,
   tally: RequestTally,
 ): Receiver {
+  let credentials = new PortCredentials({ token });
   let server: RpcServer | undefined;
   const refuse = (error: unknown): never => {
     tally.refused(refusalReason(error), "familiar");
@@ -140,7 +142,7 @@ function grpcReceiver(
         const methods = { export: exportMethod(signal) };
         server.add<Methods>({ name: serviceNames[signal], methods }, {
           export: (request, call) => {
-            if (hasToken(call.metadata["authorization"]?.[0], token)) {
+            if (credentials.admits(call.metadata["authorization"]?.[0])) {
               const accepted = accept(
                 signal,
                 request,
@@ -158,6 +160,11 @@ function grpcReceiver(
         });
       }
       await server.listen(listen, "listen", withIpv6(listen));
+    },
+    renew(renewed) {
+      credentials = new PortCredentials(renewed);
+      if (renewed.tls) server?.renewTls(renewed.tls);
+      tls = renewed.tls;
     },
     dismissSenders: () => server?.dismissClients(),
     close: () => server?.close(otlpDrainMs),

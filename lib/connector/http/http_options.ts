@@ -124,6 +124,11 @@ export function urlPlace(url: string): Place | undefined {
   return { servers: [serverAt(hostOf(url))], name: new URL(url).pathname };
 }
 
+/** A request needs the token or the Basic login, if the port has any of them. */
+export type PortLogin = {
+  readonly [name in "token" | "username" | "password"]?: string | undefined;
+};
+
 export const listenFields = {
   listen: required(
     address,

@@ -1,28 +1,59 @@
-/** The port of a source that takes HTTP requests. When it closes, open requests get time for their answers. */
+/**
+ * The port of a source that takes HTTP requests. When it closes, open requests get time for their answers.
+ *
+ * A server of the runtime cannot change its certificate, so a new server takes the port over. The old server still
+ * answers the requests that it has read, but cuts those that are arriving. So the port first makes a lull.
+ *
+ * For example, eight senders post without a pause. The port holds their answers back, so all eight wait. After 300 ms
+ * without a request, the new server binds. The eight answers then say `Connection: close`, and the senders connect again.
+ */
+import { systemClock } from "../../base/clock.ts";
+import { requireKeyPair } from "../../net/runtime/pem.ts";
 import { bareHost } from "../../base/address_forms.ts";
 import { bindError } from "../../base/bind_error.ts";
 import { withIpv6 } from "../../base/dual_stack.ts";
-import { inTime, pause } from "../../base/pause.ts";
+import { inTime, nextTurn, pause } from "../../base/pause.ts";
 import type { Backlog } from "../backlog.ts";
 import type { ValuesOf } from "../option.ts";
 import type { listenFields } from "./http_options.ts";
-import { answerSendMs, lastAnswersMs } from "./limits.ts";
+import {
+  answerSendMs,
+  lastAnswersMs,
+  rebindMs,
+  renewalLullMs,
+  renewalLullsMax,
+  requestBodyMs,
+} from "./limits.ts";
 import { RequestBodies } from "./request_bodies.ts";
 
 type PortOptions = ValuesOf<typeof listenFields>;
+type Tls = PortOptions["tls"];
+
+interface Running {
+  readonly server: Deno.HttpServer;
+  readonly cut: AbortController;
+}
 
 export class HttpPort {
   readonly bodies: RequestBodies;
-  readonly #options: PortOptions;
-  #server: Deno.HttpServer | undefined;
-  readonly #cut = new AbortController();
+  readonly #listen: string;
+  #tls: Tls;
+  /** A certificate that the runtime has refused. Each further attempt would disturb the senders. */
+  #refused: { readonly tls: Tls; readonly error: unknown } | undefined;
+  /** Starts a server. Undefined before `listen`, and after `close`. */
+  #serve: ((tls: Tls) => Running) | undefined;
+  #running: Running | undefined;
+  #requests = 0;
   #openRequests = 0;
   #keepsAlive = true;
+  /** While the port waits for a lull, answers wait for this promise. */
+  #held: PromiseWithResolvers<void> | undefined;
   /** During `close`, resolves when no request is open. */
   #answered: PromiseWithResolvers<void> | undefined;
 
   constructor(options: PortOptions) {
-    this.#options = options;
+    this.#listen = options.listen;
+    this.#tls = options.tls;
     this.bodies = new RequestBodies(options.max_bytes);
   }
 
@@ -32,23 +63,52 @@ export class HttpPort {
     backlog: Backlog,
   ): void {
     this.bodies.backlog = backlog;
-    const { listen, tls } = this.#options;
-    const { hostname, port } = new URL(`tcp://${withIpv6(listen)}`);
-    try {
-      this.#server = Deno.serve({
+    const { hostname, port } = new URL(`tcp://${withIpv6(this.#listen)}`);
+    const serve = (tls: Tls): Running => {
+      const cut = new AbortController();
+      const server = Deno.serve({
         hostname: bareHost(hostname),
         port: Number(port),
         ...tls,
-        signal: this.#cut.signal,
+        signal: cut.signal,
         onListen: () => {},
       }, async (request) => {
+        this.#requests++;
         this.#openRequests++;
         const response = await answer(request);
-        if (!this.#keepsAlive) response.headers.set("connection", "close");
+        if (this.#held) await this.#held.promise;
+        if (!this.#keepsAlive || this.#running?.cut !== cut) {
+          response.headers.set("connection", "close");
+        }
         return response;
       });
+      return { server, cut };
+    };
+    try {
+      this.#running = serve(this.#tls);
     } catch (error) {
-      throw bindError("listen", listen, error);
+      throw bindError("listen", this.#listen, error);
+    }
+    this.#serve = serve;
+  }
+
+  /** Shows `tls` to new connections. If it is invalid, this rejects, and the old certificate stays. */
+  async renew(tls: Tls): Promise<void> {
+    if (tls === undefined) return;
+    if (this.#running) {
+      if (isSame(tls, this.#tls)) return;
+      if (isSame(tls, this.#refused?.tls)) throw this.#refused!.error;
+    }
+    requireKeyPair("tls", tls.cert, tls.key);
+    try {
+      await this.#holdUntilLull();
+      await this.#rebind(tls);
+    } catch (error) {
+      await this.#rebind(this.#tls);
+      if (!isInUse(error)) this.#refused = { tls, error };
+      throw error;
+    } finally {
+      this.#release();
     }
   }
 
@@ -64,13 +124,63 @@ export class HttpPort {
   /** The runtime's `shutdown` waits for silent peers, and an abort after it throws. */
   async close(): Promise<void> {
     this.bodies.close();
-    if (this.#server === undefined) return;
+    this.#release();
+    if (this.#serve === undefined && this.#running === undefined) return;
+    this.#serve = undefined;
     if (this.#openRequests > 0) {
       this.#answered ??= Promise.withResolvers();
       await inTime(lastAnswersMs, this.#answered.promise);
     }
     await pause(answerSendMs);
-    this.#cut.abort();
-    await inTime(lastAnswersMs, this.#server.finished);
+    if (this.#running === undefined) return;
+    this.#running.cut.abort();
+    await inTime(lastAnswersMs, this.#running.server.finished);
   }
+
+  /** A slow upload delays the renewal, but not the answers to other senders. */
+  async #holdUntilLull(): Promise<void> {
+    const endMs = systemClock.monotonicMs() + requestBodyMs;
+    const awaitsUpload = () =>
+      this.bodies.areArriving && systemClock.monotonicMs() < endMs;
+    do {
+      this.#release();
+      while (awaitsUpload()) await pause(answerSendMs);
+      for (let lulls = 0; lulls < renewalLullsMax && this.#serve; lulls++) {
+        this.#held ??= Promise.withResolvers();
+        const before = this.#requests;
+        await pause(renewalLullMs);
+        if (this.#requests === before) break;
+      }
+    } while (awaitsUpload());
+  }
+
+  #release(): void {
+    this.#held?.resolve();
+    this.#held = undefined;
+  }
+
+  /** The runtime frees the port soon after `shutdown`, and does not say when. */
+  async #rebind(tls: Tls): Promise<void> {
+    const endMs = systemClock.monotonicMs() + rebindMs;
+    while (this.#serve) {
+      this.#running?.server.shutdown().catch(() => {});
+      this.#running = undefined;
+      try {
+        this.#running = this.#serve(tls);
+        break;
+      } catch (error) {
+        if (!isInUse(error) || systemClock.monotonicMs() > endMs) throw error;
+      }
+      await nextTurn();
+    }
+    this.#tls = tls;
+  }
+}
+
+function isSame(a: Tls, b: Tls): boolean {
+  return a?.cert === b?.cert && a?.key === b?.key;
+}
+
+function isInUse(error: unknown): boolean {
+  return error instanceof Deno.errors.AddrInUse;
 }

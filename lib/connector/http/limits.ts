@@ -25,3 +25,9 @@ export const lastAnswersMs = 1_000;
 export const answerSendMs = 10;
 /** The least time between two reports of a source about its requests. */
 export const requestReportMs = 1_000;
+/** Time without a new request, after which a port changes its certificate. It covers a handshake with a distant sender. */
+export const renewalLullMs = 300;
+/** The most such times for which a port holds its answers back. Then it changes the certificate without a lull. */
+export const renewalLullsMax = 5;
+/** Time for the runtime to free a port for its next server. Then the renewal fails, and is tried again. */
+export const rebindMs = 2_000;

@@ -39,6 +39,10 @@ export class RequestBodies {
     this.#time = time;
   }
 
+  get areArriving(): boolean {
+    return this.#uploads.size > 0;
+  }
+
   /** Rejects with a RefusedRequest. The body counts as open until `release`. */
   read(request: Request): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {

@@ -19,7 +19,7 @@ import {
   type OpenWrite,
   RemoteDriver,
 } from "./remote_driver.ts";
-import { resolveConnector } from "./secrets.ts";
+import { areSameSecrets, resolveConnector } from "./secrets.ts";
 
 const policy = resolveRetryPolicy({ maxBackoffMs: connectorBackoffMsMax });
 
@@ -98,6 +98,13 @@ export class HostedConnector {
     return { ...read, ended };
   };
 
+  /** Gives a listener the present values of its secrets. Resolves with true if they have changed. */
+  async renew(signal: AbortSignal): Promise<boolean> {
+    const driver = await this.#started();
+    if (driver.secrets.size === 0) return false;
+    return await driver.renew((await this.#resolved()).secrets, signal);
+  }
+
   /** Idempotent. */
   async close(): Promise<void> {
     const error = new ConveyorError(
@@ -154,9 +161,7 @@ export class HostedConnector {
   async #followSecrets(driver: RemoteDriver, error: unknown): Promise<void> {
     if (asConveyorError(error).code === Code.Canceled) return;
     const { secrets: now } = await this.#resolved().catch(() => driver);
-    if ([...now].every(([name, value]) => driver.secrets.get(name) === value)) {
-      return;
-    }
+    if (areSameSecrets(now, driver.secrets)) return;
     await driver.close();
     if (this.#driver === driver) this.#driver = undefined;
   }

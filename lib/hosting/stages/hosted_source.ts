@@ -1,8 +1,13 @@
 /** A hosted connector as a source that the router pulls from. It follows the number of partitions. */
 import { systemClock } from "../../base/clock.ts";
-import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  messageOf,
+} from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
-import { pause } from "../../base/pause.ts";
+import { inTime, pause } from "../../base/pause.ts";
 import { onBeat } from "../../base/scheduler.ts";
 import type { StageName } from "../../connector/contract.ts";
 import type { Lag } from "../../connector/lag.ts";
@@ -14,6 +19,7 @@ import {
   hostedPartitionsMax,
   lagTimeoutMs,
   listenerLookMs,
+  listenerRenewalMs,
   partitionsLookMs,
 } from "../limits.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
@@ -41,6 +47,8 @@ export class HostedSource implements LocalSource {
   readonly #closing = new AbortController();
   readonly #pulls: Set<Promise<void>> = new Set();
   #loggedMs = -Infinity;
+  /** The latest looks in a row that could not renew the secrets. */
+  #failedRenewals = 0;
 
   constructor(stage: ConnectorStage, host: SourceHost) {
     const connector = this.#connector = new HostedConnector(stage, host);
@@ -103,15 +111,41 @@ export class HostedSource implements LocalSource {
         const isChanged = found !== this.partitions;
         this.partitions = found;
         if (isChanged) pullsChanged();
-        this.trouble = skipped
-          ? new ConveyorError(Code.FailedPrecondition, skipped)
+        const trouble = found === "local" ? await this.#renew() : skipped;
+        this.trouble = trouble
+          ? new ConveyorError(Code.FailedPrecondition, trouble)
           : undefined;
       } catch (error) {
         if (!signal.aborted) this.#failed(asConveyorError(error));
       }
-      const isListening = this.partitions === "local" && !this.trouble;
+      const isListening = this.partitions === "local" && !this.trouble &&
+        this.#failedRenewals === 0;
       const pauseMs = isListening ? listenerLookMs : partitionsLookMs;
       await pause(pauseMs, signal, onBeat());
+    }
+  }
+
+  /** No call of a listener fails for an old secret, so each look reads the secrets. Returns why old ones stay. */
+  async #renew(): Promise<string | undefined> {
+    const { signal } = this.#closing;
+    const stage = this.sourceId;
+    try {
+      const renewed = this.#connector.renew(signal);
+      // The next look finds a thread that has blocked meanwhile.
+      if (await inTime(listenerRenewalMs, renewed)) {
+        log.info("Secrets renewed", { stage });
+      }
+      this.#failedRenewals = 0;
+      return undefined;
+    } catch (error) {
+      signal.throwIfAborted();
+      // One look can fall between the writes of a certificate and its key.
+      if (++this.#failedRenewals === 1) return undefined;
+      const text = `The port keeps an old secret or certificate: ${
+        messageOf(error)
+      }`;
+      if (text !== this.trouble?.message) log.warn(text, { stage });
+      return text;
     }
   }
 

@@ -61,6 +61,7 @@ import { SourceAcks } from "./source_acks.ts";
 import type { SourceRequests } from "./source_requests.ts";
 import type { ValueCounts } from "./value_counts.ts";
 import { withAdviceByPhrase } from "../../base/advice.ts";
+import { areSameSecrets } from "./secrets.ts";
 
 /** The router, as far as its connectors need it. */
 export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
@@ -108,7 +109,11 @@ export interface OpenWrite {
 }
 
 export class RemoteDriver implements Tenant {
+  /** The secrets with which the driver has started. */
   readonly secrets: Secrets;
+  /** The secrets that a listener uses. Undefined after a renewal that may have changed only some. */
+  #renewed: Secrets | undefined;
+  #hide: (text: string) => string;
   /** By the id of the request. */
   readonly openWrites: PassingMap<number, OpenWrite> = new PassingMap();
   readonly pool: string | undefined;
@@ -141,7 +146,8 @@ export class RemoteDriver implements Tenant {
   ) {
     const { nodeId, grants, cursors, gaps, memoryOf, workers, values } = host;
     const name = hostedName(stage.pipelineId, stage.stageId);
-    const hide = secretHider(secrets);
+    this.#hide = secretHider(secrets);
+    const hide = (text: string) => this.#hide(text);
     const { explanations } = connectorNamed(stage.name) ?? {};
     // The error for an invalid record can quote that record in any form.
     this.#explain = (message, code) =>
@@ -149,6 +155,7 @@ export class RemoteDriver implements Tenant {
         ? hide(message)
         : withAdviceByPhrase(hide(message), explanations);
     this.secrets = secrets;
+    this.#renewed = secrets;
     try {
       this.pool = requireAllowed(stage, secrets, host).pool;
     } catch (error) {
@@ -300,6 +307,16 @@ export class RemoteDriver implements Tenant {
         await inTime(2 * cursorTimeoutMs, stored.catch(() => {}));
       },
     };
+  }
+
+  /** Gives a listener these secrets. Resolves with false if it has them already. */
+  async renew(secrets: Secrets, signal: AbortSignal): Promise<boolean> {
+    if (this.#renewed && areSameSecrets(secrets, this.#renewed)) return false;
+    this.#hide = secretHider([...this.secrets, ...secrets]);
+    this.#renewed = undefined;
+    await this.call("renew", secrets, signal);
+    this.#renewed = secrets;
+    return true;
   }
 
   endIfBlocked(): Promise<void> {

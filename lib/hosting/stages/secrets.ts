@@ -32,6 +32,11 @@ export async function resolveConnector<Connector extends NamedConnector>(
   return { stage: { ...connector, options }, secrets };
 }
 
+/** Compares two readings of the same references. */
+export function areSameSecrets(a: Secrets, b: Secrets): boolean {
+  return a.entries().every(([reference, value]) => b.get(reference) === value);
+}
+
 /** The values of a function's `secrets`. */
 export async function functionSecrets(
   written: Readonly<Record<string, string>>,

@@ -24,7 +24,8 @@ import { ReplicatedMemory } from "./replicated_memory.ts";
 const noteName = "requests";
 
 const causes: Readonly<Record<RefusalReason, string>> = {
-  token: 'their bearer token does not match "token"',
+  token:
+    'their bearer token does not match "token", or their Basic login is wrong',
   signature: 'their signature does not match "signature"',
   signature_age: 'the time of their signature is beyond "max_age"',
   origin: 'they come from a web page, which needs a "token"',

@@ -354,6 +354,12 @@ export class DriverHost implements DriverCalls {
       : found;
   }
 
+  async renew(secrets: DriverSetup["secrets"]): Promise<void> {
+    const { setup } = this.#loaded;
+    const reads = await this.#opened() as SourceReads;
+    await reads.renew(resolveDefined(this.#definition, setup, secrets));
+  }
+
   dismissSenders(): void {
     this.#reads?.dismissSenders();
   }

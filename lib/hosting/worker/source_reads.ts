@@ -78,6 +78,10 @@ export class SourceReads {
     return "listen" in this.#source ? undefined : this.#source.skipped?.();
   }
 
+  async renew(options: unknown): Promise<void> {
+    if ("listen" in this.#source) await this.#source.renew?.(options);
+  }
+
   dismissSenders(): void {
     if ("listen" in this.#source) this.#source.dismissSenders?.();
   }

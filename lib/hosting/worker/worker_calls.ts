@@ -193,6 +193,8 @@ export interface DriverCalls {
   /** Resolves with a serialized BatchLookupResponse. */
   lookUp(request: WriteRequest, signal: AbortSignal): Promise<Uint8Array>;
   sourceState(): Promise<SourceState>;
+  /** Gives a listener the present values of its secrets. */
+  renew(secrets: Secrets): Promise<void>;
   dismissSenders(): void;
   lag(request: LagRequest, signal: AbortSignal): Promise<Lag | undefined>;
   /** Calls `admit` for each batch, until the source ends or `signal` aborts. */

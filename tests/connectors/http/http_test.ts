@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
 import { deflateRawSync, deflateSync, gzipSync } from "node:zlib";
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { retryAfterMs } from "../../../lib/base/retry_after.ts";
 import { Backlog } from "../../../lib/connector/backlog.ts";
@@ -475,4 +475,55 @@ Deno.test("http source reads a long cell, Spark's quotes and Python's NaN", asyn
     source.payloads().map((payload) => JSON.parse(payload).v),
     [cell, '5"', "y", "NaN"],
   );
+});
+
+Deno.test("http source takes a Basic login, also beside a token", async () => {
+  const login = { username: "shop", password: "grün:1" };
+  const basic = (text: string) => ({
+    authorization: `Basic ${Buffer.from(text).toString("base64")}`,
+  });
+  const right = basic("shop:grün:1");
+  await using hook = await webhook(login);
+  const wrong = [
+    {},
+    basic("shop:"),
+    basic("shop:grün:12"),
+    basic("Shop:grün:1"),
+    { authorization: "Basic %" },
+    { authorization: "Bearer t" },
+  ];
+  for (const headers of wrong) {
+    const answer = await fetch(hook.url, {
+      method: "POST",
+      body: "no",
+      headers,
+    });
+    assertMatch(
+      `${answer.status} ${await answer.text()}`,
+      /^401 .*Basic login/,
+    );
+    assertMatch(answer.headers.get("www-authenticate")!, /^Basic realm=/);
+  }
+  assertMatch(await post(hook.url, "no", { ...right, origin: "null" }), /^403/);
+  await post(hook.url, "header", right);
+  await post(hook.url.replace("//", "//shop:gr%C3%BCn%3A1@"), "url");
+  assertEquals(hook.payloads(), ["header", "url"]);
+
+  await using both = await webhook({ ...login, token: "t" });
+  await post(both.url, "no");
+  await post(both.url, "login", right);
+  await post(both.url, "token", { authorization: "Bearer t" });
+  assertEquals(both.payloads(), ["login", "token"]);
+});
+
+Deno.test("http source refuses the options of a login that cannot work", async () => {
+  const cases = [
+    [{ username: "a" }, "or neither"],
+    [{ password: "a" }, "or neither"],
+    [{ username: "a:b", password: "c" }, "without a colon"],
+    [{ username: "a", password: "" }, "password"],
+  ] as const;
+  for (const [given, rule] of cases) {
+    await assertRejects(() => webhook(given), Error, rule);
+  }
 });

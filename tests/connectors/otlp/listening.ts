@@ -25,6 +25,7 @@ export async function listening(given: object, deliver: Deliver) {
   return {
     port,
     logged: stage.logged,
+    renew: (more: object) => source.renew!({ ...options, ...more }),
     url: `http://127.0.0.1:${port}`,
     [Symbol.asyncDispose]: async () => await source.close(),
   };

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { senderOf } from "../../../../lib/connector/http/http_credentials.ts";
+import { PortCredentials } from "../../../../lib/connector/http/http_credentials.ts";
 import {
   RequestTally,
   type Sender,
@@ -128,6 +128,12 @@ Deno.test("presumedNote() needs an old pipeline, and a sender that knows it", ()
 });
 
 Deno.test("senderOf() calls a sender familiar only if it knows the source", () => {
+  const senderOf = (
+    request: Request,
+    hasPath: boolean,
+    token?: string,
+    isSigned?: boolean,
+  ) => new PortCredentials({ token }).senderOf(request, hasPath, isSigned);
   const url = "http://127.0.0.1/";
   const post = (authorization = "") =>
     new Request(url, { method: "POST", headers: { authorization } });
