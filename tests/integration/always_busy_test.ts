@@ -48,7 +48,10 @@ async function inClosure(): Promise<Outcome> {
   return [arrived, result.reasons];
 }
 
-async function atHttpSink(headers: HeadersInit): Promise<Outcome> {
+async function atHttpSink(
+  headers: HeadersInit,
+  options: { waitMs?: number } = {},
+): Promise<Outcome> {
   const arrived: string[] = [];
   await using api = new LoopbackApi(async (_, request) => {
     const { text } = await request.json();
@@ -63,8 +66,8 @@ async function atHttpSink(headers: HeadersInit): Promise<Outcome> {
       connector: { http: { url: api.url, format: "raw" } },
     }],
     edges: ["in -> out"],
-  });
-  await Deno.remove(result.refused_file!);
+  }, options);
+  if (result.refused_file) await Deno.remove(result.refused_file);
   return [arrived, result.reasons];
 }
 
@@ -79,4 +82,8 @@ Deno.test("a record that always gets 429 becomes a dead letter with the server's
     assertEquals([...new Set(arrived)], ["a", "b", "c", "d"]);
     assertStringIncludes(Deno.inspect(letters), reason);
   }
+});
+
+Deno.test("a given wait counts from the first 429 of an http sink", async () => {
+  assertEquals(await atHttpSink({}, { waitMs: 2_000 }), [["a"], []]);
 });

@@ -71,7 +71,7 @@ export class StageService {
   passedMs: number | undefined;
   /** Why the stage waits for its service. Undefined if calls succeed. */
   trouble: Failure | undefined;
-  /** The latest refusal of a function's server that is no trouble yet. */
+  /** The latest refusal of a function's or a connector's server that is no trouble yet. */
   awaitedQuota: Failure | undefined;
   /** Bytes of records in one call that a proxy before the service lets pass. */
   bytesMax = Infinity;

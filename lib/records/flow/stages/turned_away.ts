@@ -114,6 +114,7 @@ export class TurnedAway {
     const isCalm = settings.onUnavailable === "block"
       ? fills || learns && isUsual
       : blame === "quota" && model.failures < usualRefusalsMax;
+    if (isCalm && settings.selector.hosted) service.awaitedQuota = failure;
     if (isCalm) model.away(nowMs, retryDelayMs);
     else service.markUnavailable(instance, failure, retryDelayMs);
     return true;
