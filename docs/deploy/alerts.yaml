@@ -1,4 +1,5 @@
-# Rules for Prometheus 2.42 or later. Each says what to do. The name of the scrape job must be "conveyor".
+# Rules for Prometheus 2.42 or later. Each says what to do. The scrape job of the routers must be named "conveyor".
+# Sidecars need a job with another name.
 # If one Prometheus watches several clusters, give their targets the label "cluster" or "namespace".
 # The routers decide what a problem is. "for" is the patience before an alert, and "keep_firing_for"
 # keeps a restart from sending the same alert again.
@@ -29,7 +30,7 @@ groups:
         for: 30s
         keep_firing_for: 1m
         annotations:
-          summary: "{{ with $labels.instance }}Router {{ . }}{{ else }}More than one router{{ end }} knows no leader, and so takes no records."
+          summary: "{{ with $labels.instance }}Router {{ . }}{{ else }}More than one router{{ end }} knows no leader, and so can store no offsets or edits."
           action: Start routers until a majority runs, and check that they reach each other on the port of --raft-addr. If the disks of a majority are lost, run "conveyor recover" on a router that still has its data.
       - alert: ConveyorOtherHistory
         expr: conveyor:cluster_problem{kind="other_history"}

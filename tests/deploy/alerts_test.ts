@@ -117,6 +117,10 @@ const ofCauses = [
   raises("a dead router", [down("a"), problem("router_unreachable", "")], [
     "RouterDown",
   ]),
+  raises("a stuck pod, and one that has ended", [
+    problem("stage_waiting", `${place},job="conveyor-sidecars"`),
+    { series: 'up{job="conveyor-sidecars"}', values: "0x60" },
+  ], ["StageStuck"]),
   raises("no majority", [down("a"), down("b"), problem("no_leader", "")], [
     "NoLeader",
   ]),
@@ -149,23 +153,50 @@ const ofCauses = [
   ], ["DeadLetters"]),
 ];
 
+const promtoolMissing = await new Shell(checkout).lacks("promtool");
+
+function testRules(rules: string, tests: readonly object[]): Promise<void> {
+  return inFolder(async (folder) => {
+    const file = `${folder}/tests.json`;
+    await Deno.writeTextFile(
+      file,
+      JSON.stringify({
+        rule_files: [rules],
+        evaluation_interval: "30s",
+        tests,
+      }),
+    );
+    await output("promtool", { args: ["test", "rules", file] });
+  });
+}
+
 testOrSkip(
-  await new Shell(checkout).lacks("promtool"),
+  promtoolMissing,
   "Each kind of problem, and each cause with several symptoms, raises one alert",
-  () =>
-    inFolder(async (folder) => {
-      const file = `${folder}/tests.json`;
-      await Deno.writeTextFile(
-        file,
-        JSON.stringify({
-          rule_files: [rulesFile],
-          evaluation_interval: "30s",
-          tests: [...ofKinds, ...ofOneRouter, ...ofCauses],
-        }),
-      );
-      await output("promtool", { args: ["test", "rules", file] });
-    }),
+  () => testRules(rulesFile, [...ofKinds, ...ofOneRouter, ...ofCauses]),
 );
+
+testOrSkip(promtoolMissing, "The example rule finds a silent webhook", () => {
+  const series = 'conveyor_stage_records_total{pipeline="hooks",stage="in"}';
+  const isSilentWith = {
+    "7x420": true,
+    "_x420": true,
+    "7x200 8x220": false,
+    "_x200 1x220": false,
+  };
+  return testRules(
+    Deno.realPathSync("docs/deploy/silent-webhook.yaml"),
+    Object.entries(isSilentWith).map(([values, isSilent]) => ({
+      interval: "1m",
+      input_series: [{ series, values }],
+      promql_expr_test: [{
+        expr: 'count(ALERTS{alertstate="firing"})',
+        eval_time: "7h",
+        exp_samples: isSilent ? [{ labels: "{}", value: 1 }] : [],
+      }],
+    })),
+  );
+});
 
 Deno.test("Each alert says what to do", () => {
   const { groups: [{ rules }] } = parse(Deno.readTextFileSync(rulesFile));

@@ -191,3 +191,17 @@ test("A wrong value is refused with its name", () => {
   }
   assertThrows(() => helm(["template", "a.b"]), Error, "The release name");
 });
+
+test("Both monitors scrape the example sidecars, in another job than the routers", () => {
+  const example = (name: string) =>
+    parse(Deno.readTextFileSync(`docs/deploy/sidecar-${name}.yaml`));
+  const { objects } = render({ podMonitor: { enabled: true } });
+  const { spec } = objects["PodMonitor/shop-conveyor-sidecars"];
+  assertEquals(spec, example("monitor").spec);
+  const [{ port, relabelings }] = spec.podMetricsEndpoints;
+  assertEquals(relabelings[0].replacement, "conveyor-sidecars");
+  for (const kind of ["deployment", "job"]) {
+    const [{ ports }] = example(kind).spec.template.spec.initContainers;
+    assert(ports.some(({ name }: { name: string }) => name === port));
+  }
+});

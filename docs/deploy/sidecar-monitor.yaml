@@ -1,0 +1,13 @@
+# Lets the Prometheus Operator scrape all sidecars of a namespace. Only a sidecar has the problems of the stages in its pod.
+# Add the labels that your Prometheus asks for.
+#   kubectl apply -f docs/deploy/sidecar-monitor.yaml
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: conveyor-sidecars
+spec:
+  selector: {} # each pod with this port
+  podMetricsEndpoints:
+    - port: sidecar-http
+      # alerts.yaml takes each target of the job "conveyor" for a router.
+      relabelings: [{ targetLabel: job, replacement: conveyor-sidecars }]
