@@ -100,6 +100,8 @@ interface SourceFacts {
   readonly describes?: "result" | "tables" | undefined;
   /** True if a `RunTimer` starts its runs. */
   readonly isScheduled?: boolean;
+  /** True if a healthy run can stay open without records. The source fails by its own timeout if it hangs. */
+  readonly hasOpenRuns?: boolean;
   /** True if it sends a row again when that row, or a row near it, has changed. */
   readonly sendsRowsAgain?: boolean;
   /** True if a second read from a cursor can give the newer record of a key in place of the first one. */

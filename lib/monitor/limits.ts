@@ -39,5 +39,12 @@ export const slowStageRecords = 5_000;
 /** Ages from which a record in flight and the lag of a source are problems. */
 export const oldRecordMs = 300_000;
 export const oldLagMs = 600_000;
+/** A pulled source that has stopped in good order is a problem if no replica works again within this time. */
+export const sourceReturnMs = 60_000;
+/** A run is stalled if it delivers nothing for this long, and for this many times the duration of the last run. */
+export const stalledRunMs = 600_000;
+export const stalledRunFactor = 2;
+/** Time for which a source is left out of the looks after its runs were found in order. */
+export const runLookMs = 30_000;
 /** A process is overloaded while its event loop is later than this. */
 export const overloadedLagMs = 100;

@@ -45,6 +45,8 @@ export class PipelineSupervisor {
   readonly #closing = new AbortController();
   /** Running pipelines by id. */
   readonly #running: Map<string, Readonly<Pipeline>> = new Map();
+  /** Ids of the enabled pipelines that this version cannot run. */
+  readonly invalidIds: Set<string> = new Set();
   /** Set while pipelines are being updated. */
   #taking: Promise<void> | undefined;
   #watching: Promise<void> | undefined;
@@ -132,7 +134,7 @@ export class PipelineSupervisor {
     const { state } = this.#replicated;
     const ids = state.pipelines.list().map(({ pipelineId }) => pipelineId);
     const known = new Set(ids);
-    for (const id of [...this.#running.keys()]) {
+    for (const id of [...this.#running.keys(), ...this.invalidIds]) {
       if (!known.has(id)) this.#delete(id);
     }
     this.#pipelines.servicesChanged();
@@ -231,7 +233,12 @@ export class PipelineSupervisor {
       pipelineId,
       () => runnable(storedPlan(pipeline)),
     );
-    if (compiled === undefined) return this.#stop(pipelineId);
+    if (compiled === undefined) {
+      this.#stop(pipelineId);
+      this.invalidIds.add(pipelineId);
+      return;
+    }
+    this.invalidIds.delete(pipelineId);
     this.#running.set(pipelineId, pipeline);
     this.#pipelines.setPipeline(compiled);
     if (hostedCountIn(pipeline.config) > 0) {
@@ -241,6 +248,7 @@ export class PipelineSupervisor {
 
   /** The old version finishes its records. */
   #stop(pipelineId: string): void {
+    this.invalidIds.delete(pipelineId);
     if (!this.#running.delete(pipelineId)) return;
     void this.#pipelines.removePipeline(pipelineId);
   }

@@ -44,6 +44,7 @@ import { type StartedNode, startNode } from "./start_node.ts";
 import { type StartedRecords, startRecords } from "./start_records.ts";
 import { startServices } from "./start_services.ts";
 import { StartedParts } from "./started_parts.ts";
+import { invalidPipelines } from "./problems/process_finders.ts";
 
 /** A running router. */
 export class RunningRouter {
@@ -207,7 +208,11 @@ export class RunningRouter {
 
     await records.placement?.start();
     started.add(records.counts).start();
-    started.add(await reportLosses(options.dataDir, node));
+    const losses = started.add(await reportLosses(options.dataDir, node));
+    records.problems.add(
+      losses.findings,
+      () => invalidPipelines(records.supervisor.invalidIds),
+    );
     const server = this.#server = this.#newServer();
     services.addPublic(server);
     const grpc = await server.listen(

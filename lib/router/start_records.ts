@@ -48,8 +48,7 @@ import { replicatedCursors } from "../hosting/stages/replicated_cursors.ts";
 import { ReplicatedGaps } from "../hosting/stages/replicated_gaps.ts";
 import { ReplicatedMemory } from "../hosting/stages/replicated_memory.ts";
 import { functionSecrets } from "../hosting/stages/secrets.ts";
-import { DisabledSources } from "../hosting/stages/disabled_sources.ts";
-import { SourceLags } from "../hosting/stages/source_lags.ts";
+import type { SourceLags } from "../hosting/stages/source_lags.ts";
 import { SnapshotMemory } from "../hosting/stages/snapshot_memory.ts";
 import { SourceRequests } from "../hosting/stages/source_requests.ts";
 import { ValueCounts } from "../hosting/stages/value_counts.ts";
@@ -74,6 +73,7 @@ import type { StartedParts } from "./started_parts.ts";
 import { homeOf } from "../plan/placement.ts";
 import { lettersByStage } from "./edits/letters_by_stage.ts";
 import { shownMetrics } from "./handlers/shown_calls.ts";
+import { startLags } from "./start_lags.ts";
 
 export interface StartedRecords {
   readonly flow: Flow;
@@ -185,26 +185,18 @@ export async function startRecords(
   const supply = started.add(
     new PullRelay({ ...time, ...node, dial, local: targets.outlets }),
   );
-  const disabled = started.add(
-    new DisabledSources(
-      targets.host,
-      () =>
-        metadata.leader?.id === nodeId && !options.local
-          ? state.pipelines.list()
-          : [],
-    ),
-  );
-  const lags = started.add(
-    new SourceLags({
-      sources: () => targets.hosted.sources(),
-      partitionsOf: (source) => pulls.partitionsOf(source),
-      disabled: () => disabled.present(),
-    }),
-  );
+  const lags = startLags({ ...targets, node, pulls }, started);
   const process = started.add(new ProcessMetrics(systemScheduler, systemClock));
   const sidecars = new SidecarActivity({ state, dial, clock: systemClock });
   const problems = started.add(
-    await startProblems(options, { node, flow, pulls, letters, lags, process }),
+    await startProblems(options, {
+      ...targets,
+      node,
+      flow,
+      pulls,
+      lags,
+      process,
+    }),
   );
   problems.add(() => targets.host.requests.findings());
   const clusterProblems = new ClusterProblems(node, problems, dial).report;

@@ -65,6 +65,8 @@ interface RunningPipeline {
 export class AssignedPipelines {
   readonly #parts: AssignedPipelinesParts;
   readonly #running: Map<string, RunningPipeline> = new Map();
+  /** Ids of the assigned pipelines that this version cannot run. */
+  readonly invalidIds: Set<string> = new Set();
   /** Revoked pipelines that still drain, each with a function that cancels its timeout. */
   readonly #leaving: Map<string, () => void> = new Map();
   /** Disabled pipelines, the latest last. */
@@ -142,7 +144,7 @@ export class AssignedPipelines {
   /** Applies the full list of assignments: all other pipelines are revoked. */
   replaceAll(assignments: readonly PipelineAssignment[]): void {
     const kept = new Set(assignments.map(({ pipelineId }) => pipelineId));
-    for (const pipelineId of this.pipelineIds) {
+    for (const pipelineId of [...this.pipelineIds, ...this.invalidIds]) {
       if (!kept.has(pipelineId)) this.revoke(pipelineId, true);
     }
     for (const assignment of assignments) this.#assign(assignment);
@@ -161,7 +163,12 @@ export class AssignedPipelines {
       pipelineId,
       () => compileWithKeys(configIn(assignment)),
     );
-    if (compiled === undefined) return this.revoke(pipelineId, true);
+    if (compiled === undefined) {
+      this.revoke(pipelineId, true);
+      this.invalidIds.add(pipelineId);
+      return;
+    }
+    this.invalidIds.delete(pipelineId);
     this.#cancelTimeout(pipelineId);
     this.#disabled.delete(pipelineId);
     const sources = compiled.sources.map(({ selector }) =>
@@ -192,6 +199,7 @@ export class AssignedPipelines {
   /** Stops taking records for a pipeline. With `drainFirst`, its records get time to settle. */
   revoke(pipelineId: string, drainFirst: boolean): void {
     const { flow, table, scheduler, drainTimeoutMs } = this.#parts;
+    this.invalidIds.delete(pipelineId);
     if (!this.#running.delete(pipelineId)) return;
     const settled = flow.removePipeline(pipelineId);
     if (!drainFirst) flow.giveUpPipeline(pipelineId);
@@ -218,6 +226,7 @@ export class AssignedPipelines {
    * send.
    */
   #finish(pipelineId: string): void {
+    this.invalidIds.delete(pipelineId);
     if (!this.#running.delete(pipelineId)) return;
     const { flow, table } = this.#parts;
     flow.finishPipeline(pipelineId);

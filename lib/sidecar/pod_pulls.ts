@@ -12,6 +12,7 @@ import { type PullPorts, SourcePull } from "../records/pull/source_pull.ts";
 import type { KnownService } from "./known_service.ts";
 import { PassedPull } from "./passed_pull.ts";
 import type { Place } from "./source_places.ts";
+import { isPulled } from "../metadata/state/source_presence.ts";
 
 export interface PodPullsParts extends PullPorts {
   readonly sidecarId: string;
@@ -151,11 +152,6 @@ export class PodPulls {
 /** A source without a URL pushes. */
 export function pushes(service: KnownService): boolean {
   return service.serviceType === ServiceType.Source && !isPulled(service);
-}
-
-function isPulled({ serviceType, localEndpoint }: KnownService): boolean {
-  return serviceType === ServiceType.Source &&
-    /:\/\/|^unix:/.test(localEndpoint);
 }
 
 function keyOf({ serviceName, localEndpoint }: KnownService): string {

@@ -45,7 +45,10 @@ import {
   DataPlaneHandler,
   dataPlaneService,
 } from "../router/handlers/data_plane_handler.ts";
-import { processFinders } from "../router/problems/process_finders.ts";
+import {
+  invalidPipelines,
+  processFinders,
+} from "../router/problems/process_finders.ts";
 import { relayTimeoutMs } from "../router/limits.ts";
 import { AssignedPipelines } from "./assigned_pipelines.ts";
 import {
@@ -319,6 +322,7 @@ export class RunningSidecar {
     list.add(
       ...processFinders({ ...time, flow: this.#flow, pulls, guard, process }),
       () => this.#refusals.findings(),
+      () => invalidPipelines(this.#assigned.invalidIds),
     );
     return list;
   }

@@ -26,6 +26,22 @@ export const problemMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "problems: a dead source is forgotten with its lease",
+  job: "lib/router/problems/standstills",
+  edits: [{
+    file: "lib/router/problems/missing_sources.ts",
+    from: "note && dueBy(nowMs + sourceReturnMs)",
+    to: "undefined",
+  }],
+}, {
+  name: "problems: a quiet stream of a poll counts as stalled",
+  job: "lib/router/problems/standstills",
+  edits: [{
+    file: "lib/router/problems/stalled_runs.ts",
+    from: "if (hasOpenRuns) return Infinity;",
+    to: "",
+  }],
+}, {
   name: "problems: a silent process counts as healthy",
   job: "lib/command/status/problems",
   edits: [{

@@ -25,6 +25,7 @@ const source: Spec<PollOptions> = {
     forgetsSettled: true,
     readsLatest: true,
     isScheduled: true,
+    hasOpenRuns: true,
   }),
   // The function's own cursor can hold a secret.
   words: wordsBy([

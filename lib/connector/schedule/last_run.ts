@@ -18,6 +18,8 @@ export const triggerName = "trigger";
 
 export interface LastRun {
   readonly startedMs: number;
+  /** The duration of a long run. */
+  readonly tookMs?: number;
   readonly nextMs: number;
   /** The id of the schedule that gave `nextMs`. */
   readonly schedule: string;
@@ -38,7 +40,9 @@ export interface RunEnd {
   readonly endedMs?: number | undefined;
 }
 
-type Run = RunEnd & Pick<LastRun, "startedMs" | "cursor" | "trigger">;
+type Run =
+  & RunEnd
+  & Pick<LastRun, "startedMs" | "tookMs" | "cursor" | "trigger">;
 
 export function lastRunIn(text: string | undefined): LastRun | undefined {
   return text === undefined ? undefined : JSON.parse(text);
@@ -81,8 +85,17 @@ export function explainsLag(
     nowMs < last.nextMs + ageMs;
 }
 
+/** The time from which a run is due whose end the cluster would store. */
+export function surelyDueMs(last: LastRun, triggerMs: number): number {
+  const unsavedMs = last.gapMs === undefined ? 0 : idleRunSaveMs;
+  const askedMs = triggerMs > last.trigger ? triggerMs : Infinity;
+  const endedMs = last.startedMs + (last.tookMs ?? 0);
+  return Math.max(endedMs, Math.min(askedMs, last.nextMs + unsavedMs));
+}
+
 export function needsSave(last: LastRun, saved: LastRun | undefined): boolean {
   if (last === saved) return false;
+  if (last.tookMs !== undefined) return true;
   const isIdle = last.cursor === saved?.cursor;
   const saveMs = isIdle ? idleRunSaveMs : frequentRunSaveMs;
   return last.gapMs === undefined || saved?.gapMs === undefined ||

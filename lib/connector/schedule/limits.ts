@@ -10,3 +10,5 @@ export const idleRunSaveMs = 900_000;
 export const runSaveRetryMs = 2_000;
 /** Longest pause of a waiting source. It then looks at the clock, which may have jumped. */
 export const scheduleLookMs = 30_000;
+/** A run that takes this long is stored with its duration. */
+export const longRunMs = 60_000;

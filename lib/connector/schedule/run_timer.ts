@@ -24,7 +24,7 @@ import {
   type RunEnd,
   triggerName,
 } from "./last_run.ts";
-import { runSaveRetryMs, scheduleLookMs } from "./limits.ts";
+import { longRunMs, runSaveRetryMs, scheduleLookMs } from "./limits.ts";
 import type { Schedule } from "./schedule.ts";
 
 export interface TimedWork {
@@ -123,9 +123,16 @@ export class RunTimer {
 
   async *#run(): AsyncGenerator<ReadEvent> {
     const start = { startedMs: this.#time.nowMs(), trigger: this.#trigger };
+    const beganMs = this.#time.monotonicMs();
     const { end, cursor } = yield* withLastCursor(this.#work.run());
     if (cursor !== undefined) this.#cursor = digest([cursor]);
-    const run = { ...start, ...end, cursor: this.#cursor };
+    const tookMs = Math.round(this.#time.monotonicMs() - beganMs);
+    const run = {
+      ...start,
+      ...end,
+      ...tookMs >= longRunMs && { tookMs },
+      cursor: this.#cursor,
+    };
     this.#last = afterRun(this.#schedule, run, this.#last);
   }
 

@@ -96,6 +96,14 @@ export function noteAt(state: GapState, key: string): string | undefined {
   return entry && "note" in entry ? entry.note : undefined;
 }
 
+/** The texts with this name, of all stages. */
+export function notesNamed(state: GapState, name: string): NoteEntry[] {
+  return state.checkpoints.under(gapKeysPrefix)
+    .filter(({ serviceId }) => serviceId.endsWith(`/note-${name}/`))
+    .flatMap((checkpoint) => gapEntryIn(state, checkpoint) ?? [])
+    .filter((entry) => "note" in entry);
+}
+
 export function noteKey(stage: StageName, name: string): string {
   return gapKey(stage, name === "note" ? name : `note-${name}`);
 }

@@ -1,6 +1,6 @@
 /**
  * The lag of the partitions that this router reads, and of disabled sources. It is measured when an operator asks, and now and then
- * for metrics and for its age. Nothing is stored.
+ * for metrics and for its age. `StandingLags` keeps an old age.
  */
 import type { SourceLag } from "../../../proto/messages/router.ts";
 import type { StageLag } from "../../../proto/messages/sidecar.ts";
@@ -17,6 +17,7 @@ import {
   lagRestMsMax,
 } from "../limits.ts";
 import type { HostedSource } from "./hosted_source.ts";
+import type { StandingLags } from "./standing_lags.ts";
 
 export type MeasuredSource = Pick<
   HostedSource,
@@ -27,6 +28,7 @@ export interface SourceLagsParts {
   readonly sources: () => Iterable<HostedSource>;
   readonly partitionsOf: (source: HostedSource) => readonly number[];
   readonly disabled: () => Iterable<MeasuredSource>;
+  readonly standing: StandingLags;
 }
 
 interface Measurement {
@@ -68,12 +70,17 @@ export class SourceLags {
       : [];
   }
 
+  /** True if the source read nothing more at its last measurement. */
+  hasEnded(sourceId: string): boolean {
+    return !!this.#measurements.get(sourceId)?.lag?.ended;
+  }
+
   /** Measures each source that is due, and waits up to `waitMs` for the results. */
   async refresh(waitMs: number): Promise<void> {
     const all = this.#present().map(([known, partitions]) =>
       systemClock.monotonicMs() < known.dueMs
         ? undefined
-        : known.running ??= measure(partitions, known)
+        : known.running ??= measure(partitions, known, this.#parts.standing)
     );
     if (waitMs > 0) await inTime(waitMs, Promise.all(all));
   }
@@ -160,6 +167,7 @@ export class SourceLags {
 async function measure(
   partitions: readonly number[],
   into: Measurement,
+  standing: StandingLags,
 ): Promise<void> {
   const startMs = systemClock.monotonicMs();
   let restMs = 0;
@@ -172,7 +180,10 @@ async function measure(
     into.lag = lag && {
       amount: BigInt(lag.amount),
       unit: lag.unit,
-      ageMs: BigInt(Math.max(lag.ageMs, earlierMs)),
+      ageMs: BigInt(standing.add(into.source, partitions, {
+        amount: lag.amount,
+        ageMs: Math.max(lag.ageMs, earlierMs),
+      })),
       error: "",
       ended: lag.ended ?? "",
     };

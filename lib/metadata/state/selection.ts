@@ -21,7 +21,7 @@ import {
 import type { RegisteredService } from "./types.ts";
 
 /** Capability of sources that the router can pull from. */
-const pullCapability = "pull";
+export const pullCapability = "pull";
 
 /** The parts of the state that selections read. */
 export interface SelectedFrom {
@@ -124,14 +124,14 @@ export function checkpointsOf(
   return [...found.keys()].sort().map((id) => found.get(id)!);
 }
 
-function sourceStages(pipeline: Readonly<Pipeline>): StageOutline[] {
+export function sourceStages(pipeline: Readonly<Pipeline>): StageOutline[] {
   return outlineOf(pipeline).stages.filter(({ stageType }) =>
     stageType === StageType.Source
   );
 }
 
 /** The registered sources that a stage selects. */
-function sourcesOf(
+export function sourcesOf(
   from: SelectedFrom,
   { service, groupId, labels }: Pick<
     StageOutline,

@@ -5,6 +5,7 @@ import type { Problem } from "../../base/problem.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import { problemTextCharsMax } from "../limits.ts";
 import { type ProblemKind, problemKinds } from "./kinds.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 /** Says what is wrong now. It is called at each look, so it must cost next to nothing for idle pipelines. */
 export type Finder = () => Iterable<Finding>;
@@ -60,7 +61,7 @@ export function listed(
     detail: shortened(ids?.text(detail) ?? detail),
     advice: (finding.nextStep ?? advice).replace(
       /PIPELINE|STAGE/g,
-      (word) => word === "STAGE" ? stageId : pipelineId,
+      (word) => word === "STAGE" ? stageId : shellWord(pipelineId),
     ),
     beganAt: timestampOf(beganMs),
     places: [place],

@@ -13,7 +13,7 @@ export interface KindRules {
   readonly relapsesWithinMs?: number;
   /** The kinds that are only its effects. They do not open in its pipeline. */
   readonly explains?: readonly string[];
-  /** The next step. PIPELINE and STAGE stand for their ids. */
+  /** The next step. PIPELINE and STAGE stand for their ids. PIPELINE is quoted for a shell. */
   readonly advice: string;
 }
 
@@ -26,7 +26,7 @@ const backlog = [
   "records_old",
   "records_rejected",
 ];
-const noInput = ["source_failing", "lag_unknown"];
+const noInput = ["source_failing", "source_stalled", "lag_unknown"];
 
 /** The worst kind is first. */
 const kinds = {
@@ -58,6 +58,16 @@ const kinds = {
     severity: "critical",
     explains: [...backlog, ...noInput],
     advice: 'Run "conveyor gaps" to see what is missing',
+  },
+  restore_loss: {
+    severity: "critical",
+    advice: "Apply the lost pipelines again",
+  },
+  pipeline_invalid: {
+    severity: "critical",
+    explains: [...backlog, ...noInput],
+    advice:
+      'Find "Cannot run pipeline" in the log. Then upgrade the process, or apply a corrected pipeline',
   },
   dead_letters_full: {
     severity: "critical",
@@ -103,7 +113,7 @@ const kinds = {
     // An attempt can read for a while before it fails again.
     endsAfterMs: secondLookMs,
     relapsesWithinMs: minuteMs,
-    explains: ["source_behind", "lag_unknown"],
+    explains: ["source_behind", "source_stalled", "lag_unknown"],
     advice:
       "Repair what the error names at the source, or apply a corrected pipeline",
   },
@@ -172,11 +182,18 @@ const kinds = {
   source_behind: {
     severity: "warning",
     opensAfterMs: 30_000,
+    explains: ["source_stalled"],
     advice: 'Run "conveyor status PIPELINE" to see which stage limits it',
+  },
+  source_stalled: {
+    severity: "warning",
+    opensAfterMs: 30_000,
+    advice: "Check whether its query or its server hangs, or waits for a lock",
   },
   lag_unknown: {
     severity: "warning",
     opensAfterMs: 2 * minuteMs,
+    explains: ["source_stalled"],
     advice: "Check the server of the source, and the rights of its user",
   },
   records_rejected: {

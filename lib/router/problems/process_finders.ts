@@ -33,6 +33,14 @@ export function processFinders(parts: ProcessParts): Finder[] {
   ];
 }
 
+export function* invalidPipelines(ids: Iterable<string>): Iterable<Finding> {
+  for (const pipeline of ids) {
+    const text =
+      "The pipeline does not run, because it is invalid in this version";
+    yield { kind: "pipeline_invalid", pipeline, text };
+  }
+}
+
 function* failingSources({ flow, pulls }: ProcessParts): Iterable<Finding> {
   for (const [sourceId, failure] of pulls.troubles()) {
     for (const { run: { pipeline }, stage } of flow.entriesOfSource(sourceId)) {

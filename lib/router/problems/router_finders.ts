@@ -49,7 +49,8 @@ function* cluster(node: StartedNode): Iterable<Finding> {
     yield { kind: "other_history", text, detail: alert };
   }
   if (metadata.role.lead === 0) {
-    const text = "The router knows no leader, so it takes no records";
+    const text =
+      "The router knows no leader, so it is not ready, and can store no offsets or edits";
     yield { kind: "no_leader", text };
   }
   // Only the leader hears from all routers.

@@ -25,6 +25,7 @@ import type { StageFacts } from "../../records/flow/limit/stage_facts.ts";
 import type { PipelineRun } from "../../records/flow/pipelines/pipeline_run.ts";
 import type { StageRun } from "../../records/flow/stages/stage_run.ts";
 import { textOf } from "../handlers/stage_status.ts";
+import { withWayToPart } from "./held_sinks.ts";
 
 export function stageFinder(
   flow: Pick<Flow, "usedRuns">,
@@ -52,7 +53,7 @@ export function stageFinder(
         }
         if (trouble === undefined) continue;
         if (!stage.isGivenUp) {
-          if (isTried(stage)) yield waiting(stage, trouble);
+          if (isTried(stage)) yield waiting(run, stage, trouble);
         } else if (stage.settings.onUnavailable === "dead_letter") {
           if (isTried(stage)) yield makingLetters(stage, trouble);
         } else if (drops.isRecent(counters, counters.dropped)) {
@@ -68,11 +69,20 @@ function idsOf({ run, settings }: StageRun) {
   return { pipeline: run.pipeline.id, stage: settings.id };
 }
 
-function waiting(stage: StageRun, trouble: Failure): Finding {
+function waiting(
+  { stages }: PipelineRun,
+  stage: StageRun,
+  trouble: Failure,
+): Finding {
   const stopsNothing = stage.buffered === 0;
   const facts = { ...failureAt(stage, trouble), stopsNothing };
   if (trouble.problem?.kind !== "dead_letters_full") {
-    return { ...facts, kind: "stage_waiting", text: "The stage cannot work" };
+    const text = "The stage cannot work";
+    return withWayToPart(stages, stage, {
+      ...facts,
+      kind: "stage_waiting",
+      text,
+    });
   }
   const text = "The stage has no room for more dead letters";
   return { ...facts, kind: "dead_letters_full", text, nextStep: undefined };
@@ -147,7 +157,11 @@ function* delays({ stages }: PipelineRun): Iterable<Finding> {
     );
   for (const stage of stages.filter((_, at) => hangs(facts[at]!))) {
     const text = "Records wait, and the stage gets no answer";
-    yield { ...idsOf(stage), kind: "stage_hanging", text };
+    yield withWayToPart(stages, stage, {
+      ...idsOf(stage),
+      kind: "stage_hanging",
+      text,
+    });
   }
   for (const stage of lastThat(isCrowded)) {
     const text = `Over ${slowStageRecords} records wait at the stage`;

@@ -10,10 +10,17 @@ import type { ResolvedRouterOptions } from "../router_options.ts";
 import { processFinders, type ProcessParts } from "./process_finders.ts";
 import { type RouterFinderParts, routerFinders } from "./router_finders.ts";
 import { stageFinder } from "./stage_finder.ts";
+import {
+  standstillFinders,
+  type StandstillParts,
+} from "./standstill_finders.ts";
 
 export async function startProblems(
   { nodeId, dataDir, guard, files, local }: ResolvedRouterOptions,
-  parts: Omit<ProcessParts & RouterFinderParts, "clock" | "guard" | "files">,
+  parts: Omit<
+    ProcessParts & RouterFinderParts & StandstillParts,
+    "clock" | "guard" | "files"
+  >,
 ): Promise<ProblemList> {
   const own = { place: `router ${nodeId}`, clock, scheduler };
   if (local) {
@@ -32,6 +39,7 @@ export async function startProblems(
   });
   list.add(
     ...routerFinders({ ...parts, files }),
+    ...standstillFinders(parts),
     // A stage knows more about its dead letters than their store.
     ...processFinders({ ...parts, clock, guard }),
   );

@@ -1,6 +1,7 @@
 /**
  * Compares each state that was put aside with the cluster's, and stores what is lost as gaps. A gap needs
- * a pipeline. So the loss of a whole pipeline goes to the first pipeline, and waits while there is none.
+ * a pipeline. So the loss of a whole pipeline goes to the first pipeline. While there is none, the loss is a
+ * problem of the cluster.
  */
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
@@ -17,6 +18,7 @@ import { type Aside, noteReported, unreported } from "./aside.ts";
 import { lossReportAgainMs } from "./limits.ts";
 import { type Histories, type Loss, lossesOf } from "./losses.ts";
 import { remainsOf } from "./remains.ts";
+import type { Finder, Finding } from "../../monitor/problems/finding.ts";
 
 /** Stands for the stage of these gaps. */
 const stageId = "(restore)";
@@ -25,11 +27,16 @@ const stageId = "(restore)";
 export async function reportLosses(
   directory: string,
   node: StartedNode,
-): Promise<{ close(): Promise<void> }> {
+): Promise<{ findings: Finder; close(): Promise<void> }> {
   const closing = new AbortController(), { signal } = closing;
   const repeats: Promise<void>[] = [];
+  const unstored = new Map<Aside, readonly Finding[]>();
   for (const aside of await unreported(directory)) {
-    const attempt = attemptsFor(aside, node);
+    const attempt = attemptsFor(
+      aside,
+      node,
+      (found) => unstored.set(aside, found),
+    );
     await attempt().catch((error) => {
       log.error("Cannot store what a restore has lost as a gap, trying again", {
         folder: aside.folder,
@@ -39,6 +46,7 @@ export async function reportLosses(
     });
   }
   return {
+    findings: () => [...unstored.values()].flat(),
     close: async () => {
       closing.abort();
       await Promise.all(repeats);
@@ -55,11 +63,27 @@ async function repeat(
   );
 }
 
-function attemptsFor(aside: Aside, node: StartedNode): () => Promise<void> {
+/** `show` gets the losses that are no gaps yet. */
+function attemptsFor(
+  aside: Aside,
+  node: StartedNode,
+  show: (findings: readonly Finding[]) => void,
+): () => Promise<void> {
   let histories: Histories | undefined;
   return async () => {
     histories ??= await historiesOf(aside, node);
-    if (histories) await keepGaps(aside, histories, node);
+    if (histories) {
+      const losses = lossesOf(histories);
+      show(losses.map((loss) => ({
+        kind: "restore_loss",
+        subject: loss.what,
+        text: loss.what,
+        nextStep: wayOutOf(aside.folder, loss, node.nodeId),
+      })));
+      await writeFiles(aside.folder, histories.lost, losses);
+      await keepGaps(aside, losses, node);
+      show([]);
+    }
     await noteReported(aside);
   };
 }
@@ -82,34 +106,33 @@ async function historiesOf(
 
 async function keepGaps(
   { folder }: Aside,
-  histories: Histories,
+  losses: readonly Loss[],
   { replicated, nodeId }: StartedNode,
 ): Promise<void> {
   const gaps = new ReplicatedGaps(replicated), { pipelines } = replicated.state;
-  const losses = lossesOf(histories);
-  await writeFiles(folder, histories.lost, losses);
   for (const loss of losses) {
     const holder = pipelines.get(loss.pipelineId) ?? pipelines.list()[0];
     if (holder === undefined) {
       const all = losses.map(({ what }) => what).join(". ");
       throw new Error(`the cluster has no pipeline. ${all}`);
     }
-    const wayOut = {
-      change: `To get it back, apply ${
-        fileOf(folder, loss)
-      } of router ${nodeId}`,
-      deletion: "Delete the pipeline again",
-      letters: "Their records were acked, so send them again from the source",
-    }[loss.kind];
     // A partition of gaps has one writer, so each router takes its own.
     const partition = nodeId % 2 ** 31;
     await gaps.keep({ pipelineId: holder.pipelineId, stageId }, partition, {
       id: `${folder} ${loss.what}`,
       what: loss.what,
-      wayOut,
+      wayOut: wayOutOf(folder, loss, nodeId),
       onGap: "continue",
     });
   }
+}
+
+function wayOutOf(folder: string, loss: Loss, nodeId: number): string {
+  return {
+    change: `To get it back, apply ${fileOf(folder, loss)} of router ${nodeId}`,
+    deletion: "Delete the pipeline again",
+    letters: "Their records were acked, so send them again from the source",
+  }[loss.kind];
 }
 
 /** Writes the lost versions of pipelines as files. */

@@ -15,6 +15,7 @@ import { until } from "../../fixtures/consensus/metadata_cluster.ts";
 import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
 import { register } from "../../fixtures/state/services.ts";
 import { StateCluster } from "../../fixtures/state/state_cluster.ts";
+import { configOf } from "../../fixtures/state/machine.ts";
 
 /** The calls that a node got, in order. */
 function recorded(): { port: PipelinesPort; told: string[] } {
@@ -254,5 +255,22 @@ Deno.test("PipelineSupervisor informs the flow of offsets that operators have ch
   await replicated.change("reset", { resetOffsets: { sourceId: "a" } });
   await until(() => told.includes("reset a"));
   assertEquals([...new Set(told)], ["position of a/0", "skips a/0", "reset a"]);
+  await supervisor.close();
+});
+
+Deno.test("PipelineSupervisor names a pipeline that it cannot run, until it is disabled", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(await cluster.raft.leader());
+  const supervisor = supervisorOf(cluster, replicated, recorded().port);
+  const pipelineId = "odd";
+  const config = configOf([{ id: "alone", service: "enrich" }]);
+  await replicated.change("create", {
+    createPipeline: { pipelineId, config, enabled: true },
+  });
+  await supervisor.start();
+  assertEquals([...supervisor.invalidIds], [pipelineId]);
+  await replicated.change("disable", { setPipelineEnabled: { pipelineId } });
+  await supervisor.caughtUp();
+  assertEquals([...supervisor.invalidIds], []);
   await supervisor.close();
 });

@@ -210,6 +210,9 @@ Deno.test("AssignedPipelines ignores a pipeline with a missing or invalid config
   const local = { localEndpoint: "http://localhost:1" };
   assigned.assign(assignment(local, { config: undefined }));
   assigned.assign(assignment(local, { config: { ...config, stages: [] } }));
+  assertEquals(assigned.invalidIds.size, 1);
+  assigned.replaceAll([]);
+  assertEquals(assigned.invalidIds.size, 0);
   assertEquals(assigned.pipelineIds, []);
   await setup.close();
 });

@@ -8,6 +8,8 @@ import type {
   StageMemory,
 } from "../../../../lib/connector/contract.ts";
 import {
+  lastRunIn,
+  lastRunName,
   type RunEnd,
   triggerName,
 } from "../../../../lib/connector/schedule/last_run.ts";
@@ -187,4 +189,15 @@ Deno.test("RunTimer takes the time in a released cursor, and runs another query 
   assertEquals(await source.after(23 * hourMs), 1);
   source.query = "b";
   assertEquals(await source.restart(), 2);
+});
+
+Deno.test("RunTimer stores the duration of a long run", async () => {
+  await using source = new Source();
+  const { promise, resolve } = Promise.withResolvers<void>();
+  source.held = promise;
+  await source.restart();
+  await source.time.advance(hourMs);
+  resolve();
+  await source.after(0);
+  assertEquals(lastRunIn(await source.load(lastRunName))?.tookMs, hourMs);
 });

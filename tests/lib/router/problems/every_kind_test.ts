@@ -17,10 +17,15 @@ import {
   retries,
   straight,
 } from "../../../fixtures/flow/flow_pipelines.ts";
-import { edge } from "../../../fixtures/flow/pipelines.ts";
+import {
+  edge,
+  stage,
+  validPipeline,
+} from "../../../fixtures/flow/pipelines.ts";
 import { ProblemWorld, source } from "../../../fixtures/flow/problem_world.ts";
 import { writesAll } from "../../../fixtures/flow/world_services.ts";
 import { orders } from "../../../fixtures/flow/world_source.ts";
+import { invalidPipelines } from "../../../../lib/router/problems/process_finders.ts";
 
 const minuteMs = 60_000;
 /** It stands for a secret or a part of a record in an error. */
@@ -50,6 +55,12 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
     world.storeGap("stop");
     world.is.pulls.set("orders", refused);
   },
+  pipeline_invalid: ({ is }) => is.finder = () => invalidPipelines(["orders"]),
+  // The tests of standstills cover the finders of these two.
+  restore_loss: ({ is }) =>
+    is.finder = () => [{ kind: "restore_loss", text: "It is lost" }],
+  source_stalled: ({ is }) =>
+    is.finder = () => [{ kind: "source_stalled", text: "It is due" }],
   dead_letters_full: (world) => {
     world.lettersMax = 0;
     world.flow.setPipeline(straight(retries(1, 1_000)));
@@ -195,7 +206,7 @@ Deno.test("the manual has each kind of problem with its severity", () => {
   }
 });
 
-Deno.test("an election, a restart, an update and an idle hour open no problem", () => {
+Deno.test("an election, a restart, an update and an idle night open no problem", () => {
   const world = new ProblemWorld(), producer = world.source();
   slowSink(world, 5_000, 10);
   producer.push(orders(1, 3));
@@ -207,7 +218,7 @@ Deno.test("an election, a restart, an update and an idle hour open no problem", 
   world.time.pass(45_000);
   world.heal();
   world.flow.setPipeline(straight());
-  world.time.pass(60 * minuteMs);
+  world.time.pass(10 * 60 * minuteMs);
   producer.push(orders(4, 6));
   world.time.pass(minuteMs);
   assertEquals([world.lines, producer.acks.length], [[], 6]);
@@ -320,4 +331,29 @@ Deno.test("the column TROUBLE is not empty for a stage that hangs", () => {
   world.time.pass(2 * minuteMs);
   const row = { pipeline_id: "orders", stage_id: "archive", enabled: true };
   assertStringIncludes(troubleText(row, world.report.open), "stage_hanging");
+});
+
+Deno.test("advice quotes the id of a pipeline for the shell", () => {
+  const world = new ProblemWorld();
+  world.is.counts = [{ ...source, pipelineId: "Bob's orders", count: 1 }];
+  assertStringIncludes(
+    world.report.open[0]!.advice,
+    `--pipeline 'Bob'\\''s orders'`,
+  );
+});
+
+Deno.test("advice parts a dead sink only from a healthy one", () => {
+  const world = new ProblemWorld();
+  const parts = () =>
+    world.report.open.map(({ advice }) => advice.includes("To part them"));
+  world.flow.setPipeline(validPipeline({
+    stages: [stage("orders", "source"), stage("a", "sink"), stage("b", "sink")],
+    edges: [edge("orders", "a"), edge("orders", "b")],
+  }));
+  world.source().push(orders(1, 3));
+  world.time.pass(minuteMs);
+  assertEquals(parts(), [false, false]);
+  world.serve("a", writesAll);
+  world.time.pass(minuteMs);
+  assertEquals(parts(), [true]);
 });

@@ -1,0 +1,70 @@
+/**
+ * Notes in the memory of stages, which count until their pipeline is edited, enabled or disabled. They let a problem
+ * outlast the process that found it. Earlier releases replicate these notes, and ignore them.
+ */
+import { messageOf } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
+import type { StageMemory, StageName } from "../../connector/contract.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import { type GapState, noteIn, notesNamed } from "./gap_checkpoints.ts";
+
+type MemoryOf = (stage: StageName) => Pick<StageMemory, "save">;
+
+export class VersionNotes<Note> {
+  readonly #name: string;
+  readonly #state: GapState;
+  readonly #memoryOf: MemoryOf;
+  /** By `hostedName`. They are stored one at a time, so that thousands of stages do not flood the log. */
+  readonly #unsaved = new Map<string, { stage: StageName; text: string }>();
+
+  constructor(name: string, state: GapState, memoryOf: MemoryOf) {
+    this.#name = name;
+    this.#state = state;
+    this.#memoryOf = memoryOf;
+  }
+
+  get(stage: StageName): Note | undefined {
+    const text = noteIn(this.#state, stage, this.#name);
+    return text === undefined ? undefined : this.#parsed(stage, text);
+  }
+
+  /** By `hostedName`. */
+  all(): ReadonlyMap<string, Note> {
+    const notes = new Map<string, Note>();
+    for (const entry of notesNamed(this.#state, this.#name)) {
+      const note = this.#parsed(entry, entry.note);
+      if (note) notes.set(hostedName(entry.pipelineId, entry.stageId), note);
+    }
+    return notes;
+  }
+
+  /** Tries once, in the background. The caller sets the note again for as long as it reads another one. */
+  set(stage: StageName, note: Note | undefined): void {
+    const isSaving = this.#unsaved.size > 0;
+    const key = hostedName(stage.pipelineId, stage.stageId);
+    const text = JSON.stringify({ editedMs: this.#editedMs(stage), note });
+    this.#unsaved.set(key, { stage, text });
+    if (!isSaving) void this.#save();
+  }
+
+  async #save(): Promise<void> {
+    try {
+      for (const [key, { stage, text }] of this.#unsaved) {
+        await this.#memoryOf(stage).save(this.#name, text);
+        this.#unsaved.delete(key);
+      }
+    } catch (error) {
+      this.#unsaved.clear();
+      log.debug("Note on a stage not stored", { reason: messageOf(error) });
+    }
+  }
+
+  #parsed(stage: StageName, text: string): Note | undefined {
+    const { editedMs, note } = JSON.parse(text);
+    return editedMs === this.#editedMs(stage) ? note : undefined;
+  }
+
+  #editedMs({ pipelineId }: StageName): number | undefined {
+    return this.#state.pipelines.get(pipelineId)?.updatedAtMs;
+  }
+}

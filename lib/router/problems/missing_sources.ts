@@ -1,0 +1,107 @@
+/**
+ * Finds the pulled sources that have no working replica. The registry forgets a dead replica, and its stage then
+ * looks like one that waits for a producer. So the leader keeps a note for the stage:
+ *
+ *   09:00  "ticks-1" registers     { }                the stage is pulled
+ *   10:00  it stops for an update  { dueMs: 10:01 }   no problem yet
+ *   10:00  "ticks-2" registers     { }
+ *   11:00  its lease expires       { dueMs: 11:00 }   each router lists the problem, also after a restart
+ *   12:00  the pipeline is edited                     the note no longer counts
+ */
+import type { Clock } from "../../base/clock.ts";
+import type { StageName } from "../../connector/contract.ts";
+import type { VersionNotes } from "../../hosting/stages/version_notes.ts";
+import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import {
+  type SourcePresence,
+  sourcePresences,
+} from "../../metadata/state/source_presence.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { sourceReturnMs } from "../../monitor/limits.ts";
+import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+
+export interface PulledNote {
+  /** Set while no replica works: the time from which that is a problem. */
+  readonly dueMs?: number;
+}
+
+export interface MissingSourceParts {
+  readonly state: State;
+  readonly notes: VersionNotes<PulledNote>;
+  readonly clock: Clock;
+  readonly isLeader: () => boolean;
+  /** Changes with the state. */
+  readonly appliedIndex: () => number;
+}
+
+interface Watched {
+  readonly stage: StageName;
+  readonly stored: PulledNote | undefined;
+  readonly wanted: PulledNote | undefined;
+}
+
+export function missingSourceFinder(parts: MissingSourceParts): Finder {
+  let watched: readonly Watched[] = [];
+  let watchedIndex: number | undefined;
+  return function* () {
+    if (watchedIndex !== parts.appliedIndex()) {
+      watchedIndex = parts.appliedIndex();
+      watched = [...watchedStages(parts)];
+    }
+    for (const { stage, stored, wanted } of watched) {
+      if (wanted !== stored && parts.isLeader()) parts.notes.set(stage, wanted);
+      const { dueMs = Infinity } = wanted ?? {};
+      if (dueMs <= parts.clock.nowMs()) yield missing(stage);
+    }
+  };
+}
+
+/** The stages that lack a replica, or whose note is outdated. */
+function* watchedStages(
+  { state, notes, clock }: MissingSourceParts,
+): Iterable<Watched> {
+  const all = notes.all();
+  if (all.size + state.services.size + state.sidecars.size === 0) return;
+  for (const { presence, ...stage } of sourcePresences(state)) {
+    const stored = all.get(hostedName(stage.pipelineId, stage.stageId));
+    const wanted = nextNote(stored, presence, clock.nowMs());
+    if (wanted !== stored || wanted?.dueMs !== undefined) {
+      yield { stage, stored, wanted };
+    }
+  }
+}
+
+/** Returns `note` if it still holds. */
+function nextNote(
+  note: PulledNote | undefined,
+  presence: SourcePresence,
+  nowMs: number,
+): PulledNote | undefined {
+  const dueBy = (dueMs: number) =>
+    (note?.dueMs ?? Infinity) <= dueMs ? note : { dueMs };
+  switch (presence) {
+    case "working":
+      return note && note.dueMs === undefined ? note : {};
+    case "expired":
+      return dueBy(nowMs);
+    case "unready":
+      return dueBy(nowMs + sourceReturnMs);
+    case "absent":
+      return note && dueBy(nowMs + sourceReturnMs);
+    case "pushing":
+      return undefined;
+  }
+}
+
+function missing({ pipelineId, stageId }: StageName): Finding {
+  return {
+    kind: "source_failing",
+    pipeline: pipelineId,
+    stage: stageId,
+    text: "The source cannot be read",
+    detail: "its service has no working replica",
+    cause: "no working replica",
+    nextStep:
+      'Start or repair the service. If its work is done, run "conveyor disable PIPELINE"',
+  };
+}

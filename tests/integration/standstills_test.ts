@@ -1,0 +1,128 @@
+/** Goal: a standstill stays a problem until its advice is followed. Method: routers as processes, and kill -9. */
+import { cpSync, rmSync } from "node:fs";
+import { assertEquals } from "@std/assert";
+import { AdminClient, RegistryClient, ServiceType } from "@conveyor/grpc";
+import { serveSink, serveSource } from "@conveyor/grpc/connector";
+import type { ListedProblem } from "../../proto/messages/router.ts";
+import { freePorts } from "../fixtures/process/free_ports.ts";
+import { chainOf, on } from "../fixtures/routers/chains.ts";
+import { HostedRouter, onLoopback } from "../fixtures/routers/hosted_router.ts";
+import {
+  assertKnows,
+  pipelineNamed,
+  test,
+} from "../fixtures/routers/recovery.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+import { registered } from "../fixtures/services/registered.ts";
+import { until } from "../fixtures/time/until.ts";
+
+/** Waits until exactly these kinds are open. */
+async function opens(
+  { url }: { url: string },
+  ...kinds: string[]
+): Promise<ListedProblem[]> {
+  await using admin = await AdminClient.connect(url);
+  let open: ListedProblem[] = [];
+  await until(async () => {
+    open = (await admin.problems()).open;
+    return `${open.map(({ kind }) => kind)}` === `${kinds}`;
+  });
+  return open;
+}
+
+test("a dead source is a problem beyond its lease and a restart", async () => {
+  await using router = await HostedRouter.start();
+  for (const id of ["done", "needed"]) {
+    await router.apply(chainOf(id, [{ source: "ticks" }, on("log", {})]));
+  }
+  {
+    await using registry = await RegistryClient.connect(router.url);
+    await registry.register({
+      identity: {
+        serviceId: "ticks-0",
+        name: "ticks",
+        serviceType: ServiceType.Source,
+        capabilities: ["pull"],
+      },
+      endpoint: { host: "127.0.0.1", port: freePorts(1)[0]! },
+      heartbeatInterval: { seconds: 1n },
+    });
+    await until(async () =>
+      (await registry.listServices({ includeUnhealthy: true })).length === 0
+    );
+  }
+  await router.restart();
+  const open = await opens(router, "source_failing", "source_failing");
+  const { advice } = open.find(({ pipelineId }) => pipelineId === "done")!;
+  await router.ctl(.../"conveyor (.*)"/.exec(advice)![1]!.split(" "));
+  await opens(router, "source_failing");
+  await using _ = await serveSource(async function* ({ sourceId }) {
+    yield { id: { sourceId, sequenceNumber: 1n }, text: "back" };
+  }, registered(router.url, "ticks"));
+  await until(() => router.logged.length > 0);
+  await opens(router);
+});
+
+test("the advice parts a healthy sink from a dead one, and both get all records", async () => {
+  const count = 600;
+  await using router = await HostedRouter.start({
+    args: ["--buffer-source-records", "100"],
+  });
+  const got = { well: new Set<string>(), dead: new Set<string>() };
+  const serve = (name: keyof typeof got) =>
+    serveSink(
+      ({ text }) => void got[name].add(text),
+      registered(router.url, name),
+    );
+  const file = (more = "") =>
+    `id: both
+enabled: true
+stages:
+  - { id: in, connector: { file: { path: in.jsonl } } }
+  - { id: well, sink: well }
+  - { id: dead, sink: dead, ${more} }
+edges: [in -> well, in -> dead]`;
+  const lines = Array.from({ length: count }, (_, n) => `{"n":${n}}\n`);
+  Deno.writeTextFileSync(`${router.folder}/in.jsonl`, lines.join(""));
+  await using _well = await serve("well");
+  await router.apply(file());
+  const { advice } = (await opens(router, "stage_waiting"))[0]!;
+  assertEquals(got.well.size < count, true);
+  await router.apply(
+    file(/To part them, set "(.*?)" on stage "dead"/.exec(advice)![1]),
+  );
+  await until(() => got.well.size === count);
+  await using _dead = await serve("dead");
+  await until(async () => {
+    await router.ctl("letters", "replay", "--pipeline", "both");
+    return got.dead.size === count;
+  });
+});
+
+test("the loss of the only pipeline is a problem, whose file brings it back", async () => {
+  const options = { deno: onLoopback };
+  await using cluster = await RouterCluster.start(3, options);
+  const { nodes } = cluster;
+  const restored = nodes.slice(0, 2);
+  const survivor = nodes[2]!;
+  const copyDisks = async (from: string, to: string) => {
+    await Promise.all(nodes.map((node) => node.kill()));
+    for (const { dataDir } of restored) {
+      rmSync(dataDir + to, { recursive: true, force: true });
+      cpSync(dataDir + from, dataDir + to, { recursive: true });
+    }
+  };
+  await copyDisks("", "-old");
+  await cluster.restart(nodes, options);
+  await cluster.apply(pipelineNamed("only"));
+  await assertKnows(survivor, "only");
+  await copyDisks("-old", "");
+  await cluster.restart(restored, options);
+  await cluster.restart([survivor], options);
+  await opens(restored[0]!, "restore_loss");
+  await cluster.restart([survivor], options);
+  const { advice } = (await opens(restored[0]!, "restore_loss"))[0]!;
+  await cluster.ctl("apply", "-f", /apply (\S+) of router 3/.exec(advice)![1]!);
+  await assertKnows(survivor, "only");
+  await opens(survivor);
+});
