@@ -9,7 +9,15 @@
  * An input that is no single object has no members, and is not read any further.
  */
 import { encodingOf } from "./encoding.ts";
-import { outlineMembersMax, outlineValueCharsMax } from "./limits.ts";
+import {
+  jsonDepthMax,
+  outlineLinkCharsMax,
+  outlineMembersMax,
+  outlineValueCharsMax,
+} from "./limits.ts";
+
+/** Only an outline with `isNeeded` gets deeper. It shortens those paths. */
+const pathNamesMax = Math.sqrt(outlineMembersMax);
 
 export interface JsonMember {
   /** As for `records_at`. */
@@ -30,6 +38,8 @@ export class JsonOutline {
   /** True if the document has more members than the list. */
   isCut = false;
   readonly #encoding: string | undefined;
+  readonly #isNeeded: ((path: string) => boolean) | undefined;
+  #tokenCharsMax = outlineValueCharsMax;
   #decoder: TextDecoder | undefined;
   /** The name of the present member of each open object. */
   readonly #names: string[] = [];
@@ -40,7 +50,12 @@ export class JsonOutline {
   #isInString = false;
   #isEscaped = false;
 
-  constructor(encoding: string | undefined) {
+  /** With `isNeeded`, a large document is read to its end, and the other members make room for the needed ones. */
+  constructor(
+    encoding: string | undefined,
+    isNeeded?: (path: string) => boolean,
+  ) {
+    this.#isNeeded = isNeeded;
     this.#encoding = encoding;
   }
 
@@ -103,13 +118,26 @@ export class JsonOutline {
       if (this.#token) this.#list("value", this.#take());
       if (char === "}") names.pop();
     } else this.#keep(char);
-    if (this.members.length + names.length ** 2 > outlineMembersMax) {
-      this.hasEnded = this.isCut = true;
-    }
+    const isFull = this.#isNeeded
+      ? names.length > jsonDepthMax
+      : this.members.length + names.length ** 2 > outlineMembersMax;
+    if (isFull) this.hasEnded = this.isCut = true;
+  }
+
+  /** Keeps only the needed members and the tables. If they fill half of the list, the outermost stay. */
+  #makeRoom(isNeeded: (path: string) => boolean): void {
+    const kept = this.members
+      .filter(({ kind, path }) => kind === "rows" || isNeeded(path))
+      .sort((a, b) => a.names.length - b.names.length)
+      .slice(0, outlineMembersMax / 2);
+    this.members.splice(0, Infinity, ...kept);
   }
 
   #list(kind: JsonMember["kind"], value?: unknown): void {
-    const names = [...this.#names];
+    if (this.#isNeeded && this.members.length >= outlineMembersMax) {
+      this.#makeRoom(this.#isNeeded);
+    }
+    const names = this.#names.slice(0, pathNamesMax);
     this.members.push({
       path: names.join("."),
       names,
@@ -120,7 +148,14 @@ export class JsonOutline {
   }
 
   #keep(char: string): void {
-    if (this.#token.length < outlineValueCharsMax) this.#token += char;
+    if (this.#token.length >= this.#tokenCharsMax) return;
+    this.#token += char;
+    if (
+      this.#token.length === outlineValueCharsMax &&
+      this.#isNeeded?.(this.#names.join("."))
+    ) {
+      this.#tokenCharsMax = outlineLinkCharsMax;
+    }
   }
 
   /** A value that is too long or broken counts as an empty text. */
@@ -131,6 +166,7 @@ export class JsonOutline {
       return "";
     } finally {
       this.#token = "";
+      this.#tokenCharsMax = outlineValueCharsMax;
     }
   }
 }

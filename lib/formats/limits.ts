@@ -42,6 +42,8 @@ export const jsonNameUnitsMax = 1_024;
 export const outlineMembersMax = 10_000;
 /** Characters of a name or a value in that outline. */
 export const outlineValueCharsMax = 8_192;
+/** The same for a value that can have the link to a next page. No request can have so long a URL. */
+export const outlineLinkCharsMax = 256 * 1024;
 /** Bytes at the start of a file that show whether it is binary. Later bytes cost only their row. */
 export const binarySampleBytes = 1_024;
 

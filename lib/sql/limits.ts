@@ -1,6 +1,6 @@
 /** The limits of `lib/sql/`. Each comment says what happens at the limit. */
 
-/** Columns up to which `create` adds columns. Further fields count as fields without a column. */
+/** Columns up to which `create` adds columns. A record with a further field is refused. */
 export const createdColumnsMax = 1_000;
 /** Bytes of a source's name in a name that ends with a checksum. The rest is cut. */
 export const columnStemBytesMax = 54;

@@ -103,7 +103,10 @@ export class PageTrail {
     if (page.rows === 0 && this.#isPastLastRow(page, next)) {
       return void this.end(page);
     }
-    const mayGoOn = this.#options.pages === "all" ||
+    const signs = page.rows === 0
+      ? signsOfMore(page.facts, this.#counts, true)
+      : [];
+    const mayGoOn = this.#options.pages === "all" || signs.length > 0 ||
       hasNewToken(page.url, next);
     if (this.#emptyPages >= downloadEmptyPagesMax && !mayGoOn) {
       this.#log.warn(
@@ -114,6 +117,13 @@ export class PageTrail {
       return void this.end(page);
     }
     if (this.#emptyPages >= downloadEmptyTokensMax) {
+      if (signs.length > 0) {
+        throw new Error(
+          `${this.#emptyPages} pages in a row are empty after ${this.#counts.rows} rows, although the answer has ${
+            factsText(signs)
+          }`,
+        );
+      }
       return void this.#warnOfMore(
         `a next page after ${this.#emptyPages} empty ones`,
       );

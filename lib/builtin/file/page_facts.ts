@@ -64,6 +64,11 @@ export function isAboutPages(path: string): boolean {
   );
 }
 
+/** True if a member with this path can lead to more rows. A list of links can also have the name `link`. */
+export function mayLeadOn(path: string): boolean {
+  return /(^|\.)link$/.test(path) || isAboutPages(path);
+}
+
 export function headerFacts(headers: Headers): PageFact[] {
   return [...headers].flatMap(([path, value]) => {
     if (path === "content-range" && !value.startsWith("bytes")) {

@@ -32,7 +32,12 @@ import { PageTrail } from "./download_pages.ts";
 import { firstBookmark } from "./file_cursor.ts";
 import { streamLingerMs } from "./limits.ts";
 import { LogEvents } from "./log_events.ts";
-import { hasNullForRows, longestTable, memberFacts } from "./page_facts.ts";
+import {
+  hasNullForRows,
+  longestTable,
+  mayLeadOn,
+  memberFacts,
+} from "./page_facts.ts";
 import { firstPage, laterPage } from "./page_request.ts";
 import { openPipe, type Stream, StreamBytes } from "./stream_bytes.ts";
 import { streamFormat } from "./stream_format.ts";
@@ -113,7 +118,7 @@ export class StreamReader implements Reader {
       if (number === 1 && !page?.next) input.expect(stream.size ?? 0);
       const bytes = await new StreamBytes(read).unpacked();
       const empty = before && await this.#nullPage(bytes, before);
-      const outline = before = empty ?? new JsonOutline(encoding);
+      const outline = before = empty ?? new JsonOutline(encoding, mayLeadOn);
       if (page) {
         bytes.onRead = (chunk) => {
           checksum = crc32(chunk, checksum);
@@ -155,7 +160,7 @@ export class StreamReader implements Reader {
     const name = JSON.stringify(records_at.split(".").at(-1));
     const values = new TextDecoder().decode(start).split(name);
     if (!values.some((text) => /^\s*:\s*null/.test(text))) return undefined;
-    const outline = new JsonOutline(encoding);
+    const outline = new JsonOutline(encoding, mayLeadOn);
     outline.push(start);
     const isEmpty = outline.isComplete &&
       hasNullForRows(outline.members, before.members, records_at);

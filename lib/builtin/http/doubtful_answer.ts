@@ -4,14 +4,12 @@ import {
   isWebPage,
   membersOf,
 } from "../../connector/http/http_answer.ts";
-import { doubtfulAnswerBytesMax } from "./limits.ts";
 
 /** Names the sign. It quotes nothing, because the body can have a secret. */
 export function doubtOf(answer: Answer): string | undefined {
   const { status, body } = answer;
   if (status === 207) return "the status 207";
   if (body[0] !== 0x7b) return isWebPage(answer) ? "a web page" : undefined;
-  if (body.length > doubtfulAnswerBytesMax) return undefined;
   const { ok, success, errors } = membersOf(answer);
   if (ok === false) return '"ok": false';
   if (success === false) return '"success": false';

@@ -3,5 +3,3 @@
 /** Default and largest distance between a signed time and the clock. Then a request gets status 401. */
 export const signatureAgeMs = 5 * 60_000;
 export const signatureAgeMsMax = 24 * 60 * 60_000;
-/** Bytes of an answer in which the sink looks for a failure behind a status of success. A larger one counts as a success. */
-export const doubtfulAnswerBytesMax = 64 * 1024;

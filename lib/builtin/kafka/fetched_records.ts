@@ -54,6 +54,8 @@ export class FetchedRecords {
   mark: string | undefined;
   /** The start and the size of each header name of the message so far. */
   readonly #names: number[] = [];
+  /** The names of a message with many headers. */
+  readonly #nameTexts = new Set<string>();
   readonly #origin: string;
   readonly #hasMarks: boolean;
   readonly #keepsTombstones: boolean;
@@ -304,7 +306,7 @@ export class FetchedRecords {
       }
       names[2 * n] = nameStart;
       names[2 * n + 1] = size;
-    }
+    } else this.#noteLateName(nameStart, nameEnd - nameStart, n);
     const isBinary = !isText(bytes, valueStart, valueEnd);
     const entry = fields.open(0x2a);
     const name = fields.open(0x0a);
@@ -321,13 +323,29 @@ export class FetchedRecords {
     fields.close(value).close(entry);
   }
 
+  #noteLateName(start: number, size: number, n: number): void {
+    const texts = this.#nameTexts;
+    if (n === kafkaComparedHeadersMax) {
+      texts.clear();
+      for (let at = 0; at < 2 * n; at += 2) {
+        texts.add(this.#textAt(this.#names[at]!, this.#names[at + 1]!));
+      }
+    }
+    const name = this.#textAt(start, size);
+    if (texts.has(name)) this.repeatedHeader ??= name;
+    texts.add(name);
+  }
+
+  #textAt(start: number, size: number): string {
+    return Buffer.from(this.#bytes.subarray(start, start + size)).toString();
+  }
+
   #compareNames(one: number, other: number, size: number): void {
     const bytes = this.#bytes;
     for (let at = size - 1; at >= 0; at--) {
       if (bytes[one + at] !== bytes[other + at]) return;
     }
-    this.repeatedHeader ??= Buffer.from(bytes.subarray(one, one + size))
-      .toString();
+    this.repeatedHeader ??= this.#textAt(one, size);
   }
 
   /** Reads a zigzag varint. */

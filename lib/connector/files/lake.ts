@@ -42,7 +42,7 @@ export class Leftovers {
     const names = path.split("/");
     const at = names.findIndex((name, n) => tableKindOf(name, names[n - 1]));
     if (at < 0 && listsChanges(names.at(-1)!)) this.changes ??= path;
-    if (at < 0 || this.tables.size >= lakeTablesMax) return;
+    if (at < 0 || this.tables.size > lakeTablesMax) return;
     const kind = tableKindOf(names[at]!, names[at - 1])!;
     const root = names.slice(0, kind === "Iceberg" ? at - 1 : at);
     this.tables.set(root.map((name) => `${name}/`).join(""), kind);
@@ -60,6 +60,8 @@ export class Lake {
   #lastFolder = "";
   #loggedCount = 0;
   #changes: string | undefined;
+  /** The first table of the last listing for which there was no room. */
+  #surplus: string | undefined;
   /** The logged warnings of the last listing. */
   #warnings: readonly string[] = [];
   /** By the start of their paths. Only a table of Delta Lake has a log that the source can read. */
@@ -151,8 +153,13 @@ export class Lake {
     });
   }
 
-  /** Set if the records certainly differ from the rows of a table. A read with an end then fails. */
+  /** Set if the records certainly differ from the rows of a table, or if the tables are too many. A read with an end then fails. */
   get fault(): string | undefined {
+    if (this.#surplus !== undefined) {
+      return `The source follows the logs of at most ${lakeTablesMax} tables, so the records of ${
+        quote(this.#surplus)
+      } can have deleted rows. Divide the tables between several sources`;
+    }
     const path = this.#changes ??
       this.#tables.values().find(({ log }) => log?.hasDeletionVectors)?.log
         ?.folder;
@@ -162,7 +169,10 @@ export class Lake {
   }
 
   /** A job that keeps running adds leftovers all the time, so a count is logged only if it has doubled. */
-  report({ count, first, changes }: Leftovers): void {
+  report({ count, first, changes, tables }: Leftovers): void {
+    this.#surplus = this.#tables.size < lakeTablesMax
+      ? undefined
+      : tables.keys().find((root) => !this.#tables.has(root));
     this.#changes = changes;
     if (count > 2 * this.#loggedCount) {
       const what = lockFile.test(first!.replace(/.*\//s, ""))

@@ -312,6 +312,33 @@ Deno.test("a download follows a link beside its rows, or shows what suggests mor
   }
 });
 
+Deno.test("no bound ends a download whose server has more rows", async () => {
+  await using server = new DownloadServer();
+  const page = (members: object) => ({
+    body: JSON.stringify({ data: [], ...members }),
+  });
+  const empty = (length: number) =>
+    Array.from({ length }, (_, n) => page({ total: 1, next: `?p=${n}` }));
+  const users = { ...Array(12_000).fill({ name: "a", count: 1 }) };
+  const deep = JSON.parse(`${'{"a":'.repeat(200)}1${"}".repeat(200)}`);
+  const long = `?p=${"x".repeat(9_000)}`;
+  const read = () => rowsAt(server.url("/a"), { records_at: "data" }, runOf());
+  for (
+    const before of [
+      empty(7),
+      [page({ users, next: "?p=1", others: users })],
+      [page({ deep, next: "?p=1" })],
+      [page({ next: long })],
+      [page({ link: [{ relation: "next", url: long }] })],
+    ]
+  ) {
+    server.files["/a"] = [...before, { body: `{"data":[${rows[0]}]}` }];
+    assertEquals(await read(), [rows[0]]);
+  }
+  server.files["/a"] = empty(100);
+  await assertRejects(read, Error, "100 pages in a row are empty");
+});
+
 Deno.test("empty pages end a download, but rows behind a few of them arrive", async () => {
   await using server = new DownloadServer();
   const page = (next: string, data = "", more = "") => ({

@@ -13,6 +13,7 @@ Deno.test("doubtOf() names a failure behind a status of success", () => {
       [202, '{"success":false}', '"success": false'],
       [200, '{"errors":true}', '"errors"'],
       [200, '{"errors":[{}]}', '"errors"'],
+      [200, `{"errors":["${"x".repeat(100_000)}"]}`, '"errors"'],
       [200, "\n<!DOCTYPE html>", "a web page"],
     ] as const
   ) {

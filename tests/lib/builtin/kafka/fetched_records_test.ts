@@ -35,11 +35,11 @@ function stored(
   return buffer;
 }
 
-function eventsOf(
+function loaded(
   batches: readonly Buffer[],
   offset = 0,
   aborted: readonly AbortedTransaction[] = [],
-): CursorRecord[][] {
+): FetchedRecords {
   const given = { brokers: ["127.0.0.1:1"], topic: "t", tombstones: "skip" };
   const records = new FetchedRecords(
     optionsOf(kafkaSource, given),
@@ -53,6 +53,11 @@ function eventsOf(
     { kind: "messages", bytes, length, next, endOffset: 0, aborted },
     { epoch: -1, offset },
   );
+  return records;
+}
+
+function eventsOf(...given: Parameters<typeof loaded>): CursorRecord[][] {
+  const records = loaded(...given);
   const events = [];
   while (records.hasNext) events.push(recordsOf(records.next()));
   assertEquals(records.openBytes, 0);
@@ -186,4 +191,18 @@ Deno.test("FetchedRecords leaves out an aborted transaction, and no other", () =
     "other",
     "next",
   ]);
+});
+
+Deno.test("FetchedRecords notices a repeated name among many headers", () => {
+  const names = Array.from({ length: 40 }, (_, n) => `h${n}`);
+  for (const repeated of [undefined, "h3", "h30"]) {
+    const headers = new Map(
+      [...names, repeated ?? "last"].map((
+        name,
+      ) => [Buffer.from(name), Buffer.from("v")]),
+    );
+    const records = loaded([stored(0, [{ headers }, { headers }])]);
+    assertEquals(recordsOf(records.next()).length, 2);
+    assertEquals(records.repeatedHeader, repeated);
+  }
 });

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Lake, Leftovers } from "../../../../lib/connector/files/lake.ts";
+import { lakeTablesMax } from "../../../../lib/connector/files/limits.ts";
 import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
 import { stageOf, textOf } from "../../../fixtures/drivers/direct_stage.ts";
 
@@ -96,5 +97,18 @@ Deno.test("Lake has a fault while a listing has changes of Hudi or Iceberg", () 
     leftovers.add(path);
     lake.report(leftovers);
     assertEquals(lake.fault?.includes(path) ?? false, isFault, path);
+  }
+});
+
+Deno.test("Lake has a fault while a listing has more tables than it can follow", () => {
+  const lake = new Lake("", {});
+  for (const surplus of [0, 1, 0]) {
+    const leftovers = new Leftovers();
+    for (let n = 0; n < lakeTablesMax + surplus; n++) {
+      leftovers.add(`t${n}/_delta_log`);
+    }
+    lake.adopt(leftovers);
+    lake.report(leftovers);
+    assertEquals(/at most 1000 tables/.test(`${lake.fault}`), surplus > 0);
   }
 });
