@@ -67,7 +67,8 @@ export interface SourceHandlers<R = RecordInit, Start = PullStart> {
   readonly pull: SourceFunction<R, Start>;
   /**
    * Called with the results of records. Rejected records are requested again. Records that can
-   * never be accepted are skipped, for example if they are too large for a message.
+   * never be accepted are skipped, for example if they are too large for a message. With `untilNow`,
+   * the pull fails at a record that is too large.
    * @default ignored
    */
   readonly acknowledge?: (acks: readonly RecordAck[]) => void | Promise<void>;

@@ -147,7 +147,8 @@ async function* pullBatches(
         continue;
       }
       const record = records[0]!;
-      if (!source.waitsAtLargeRecord) {
+      // A run with an end would not learn of a skipped record, and would report success.
+      if (!source.waitsAtLargeRecord && !request.untilNow) {
         const reason = `Record ${recordKey(record.id)} skipped: ` +
           `it needs a message of ${bytes} bytes, and the limit is ${bytesMax}`;
         report(
@@ -171,6 +172,12 @@ async function* pullBatches(
     }
     if (leaving.aborted) await window.drain();
     else awaitsAcks = expectsAcks;
+    if (leaving.aborted && request.untilNow) {
+      throw new ConveyorError(
+        Code.Unavailable,
+        "The source has stopped before the end of its records",
+      );
+    }
   } finally {
     window.end(awaitsAcks);
   }

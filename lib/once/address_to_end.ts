@@ -1,11 +1,19 @@
 /**
  * Reads a source with an address until now. A stream can end early, as when its service stops. So the run pulls again
- * until a stream has brought no new record.
+ * until a stream has brought no new record. What follows such a stream depends on its end:
+ *
+ *   the source ends it                             the source is read
+ *   a proxy resets it                              the next pull, until `--wait` has passed; then as below
+ *   silent for `--wait`, and the source answers    a source without an end: a warning, or a failure with `replace`
+ *   silent for `--wait`, and it does not answer    a failure
  */
 import { RecordView } from "../../proto/record_view.ts";
+import { rawMethod } from "../../proto/service.ts";
 import { sourceService } from "../../proto/services.ts";
-import { asConveyorError } from "../base/errors.ts";
+import { systemClock } from "../base/clock.ts";
+import { asConveyorError, Code, hasCode } from "../base/errors.ts";
 import { log } from "../base/log.ts";
+import { waitOption } from "../base/option_words.ts";
 import { inTime, pause } from "../base/pause.ts";
 import { systemRandom } from "../base/random.ts";
 import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
@@ -15,50 +23,62 @@ import {
   creditWindowRecords,
   pullBackoffMs,
   pullBackoffMsMax,
+  pullWatermarkTimeoutMs,
 } from "../records/limits.ts";
 import { PullAttempt, type PullSignals } from "../records/pull/pull_attempt.ts";
 import type { AddressedSource } from "../records/pull/service_pulls.ts";
 import type { PullChannels } from "../records/pull/source_pull.ts";
-import { emptyStreamMs, quietStreamMs } from "../hosting/addresses/limits.ts";
 import type { StartedRecords } from "../router/start_records.ts";
-import { onceCommitMs } from "./limits.ts";
+import { onceCommitMs, quietStreamMs, silentStreamMsMin } from "./limits.ts";
 
 const { pullRecords } = sourceService.methods;
+const getWatermark = rawMethod(sourceService.methods.getWatermark);
 const view = new RecordView();
 const policy = resolveRetryPolicy({
   initialBackoffMs: pullBackoffMs,
   maxBackoffMs: pullBackoffMsMax,
 });
-const staysOpen =
-  "It sends no records, but keeps its stream open. The service should end the stream if the request has until_now";
+
+export interface AddressEnding {
+  readonly waitMs: number;
+  /** True if only the source can end the read, because the run would replace a table by a part. */
+  readonly needsEnd: boolean;
+}
 
 export class AddressToEnd {
   /** True if all records are in the flow. */
   isRead = false;
+  /** Describes the first record that the run has rejected for good. */
+  skipped: string | undefined;
   readonly #source: AddressedSource;
   readonly #records: StartedRecords;
   readonly #signals: PullSignals;
   readonly #needsEnd: boolean;
+  readonly #silenceMs: number;
   #attempt: PullAttempt | undefined;
   #failure: Failure | undefined;
+  /** Unlike a failure, it stays while the next stream is open. */
+  #silence: Failure | undefined;
   /** True if the run has ended the latest stream, and not the source. */
   #wasCut = false;
 
-  /** With `needsEnd`, silence does not count as the end, because the run would replace a table by a part. */
   constructor(
     source: AddressedSource,
     records: StartedRecords,
     signals: PullSignals,
-    needsEnd: boolean,
+    { waitMs, needsEnd }: AddressEnding,
   ) {
     this.#source = source;
     this.#records = records;
     this.#signals = signals;
     this.#needsEnd = needsEnd;
+    this.#silenceMs = Math.max(waitMs, silentStreamMsMin);
   }
 
   get trouble(): Failure | undefined {
-    return this.#attempt?.settled ? undefined : this.#failure;
+    if (this.#attempt?.settled) return undefined;
+    return this.#silence ??
+      (this.#attempt?.hasLasted ? undefined : this.#failure);
   }
 
   /** Resolves when all records are settled and the offsets are stored, or after `draining` has aborted. */
@@ -84,6 +104,7 @@ export class AddressToEnd {
       progress,
       scheduler: systemScheduler,
     };
+    let silentSinceMs = systemClock.monotonicMs();
     for (let failures = 0; !draining.aborted;) {
       const attempt = this.#attempt = new PullAttempt(
         target,
@@ -103,22 +124,53 @@ export class AddressToEnd {
       await flow.commitOffsets(sourceId);
       this.#attempt = undefined;
       this.#failure = failure;
+      this.skipped ??= attempt.skipped;
       if (draining.aborted) return;
+      const nowMs = systemClock.monotonicMs();
       if (attempt.settled > 0) failures = 0;
-      if (failure) {
-        await pause(backoffMs(policy, ++failures, systemRandom), draining);
-      } else if (attempt.settled === 0 && this.#wasCut && this.#needsEnd) {
-        this.#failure = { code: "UNAVAILABLE", message: staysOpen };
-      } else if (attempt.settled === 0) {
-        if (this.#wasCut) {
-          log.warn("Source counts as read", {
-            stage: sourceId,
-            reason: staysOpen,
-          });
-        }
+      if (failure || attempt.settled > 0) {
+        this.#silence = undefined;
+        silentSinceMs = nowMs;
+      } else if (!attempt.wasReset && !this.#wasCut) {
+        this.#silence = undefined;
         return;
+      } else if (this.#wasCut || nowMs - silentSinceMs >= this.#silenceMs) {
+        this.#silence = await this.#failureOfSilence(inner);
+        if (!this.#silence) return;
+      }
+      if (failure || attempt.settled === 0) {
+        await pause(backoffMs(policy, ++failures, systemRandom), draining);
       }
     }
+  }
+
+  /** Undefined, after a warning, if the source counts as one that never ends its stream. */
+  async #failureOfSilence(
+    channels: PullChannels,
+  ): Promise<Failure | undefined> {
+    const { sourceId: stage, url } = this.#source;
+    const silence = `It has sent no record for ${this.#silenceMs / 1000} s`;
+    const reason =
+      `${silence}, but keeps its stream open. If it needs more time, raise ${waitOption()}. ` +
+      "The service should end the stream if the request has until_now";
+    if (this.#needsEnd) return { code: "UNAVAILABLE", message: reason };
+    const signal = this.#signals.draining;
+    try {
+      await channels.call(url, getWatermark, new Uint8Array(0), {
+        timeoutMs: pullWatermarkTimeoutMs,
+        signal,
+      });
+    } catch (error) {
+      const isAway = hasCode(error, Code.DeadlineExceeded) ||
+        hasCode(error, Code.Unavailable);
+      if (isAway || signal.aborted) {
+        return {
+          code: "UNAVAILABLE",
+          message: `${silence}, and does not answer other calls`,
+        };
+      }
+    }
+    log.warn("Source counts as read", { stage, reason });
   }
 
   /** Asks the source to end its stream, and ends a stream that is silent. */
@@ -132,20 +184,24 @@ export class AddressToEnd {
       ...pullRecords.request.decode(request),
       untilNow: true,
     });
-    let cancel = systemScheduler.after(emptyStreamMs, () => cut.abort());
-    this.isRead = false;
+    let cancel = (): void => {};
+    const awaitBatch = (leftMs: number): void => {
+      cancel = systemScheduler.after(Math.min(quietStreamMs, leftMs), () => {
+        // Only a stream with new records is followed by another one.
+        if (this.#attempt?.settled) return cut.abort();
+        if (leftMs > quietStreamMs) awaitBatch(leftMs - quietStreamMs);
+        else cut.abort();
+      });
+    };
+    awaitBatch(this.#silenceMs);
+    this.isRead = this.#wasCut = false;
     try {
       for await (const batch of inner.stream(url, method, untilNow, either)) {
         // An idle source can send batches without records.
         if (view.reset(batch).addBatch().count === 0) continue;
         cancel();
         yield batch;
-        cancel = systemScheduler.after(quietStreamMs, () => {
-          // Only a stream with new records is followed by another one.
-          if (this.#attempt?.settled) return cut.abort();
-          const restMs = emptyStreamMs - quietStreamMs;
-          cancel = systemScheduler.after(restMs, () => cut.abort());
-        });
+        awaitBatch(this.#silenceMs);
       }
     } catch (error) {
       if (!cut.signal.aborted) throw error;

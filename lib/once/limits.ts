@@ -18,3 +18,7 @@ export const stopBacklogMs = 7_000;
 export const onceCommitMs = 1_000;
 /** The time left follows from the pace of at most this time. */
 export const paceWindowMs = 300_000;
+/** Silence after which a stream that has brought new records is replaced by the next one. */
+export const quietStreamMs = 1_000;
+/** A stream without new records may be silent for the time of `--wait`, and at least this long. */
+export const silentStreamMsMin = 5_000;

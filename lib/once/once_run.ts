@@ -23,7 +23,11 @@ import type { LocalRouter } from "./local_router.ts";
 import { SourceToEnd } from "./source_to_end.ts";
 import { StageHolds } from "./stage_holds.ts";
 import { isLasting, Stall, type Trouble } from "./stall.ts";
-import { retryWaitingTables } from "./waiting_tables.ts";
+import {
+  requireNoneLeftOut,
+  requireNoWaits,
+  retryWaitingTables,
+} from "./waiting_tables.ts";
 
 export interface OnceCounts {
   readonly read: number;
@@ -63,7 +67,7 @@ type ReadToEnd = SourceToEnd | AddressToEnd;
 
 export class OnceRun {
   /** The tables that a mirror still skips after `read`. */
-  waits: readonly StoredWait[] = [];
+  #waits: readonly StoredWait[] = [];
   readonly #router: LocalRouter;
   readonly #pipeline: CompiledPipeline;
   readonly #options: OnceOptions;
@@ -140,7 +144,10 @@ export class OnceRun {
       if (stage) {
         this.#sources.set(
           stage.id,
-          new AddressToEnd(source, records, signals, replaces),
+          new AddressToEnd(source, records, signals, {
+            waitMs: this.#options.waitMs,
+            needsEnd: replaces,
+          }),
         );
       }
     }
@@ -154,7 +161,7 @@ export class OnceRun {
       }));
     const reading = readAll(first).then(async () => {
       if (signals.draining.aborted) return;
-      this.waits = await retryWaitingTables(
+      this.#waits = await retryWaitingTables(
         records,
         id,
         readAll,
@@ -164,6 +171,26 @@ export class OnceRun {
     if (!isBuffered) void this.#endLingering();
     await this.watch(reading);
     for (const each of own) each.requireWhole();
+  }
+
+  /** Throws if `read` has left out a table or a record, for which there is no dead letter. */
+  requireWhole(): void {
+    requireNoWaits(this.#waits);
+    if (this.#sources.size === 0) return;
+    requireNoneLeftOut(
+      copyReports(this.#router.records.state, this.#pipeline.id),
+    );
+    for (const [stage, source] of this.#sources) {
+      if (!(source instanceof AddressToEnd) || !source.skipped) continue;
+      const text = `Records of stage ${
+        quote(stage)
+      } were rejected, and have no dead letter. The first is ${source.skipped}`;
+      throw errorWith(Code.FailedPrecondition, {
+        kind: "needs_repair",
+        stage,
+        text,
+      });
+    }
   }
 
   /**

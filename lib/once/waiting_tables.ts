@@ -3,7 +3,11 @@ import { Code, ConveyorError, quote } from "../base/errors.ts";
 import { errorWith } from "../base/problem.ts";
 import { storedWaits } from "../hosting/stages/copy_reports.ts";
 import { mirrorFeeds } from "../plan/hosted_stages.ts";
-import type { StoredWait } from "../mirror/copy_report.ts";
+import type {
+  CopyReport,
+  StoredWait,
+  TableReport,
+} from "../mirror/copy_report.ts";
 import { listed } from "../mirror/name_list.ts";
 import { storedPlan } from "../plan/stored_plan.ts";
 import type { StartedRecords } from "../router/start_records.ts";
@@ -37,11 +41,23 @@ export async function retryWaitingTables(
 
 /** Throws FailedPrecondition if a table needs a repair, and Unavailable if the next run can copy all. */
 export function requireNoWaits(waits: readonly StoredWait[]): void {
-  const first = waits.find(({ isBlocked }) => isBlocked) ?? waits[0];
+  requireNone(waits.map((each) => ({ ...each, name: nameOf(each) })));
+}
+
+/** Throws FailedPrecondition if a source cannot send a table, such as a large one without a key. */
+export function requireNoneLeftOut(reports: readonly CopyReport[]): void {
+  const tables = reports.flatMap(({ tables }) => tables);
+  requireNone(tables.filter(({ phase }) => phase === "left out"));
+}
+
+function requireNone(
+  tables: readonly Pick<TableReport, "name" | "waitsFor" | "isBlocked">[],
+): void {
+  const first = tables.find(({ isBlocked }) => isBlocked) ?? tables[0];
   if (!first) return;
   const text = `The mirror lacks rows or changes of ${
-    listed(waits.map(nameOf))
-  }. Table ${quote(nameOf(first))} waits for ${first.waitsFor}`;
+    listed(tables.map(({ name }) => name))
+  }. Table ${quote(first.name)} waits for ${first.waitsFor}`;
   throw first.isBlocked
     ? errorWith(Code.FailedPrecondition, { kind: "needs_repair", text })
     : new ConveyorError(Code.Unavailable, `${text}. Run the pipeline again`);

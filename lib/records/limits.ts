@@ -111,11 +111,9 @@ export const expressionDepthMax = 50;
 export const expressionElementsMax = 500;
 /** Depth of nested `exists`, `all`, `map` and similar. Deeper ones are refused. */
 export const expressionLoopsMax = 2;
-/** Payload that expressions read as JSON. With a larger one, the expression fails. */
-export const jsonPayloadBytesMax = 1024 * 1024;
-/**
- * Values in a payload or metadata that an expression with a loop, or with nested loops, may read.
- */
+/** Values of a payload that expressions read as JSON. Each takes memory. With more, the record becomes a dead letter. */
+export const payloadValuesMax = 1_000_000;
+/** The same for the payload or the metadata in an expression with a loop, and with nested loops. */
 export const loopValuesMax = 20_000;
 export const nestedLoopValuesMax = 1_000;
 /** Cached regular expressions from records' data. When there are more, all are removed. */

@@ -2,6 +2,8 @@
  * Goal: a service needs only an address. Method: services that are written by hand and do not register, a router in
  * this process, and the commands without a router.
  */
+import { constants, createServer, type ServerHttp2Stream } from "node:http2";
+import type { AddressInfo } from "node:net";
 import {
   assert,
   assertEquals,
@@ -19,7 +21,9 @@ import { serveSource } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { abortable } from "../../lib/base/abortable.ts";
 import { pause } from "../../lib/base/pause.ts";
-import { quietStreamMs } from "../../lib/hosting/addresses/limits.ts";
+import { quietStreamMs, silentStreamMsMin } from "../../lib/once/limits.ts";
+import { streamWorkedMs } from "../../lib/net/limits.ts";
+import { loopValuesMax } from "../../lib/records/limits.ts";
 import { LookupStatus } from "../../proto/messages/lookup.ts";
 import type { PullRequest, RecordAck } from "../../proto/messages/source.ts";
 import { lookupService, sourceService } from "../../proto/services.ts";
@@ -384,7 +388,7 @@ Deno.test("once ends at a source that keeps its stream open, but replaces no tab
     },
   }).listen();
   const [appended, replaced, whole] = await Promise.all([
-    appends.run("once p.yaml"),
+    appends.run("once p.yaml --wait 0s"),
     replaces.run("once p.yaml --wait 0s"),
     runOnce({
       id: "p",
@@ -404,6 +408,121 @@ Deno.test("once ends at a source that keeps its stream open, but replaces no tab
   for (const { stderr } of [appended, replaced]) {
     assertStringIncludes(stderr, "keeps its stream open");
   }
+});
+
+/** Reads a source with `once`. */
+async function readOnce(url: string, waitMs = 60_000) {
+  const stored: string[] = [];
+  const { error = "" } = await runOnce({
+    id: "p",
+    stages: [{ id: "in", source: { url } }, {
+      id: "out",
+      sink: ({ text }) => void stored.push(text),
+    }],
+    edges: ["in -> out"],
+  }, { waitMs, onWarning: () => {} });
+  return { stored, error };
+}
+
+const row = (n: bigint, text = `t${n}`) => ({
+  id: { sourceId: "rows", sequenceNumber: n },
+  payload: utf8(text),
+});
+const loopback = { address: "127.0.0.1:0" };
+const forever = (signal: AbortSignal) =>
+  abortable(new Promise<never>(() => {}), signal);
+
+Deno.test("a slow query, a frozen source, a stop or a reset is no end for once", async () => {
+  await using slow = await serveSource(async function* ({ positions, signal }) {
+    if (positions.size > 0) return;
+    await pause(silentStreamMsMin + 1_000, signal);
+    yield row(1n);
+  }, loopback);
+  await using frozen = await new PlainServer().add(sourceService, {
+    async *pullRecords(_, { signal }) {
+      yield await forever(signal);
+    },
+    getWatermark: (_, { signal }) => forever(signal),
+  }).listen();
+  const asked = Promise.withResolvers<void>();
+  await using stopping = await serveSource(async function* ({ signal }) {
+    asked.resolve();
+    await pause(60_000, signal);
+    if (!signal.aborted) yield row(1n);
+  }, loopback);
+  // This proxy resets the first stream, and has a source that refuses the second one.
+  let pulls = 0;
+  await using proxy = createServer().on("stream", async (opened, headers) => {
+    const stream = opened as ServerHttp2Stream;
+    stream.on("error", () => {}).resume();
+    const isPull = headers[":path"]!.endsWith("/PullRecords");
+    if (isPull && ++pulls === 1) {
+      await pause(2 * streamWorkedMs);
+      return stream.respond({
+        ":status": constants.HTTP_STATUS_GATEWAY_TIMEOUT,
+      }, { endStream: true });
+    }
+    stream.respond({
+      "content-type": "application/grpc",
+      "grpc-status": isPull ? Code.PermissionDenied : Code.Unimplemented,
+      "grpc-message": "asked again",
+    }, { endStream: true });
+  });
+  await new Promise<void>((go) => proxy.listen(0, "127.0.0.1", go));
+  const [ofSlow, ofFrozen, ofStopping, ofProxy] = await Promise.all([
+    readOnce(`http://${slow.address}`),
+    readOnce(frozen.url, 0),
+    readOnce(`http://${stopping.address}`, 0),
+    readOnce(`http://127.0.0.1:${(proxy.address() as AddressInfo).port}`),
+    asked.promise.then(() => stopping.close()),
+  ]);
+  assertEquals(ofSlow, { stored: ["t1"], error: "" });
+  assertStringIncludes(ofFrozen.error, "does not answer other calls");
+  assertStringIncludes(ofStopping.error, 'Stopped after stage "in" waited');
+  assertStringIncludes(ofProxy.error, "asked again");
+});
+
+Deno.test("once fails if a record of a service is too large, or is rejected", async () => {
+  await using large = await serveSource(async function* () {
+    yield row(1n, "x".repeat(3_000_000));
+  }, { ...loopback, messageBytesMax: 2_000_000, onError: () => {} });
+  assertStringIncludes(
+    (await readOnce(`http://${large.address}`, 0)).error,
+    "is too large",
+  );
+  await using nameless = await new PlainServer().add(sourceService, {
+    async *pullRecords() {
+      yield { records: [{ payload: utf8("no id") }] };
+    },
+  }).listen();
+  assertStringIncludes((await readOnce(nameless.url)).error, "were rejected");
+});
+
+Deno.test("once makes a dead letter above a bound of a condition, and a changed condition takes its replay", async () => {
+  using folder = new OnceFolder();
+  const line = JSON.stringify({ items: Array(loopValuesMax).fill(1) });
+  const withCondition = (expression: string) =>
+    folder.write(
+      "p.yaml",
+      JSON.stringify({
+        id: "p",
+        stages: ["in", "out"].map((id) => ({
+          id,
+          connector: { file: { path: `${id}.jsonl` } },
+        })),
+        edges: [{
+          from_stage: "in",
+          to_stage: "out",
+          condition: { expression },
+        }],
+      }),
+    );
+  folder.write("in.jsonl", `${line}\n`);
+  withCondition("record.json.items.exists(n, n == 1)");
+  const { refused_file } = await folder.once("", 1);
+  withCondition("1 in record.json.items");
+  await folder.once(`--replay ${refused_file}`);
+  assertEquals(folder.lines("out.jsonl"), [line]);
 });
 
 Deno.test("once stops at a source with two ids or without numbers, and at a service of another role", async () => {

@@ -381,8 +381,8 @@ export const connectorMutants: readonly Mutant[] = [{
   job: "connectors/commands/once",
   edits: [{
     file: "lib/command/once/once_job.ts",
-    from: "requireNoWaits(run.waits);",
-    to: "requireNoWaits([]);",
+    from: "run.requireWhole();",
+    to: "",
   }],
 }, {
   name: "sql acknowledges the half of a batch that it had no time for",

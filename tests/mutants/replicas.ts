@@ -132,6 +132,24 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "once takes a reset of a proxy for the end of a source",
+  job: "integration/addresses",
+  filter: "is no end",
+  edits: [{
+    file: "lib/once/address_to_end.ts",
+    from: "!attempt.wasReset && ",
+    to: "",
+  }],
+}, {
+  name: "once takes a slow query for the end of a source",
+  job: "integration/addresses",
+  filter: "is no end",
+  edits: [{
+    file: "lib/once/address_to_end.ts",
+    from: "Math.max(waitMs, silentStreamMsMin)",
+    to: "silentStreamMsMin",
+  }],
+}, {
   name: "once gives a source that repeats records only a moment",
   job: "integration/addresses",
   filter: "keeps its stream open",
@@ -155,8 +173,17 @@ export const replicaMutants: readonly Mutant[] = [{
   filter: "to its end",
   edits: [{
     file: "lib/once/address_to_end.ts",
-    from: "} else if (attempt.settled === 0) {",
-    to: "} else {",
+    from: "if (failure || attempt.settled > 0) {",
+    to: "if (failure) {",
+  }],
+}, {
+  name: "a bound of a condition filters its record",
+  job: "integration/addresses",
+  filter: "bound of a condition",
+  edits: [{
+    file: "lib/records/pipeline/condition.ts",
+    from: "record.excess ? undefined : false",
+    to: "false",
   }],
 }, {
   name: "a pull merges the records of two sources",

@@ -25,7 +25,6 @@ import { LocalLetters } from "../letters/local_letters.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { requireEnd, store } from "./local_job.ts";
 import { onDirectory } from "./next_steps.ts";
-import { requireNoWaits } from "../../once/waiting_tables.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 import type { OwnStages } from "./own_stages.ts";
 import { RunWarnings } from "./run_warnings.ts";
@@ -163,7 +162,7 @@ export async function runJob(
     .then(options.onSettled)
     .then(() => run.watch(router.records.finishSinks(waitMs)))
     .then(async () => {
-      requireNoWaits(run.waits);
+      run.requireWhole();
       if (tables.results.length === 0 || run.counts.refused > 0) return;
       for await (const _ of letters.list()) return;
       if (Object.keys(await gaps()).length > 0) return;

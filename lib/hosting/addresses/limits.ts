@@ -26,9 +26,6 @@ export const branchPauseMs = 5_000;
 export const branchIdleMs = 30_000;
 /** Age at which a further connection is replaced, so that new pods behind a balancer get calls. */
 export const branchAgeMs = 120_000;
-/** `once` ends a stream that stays open after this time without a batch: if it has brought new records, and if not. */
-export const quietStreamMs = 1_000;
-export const emptyStreamMs = 5_000;
 /** The time for which grpc-js keeps a timer after it has begun to connect, and a little more. */
 export const connectTimerMs = 300;
 /** The latest tokens of an address that its errors hide. An older one has long been replaced. */

@@ -65,6 +65,13 @@ export class CopyReporter {
     }
     try {
       for await (const event of events) {
+        if (event.kind === "end") {
+          // `once` learns from the last report which tables are left out.
+          await memory?.save(
+            reportName,
+            JSON.stringify(this.#report(noWait, 0)),
+          );
+        }
         this.#heldSinceMs = systemClock.monotonicMs();
         yield event;
         this.#heldSinceMs = Infinity;
@@ -87,17 +94,23 @@ export class CopyReporter {
 
   async #read(): Promise<CopyReport> {
     const parts = this.#parts, distance = await parts.distance(this.cursor);
-    const state = progressOf(this.cursor), nowMs = systemClock.monotonicMs();
+    const nowMs = systemClock.monotonicMs();
     const lagMs = this.#age.add(distance, nowMs);
     const wait = nowMs - this.#heldSinceMs > copyLateMs
       ? forPipeline
       : parts.waitsFor() ?? (lagMs > 2 * copyReportMs ? forPipeline : noWait);
+    return this.#report(wait, distance.heldBytes);
+  }
+
+  #report(wait: Wait, heldBytes: number): CopyReport {
+    const parts = this.#parts;
+    const state = progressOf(this.cursor);
     return {
       tables: [
         ...Array.from(parts.tables(), (it) => tableReport(it, state, wait)),
         ...Array.from(parts.leftOut(), leftOutReport),
       ],
-      heldBytes: distance.heldBytes,
+      heldBytes,
       ...parts.warnings && { warnings: parts.warnings() },
     };
   }

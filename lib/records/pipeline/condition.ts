@@ -26,8 +26,9 @@ export interface Condition {
   /**
    * True if the condition holds for the current record. An expression that fails counts as false,
    * and the reader counts the failure.
+   * Undefined if the result depends on an expression for which the record is too large.
    */
-  readonly holds: (record: RecordReader) => boolean;
+  readonly holds: (record: RecordReader) => boolean | undefined;
 }
 
 const nothing: ReadonlySet<RecordField> = new Set();
@@ -213,7 +214,11 @@ export class ConditionCompiler {
       );
     }
     for (const key of metadataKeys) this.#slot(key);
-    return { reads, holds: (record) => test(record.expressionRecord) === true };
+    return {
+      reads,
+      holds: ({ expressionRecord: record }) =>
+        test(record) ?? (record.excess ? undefined : false),
+    };
   }
 
   #slot(key: string): number {
@@ -257,10 +262,13 @@ function joined(conditions: readonly Condition[], isAny: boolean): Condition {
   return {
     reads: union(remaining),
     holds: (record) => {
+      let result: boolean | undefined = !isAny;
       for (let i = 0; i < tests.length; i++) {
-        if (tests[i]!(record) ? isAny : !isAny) return isAny;
+        const holds = tests[i]!(record);
+        if (holds === isAny) return isAny;
+        if (holds === undefined) result = undefined;
       }
-      return !isAny;
+      return result;
     },
   };
 }
@@ -273,7 +281,13 @@ function negated(condition: Condition): Condition {
   if (condition === always) return never;
   if (condition === never) return always;
   const { reads, holds } = condition;
-  return { reads, holds: (record) => !holds(record) };
+  return {
+    reads,
+    holds: (record) => {
+      const result = holds(record);
+      return result === undefined ? undefined : !result;
+    },
+  };
 }
 
 function union(conditions: readonly Condition[]): ReadonlySet<RecordField> {

@@ -9,12 +9,14 @@ import {
   expressionLoopsMax,
   loopValuesMax,
   nestedLoopValuesMax,
+  payloadValuesMax,
 } from "../limits.ts";
 import { environment, replacedPrefix } from "./expression_environment.ts";
-import type {
-  ExpressionFailure,
-  ExpressionRecord,
-  RecordField,
+import {
+  ExpressionExcess,
+  type ExpressionFailure,
+  type ExpressionRecord,
+  type RecordField,
 } from "./expression_record.ts";
 import { inspectExpression } from "./expression_tree.ts";
 import { TextMismatches } from "./text_mismatch.ts";
@@ -63,10 +65,15 @@ function compile(source: string): ExpressionResult {
   if (type !== "bool" && type !== "dyn") {
     return refused(`it is of type ${type}, not bool`);
   }
-  const valuesMax = [Infinity, loopValuesMax, nestedLoopValuesMax][tree.loops]!;
+  const valuesMax = [
+    payloadValuesMax,
+    loopValuesMax,
+    nestedLoopValuesMax,
+  ][tree.loops]!;
   const texts = new TextMismatches(program.ast);
   const test = (record: ExpressionRecord): boolean | undefined => {
     record.valuesMax = valuesMax;
+    record.excess = undefined;
     texts.begin(record.readsValues);
     let value: unknown, error: unknown = notBoolean;
     try {
@@ -74,6 +81,12 @@ function compile(source: string): ExpressionResult {
       if (typeof value === "boolean" && !texts.isSilent) return value;
     } catch (thrown) {
       error = thrown;
+      // Of two errors in `a || b`, the library throws only one. So the record notes its own bounds.
+      if (error instanceof ExpressionExcess) record.excess = error;
+      if (record.excess) {
+        record.undecided = { source, error: record.excess };
+        return undefined;
+      }
     }
     record.failed({ source, error: texts.found ?? error }, !!texts.found);
     return typeof value === "boolean" ? value : undefined;

@@ -18,9 +18,14 @@ import {
   expressionDepthMax,
   expressionElementsMax,
   expressionNodesMax,
+  patternCharsMax,
 } from "../limits.ts";
 import { registerJsonNumbers } from "./expression_numbers.ts";
-import { ExpressionRecord, recordFields } from "./expression_record.ts";
+import {
+  ExpressionExcess,
+  ExpressionRecord,
+  recordFields,
+} from "./expression_record.ts";
 import { textFunctionNames, textFunctions } from "./expression_texts.ts";
 import { cachedRegex } from "./regex.ts";
 import { dateMsMax, dateMsMin } from "./timestamp_date.ts";
@@ -111,6 +116,11 @@ function newEnvironment(): Environment {
 }
 
 function matchesRegex(text: string, pattern: string): boolean {
+  if (pattern.length > patternCharsMax) {
+    throw new ExpressionExcess(
+      `a pattern has more than ${patternCharsMax} characters`,
+    );
+  }
   const regex = cachedRegex(pattern);
   if (regex === undefined) throw new Error("not an RE2 expression");
   return regex.test(text);

@@ -5,7 +5,7 @@
  * is then false.
  */
 import { UnsignedInt } from "@marcbachmann/cel-js/evaluator";
-import { jsonPayloadBytesMax } from "../limits.ts";
+import { payloadValuesMax } from "../limits.ts";
 import { ExpressionMetadata } from "./expression_metadata.ts";
 import { type JsonValue, jsonValue } from "./json_value.ts";
 import type { RecordReader } from "./record_reader.ts";
@@ -32,6 +32,13 @@ export interface ExpressionFailure {
   readonly error: unknown;
 }
 
+/** A record is above a bound of expressions. Unlike other failures, this does not count as false. */
+export class ExpressionExcess extends Error {
+  constructor(bound: string) {
+    super(`${bound}. Test such records in a function`);
+  }
+}
+
 /** The current record of a reader. */
 export class ExpressionRecord {
   /** The variables of an evaluation. */
@@ -39,7 +46,11 @@ export class ExpressionRecord {
   /**
    * Maximum number of entries and values that the expression can read. Set before each evaluation.
    */
-  valuesMax: number = Infinity;
+  valuesMax: number = payloadValuesMax;
+  /** The bound that the latest evaluation has met. */
+  excess: ExpressionExcess | undefined;
+  /** The latest expression that a bound has kept from a result. */
+  undecided: ExpressionFailure | undefined;
   /** True to read a text as the number, boolean or time that it is compared with. */
   readsValues = false;
   /** The first failure of an expression since the batch was opened. A mismatch replaces another failure. */
@@ -96,11 +107,7 @@ export class ExpressionRecord {
   get payload(): JsonValue | undefined {
     const { view, index, turn } = this.#reader;
     if (this.#payloadTurn !== turn) {
-      const bytes = view.payload(index);
-      if (bytes.length > jsonPayloadBytesMax) {
-        throw new Error(`payload has more than ${jsonPayloadBytesMax} bytes`);
-      }
-      this.#payload = jsonValue(bytes);
+      this.#payload = jsonValue(view.payload(index));
       this.#payloadTurn = turn;
     }
     if (this.#payload === undefined) return undefined;
@@ -131,6 +138,9 @@ export class ExpressionRecord {
 
   #checkCount(field: string, count: number): void {
     if (count <= this.valuesMax) return;
-    throw new Error(`${field} has more than ${this.valuesMax} values`);
+    this.excess = new ExpressionExcess(
+      `${field} has more than ${this.valuesMax} values`,
+    );
+    throw this.excess;
   }
 }

@@ -2,7 +2,7 @@
  * Selects the next stages for the records of a batch. The result is a list of records for each
  * stage, not a list of stages for each record. If a stage has no conditions, no record is read.
  */
-import type { RecordField } from "./expression_record.ts";
+import type { ExpressionFailure, RecordField } from "./expression_record.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
 import { failureText } from "./expression.ts";
 import { always } from "./condition.ts";
@@ -24,7 +24,7 @@ export interface Routed {
   readonly unrouted: Selection;
   /** Unreadable records that no stage asks for. They are not in `unrouted`. */
   readonly unreadable?: Uint32Array;
-  /** Of a strict router: for each unrouted record that met a mismatch of a text, the reason. */
+  /** The reason for each unrouted record that is above a bound, or that met a mismatch of a text in a strict router. */
   readonly mismatches?: ReadonlyMap<number, string>;
   /** Number of expressions that failed on a record. They counted as false. */
   readonly failures: number;
@@ -104,27 +104,40 @@ export class Router {
     const reader = this.#reader;
     const conditional = edges.filter(({ condition }) => condition !== always);
     const tests = conditional.map(({ condition }) => condition.holds);
-    const lists = this.#emptyLists(conditional.length, count);
-    const allRouted = conditional.length < edges.length;
+    const lists = this.#emptyLists(conditional.length + 1, count);
+    const results = tests.map((): boolean | undefined => false);
+    const hasPlainEdge = conditional.length < edges.length;
+    const decided = lists[conditional.length]!;
     for (let n = 0; n < count; n++) {
       const i = records === "all" ? n : records[n]!;
       reader.seek(i);
-      let routed = allRouted;
-      for (let edge = 0; edge < tests.length; edge++) {
+      let isDecided = true;
+      for (let edge = 0; edge < tests.length && isDecided; edge++) {
         const test = tests[edge]!;
-        if (!test(reader) || this.#isStrict && !this.#byValues(test, true)) {
-          continue;
-        }
+        results[edge] = test(reader) &&
+          (!this.#isStrict || this.#byValues(test, true));
+        isDecided = results[edge] !== undefined;
+      }
+      // The record takes no edge, so its replay repeats nothing.
+      if (!isDecided) {
+        this.#leave(i, reader.expressionRecord.undecided);
+        continue;
+      }
+      decided.add(i);
+      let routed = hasPlainEdge;
+      for (let edge = 0; edge < tests.length; edge++) {
+        if (!results[edge]) continue;
         lists[edge]!.add(i);
         routed = true;
       }
       if (!routed) this.#leave(i);
     }
+    const ofPlainEdges = decided.take(records, count);
     let next = 0;
     return edges.map(({ target, condition }) => ({
       stage: target,
       records: condition === always
-        ? records
+        ? ofPlainEdges
         : lists[next++]!.take(records, count),
     }));
   }
@@ -141,15 +154,21 @@ export class Router {
     const listsOf = rules.map(({ targets }) =>
       targets.map((target) => lists[stages.indexOf(target)]!)
     );
-    const ruleOf = (record: RecordReader): number => {
-      let rule = 0;
-      while (rule < tests.length && !tests[rule]!(record)) rule++;
-      return rule;
+    const ruleOf = (record: RecordReader): number | undefined => {
+      for (let rule = 0; rule < tests.length; rule++) {
+        const holds = tests[rule]!(record);
+        if (holds !== false) return holds && rule;
+      }
+      return tests.length;
     };
     for (let n = 0; n < count; n++) {
       const i = records === "all" ? n : records[n]!;
       reader.seek(i);
       const rule = ruleOf(reader);
+      if (rule === undefined) {
+        this.#leave(i, reader.expressionRecord.undecided);
+        continue;
+      }
       const isLeft = rule === tests.length ||
         this.#isStrict && this.#byValues(ruleOf, rule) !== rule;
       if (isLeft) this.#leave(i);
@@ -175,11 +194,10 @@ export class Router {
   }
 
   /** Notes that nothing takes the current record, which has the index `i`. */
-  #leave(i: number): void {
+  #leave(i: number, cause?: ExpressionFailure): void {
     this.#unrouted.add(i);
-    const { mismatch } = this.#reader.expressionRecord;
-    if (mismatch === undefined || !this.#isStrict) return;
-    (this.#mismatches ??= new Map()).set(i, failureText(mismatch));
+    if (this.#isStrict) cause ??= this.#reader.expressionRecord.mismatch;
+    if (cause) (this.#mismatches ??= new Map()).set(i, failureText(cause));
   }
 
   #emptyLists(length: number, capacity: number): readonly IndexList[] {

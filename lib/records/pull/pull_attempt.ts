@@ -59,6 +59,8 @@ export class PullAttempt implements Attempt, SourceListener {
   settled = 0;
   hasReceived = false;
   wasReset = false;
+  /** Why the first skipped record can never be accepted. */
+  skipped: string | undefined;
   #openedMs = Infinity;
   readonly #target: PullTarget;
   readonly #ports: PullPorts;
@@ -186,6 +188,11 @@ export class PullAttempt implements Attempt, SourceListener {
           `it has ${batch.recordAt(place).length} bytes. ` +
           waitsAtRecord,
       );
+    } else {
+      const { ids } = batch;
+      this.skipped ??= `record ${ids.sequence(place)} of partition ${
+        ids.partitions[place]
+      }: ${rejectionMessage(reason)}`;
     }
   }
 

@@ -80,6 +80,17 @@ testOrSkip(postgresMissing, "once brings a mirror up to date", async (t) => {
     await folder.once("--data-dir d");
   });
 
+  await t.step("it fails while the source leaves a table out", async () => {
+    await sql`create table v as select 1 as n`;
+    await sql`update t set text = 'd' where n = 4`;
+    const { error } = await folder.once("--data-dir d", 78);
+    assertMatch(`${error}`, /"v" waits for a fix: it has no key/);
+    await assertEqual();
+    await sql`alter table v add primary key (n)`;
+    await folder.once("--data-dir d");
+    assertEquals([...await copy`select n from v`], [{ n: 1 }]);
+  });
+
   await t.step("only `delete` removes the slot of a directory", async () => {
     const { code, stderr } = await folder.run("once p.yaml");
     assertEquals([code, await created()], [78, 2]);

@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { mysqlKeylessRowsMax } from "../../../lib/builtin/mysql/limits.ts";
 import { openLevelName } from "../../../lib/connector/sink/router_level.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { numbersBelow } from "../servers/mysql.ts";
@@ -48,6 +49,30 @@ testTwoMirrors("tables without a key", async (mirrors, t) => {
       0,
     );
   });
+
+  await t.step(
+    "once fails at a large table, unless it is excluded",
+    async () => {
+      using folder = new OnceFolder();
+      const excluding = (exclude: string[]) =>
+        folder.pipeline({
+          read: {
+            connector: {
+              mysql: {
+                url: source.url,
+                tables: ["shop.*"],
+                exclude,
+                existing_rows: true,
+              },
+            },
+          },
+          out: { connector: { sqlite: { path: "out.db", mirror: true } } },
+        });
+      const { error } = await excluding(["shop.kinds"]).once("", 78);
+      assertMatch(`${error}`, /"shop.big" waits for a fix: it has no key/);
+      await excluding(["shop.kinds", "shop.big"]).once();
+    },
+  );
 
   await t.step("a large table gets the statement that adds a key", async () => {
     const advice = /shop\.big .*?left out.*?(ALTER TABLE .*?;)/;

@@ -1,5 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import {
+  loopValuesMax,
+  patternCharsMax,
+} from "../../../../lib/records/limits.ts";
+import {
   batches,
   straight,
   through,
@@ -142,6 +146,68 @@ Deno.test("Flow filters or dead-letters unrouted records, as the pipeline is set
     );
     assertEquals(world.flow.inFlight.bytes, 0);
     world.flow.close();
+  }
+});
+
+Deno.test("Flow makes a dead letter of a record whose route depends on a bound of a condition", () => {
+  const loop = { expression: "record.json.items.exists(n, n == 1)" };
+  const isPhoto = { expression: 'record.json.kind == "photo"' };
+  const small = { kind: "photo", items: [1], pattern: "p" };
+  const large = {
+    ...small,
+    data: "A".repeat(1_500_000),
+    items: Array(loopValuesMax).fill(1),
+    pattern: "p".repeat(patternCharsMax + 1),
+  };
+  const cases: [Parameters<typeof edge>[2], boolean][] = [
+    [isPhoto, true],
+    [{ or: { conditions: [loop, isPhoto] } }, true],
+    [{ expression: `${loop.expression} || record.partition == 0u` }, true],
+    [loop, false],
+    [{ and: { conditions: [loop, isPhoto] } }, false],
+    [{ not: { condition: { expression: `!${loop.expression}` } } }, false],
+    [{ expression: `${loop.expression} || record.metadata.no == ""` }, false],
+    [{ expression: "record.json.kind.matches(record.json.pattern)" }, false],
+  ];
+  for (const [condition, isDecided] of cases) {
+    for (const hasRules of [false, true]) {
+      const world = new FlowWorld();
+      for (const sink of ["some", "all"]) world.serve(sink, writesAll);
+      const routingRules = hasRules
+        ? [rule(2, ["some", "all"], condition), rule(1, ["all"])]
+        : [];
+      world.flow.setPipeline(validPipeline({
+        stages: [
+          stage("orders", "source", { routingRules }),
+          stage("some", "sink"),
+          stage("all", "sink"),
+        ],
+        edges: [
+          edge("orders", "some", hasRules ? undefined : condition),
+          edge("orders", "all"),
+        ],
+      }));
+      world.source().push(
+        [small, large, small].map((each, at) =>
+          order(at + 1, { payload: json(each) })
+        ),
+      );
+      world.time.pass(100);
+      const arrived = isDecided ? [1, 2, 3] : [1, 3];
+      assertEquals(
+        [
+          got(world, "some"),
+          got(world, "all"),
+          world.letters.map(({ errorMessage }) =>
+            /has more than/.test(errorMessage)
+          ),
+        ],
+        [arrived, arrived, isDecided ? [] : [true]],
+        JSON.stringify(condition),
+      );
+      assertEquals(world.flow.inFlight.bytes, 0);
+      world.flow.close();
+    }
   }
 });
 

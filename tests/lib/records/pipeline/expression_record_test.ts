@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { jsonPayloadBytesMax } from "../../../../lib/records/limits.ts";
+import { payloadValuesMax } from "../../../../lib/records/limits.ts";
 import type { ExpressionRecord } from "../../../../lib/records/pipeline/expression_record.ts";
 import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";
 import { viewOf } from "../../../fixtures/flow/pipelines.ts";
@@ -45,11 +45,19 @@ Deno.test("ExpressionRecord has no event time or payload if the record has none"
   assertEquals(record.payload, undefined);
 });
 
-Deno.test("ExpressionRecord refuses to read an oversized payload as JSON", () => {
-  const text = `"${"x".repeat(jsonPayloadBytesMax - 2)}"`;
-  assertEquals(recordOf({ payload: bytes(text) }).payload, text.slice(1, -1));
-  const record = recordOf({ payload: bytes(`${text} `) });
-  assertThrows(() => record.payload, Error, "more than 1048576 bytes");
+Deno.test("ExpressionRecord bounds the values of a payload, and not its bytes", () => {
+  const payloadOf = (text: string) =>
+    recordOf({ payload: bytes(text) }).payload;
+  const text = '",\\]'.repeat(payloadValuesMax);
+  assertEquals(payloadOf(JSON.stringify(text)), text);
+  const list = (values: number) => `[[ ],{"a":""}${",10".repeat(values - 4)}]`;
+  assertEquals((payloadOf(list(payloadValuesMax)) as unknown[]).at(-1), 10);
+  assertThrows(
+    () => payloadOf(list(payloadValuesMax + 1)),
+    Error,
+    "more than 1000000 values",
+  );
+  assertEquals(payloadOf(list(payloadValuesMax + 1).slice(1)), undefined);
 });
 
 Deno.test("ExpressionRecord refuses a payload with too many values", () => {

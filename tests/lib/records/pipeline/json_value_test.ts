@@ -37,8 +37,11 @@ Deno.test("jsonValue() returns undefined for malformed JSON", () => {
   assertEquals(jsonValue(Uint8Array.of(0, 1, 2)), undefined);
 });
 
-Deno.test("jsonValue() returns undefined for JSON that is nested too deeply", () => {
-  assertEquals(parse("[".repeat(300_000) + "]".repeat(300_000)), undefined);
+Deno.test("jsonValue() reads JSON that is deeper than the stack", () => {
+  assertEquals(
+    parse("[".repeat(300_000) + "]".repeat(300_000))?.count,
+    300_000,
+  );
 });
 
 Deno.test("jsonValue() returns integers that exceed a double as bigint", () => {
