@@ -231,6 +231,26 @@ export const longNodeLeaseForMs = 300_000;
 /** Time that a leaving node waits until the others know. */
 export const nodeLeaveMs = 1_000;
 
+/** A write to the log is slow if it takes this long, and at least an election timeout. */
+export const diskSlowWriteMs = 1_000;
+/**
+ * In multiples of that time: the sum of slow writes that makes a disk slow, the time without one after which
+ * they are forgotten, and the idle time after which a slow disk is probed.
+ */
+export const diskSlowWrites = 5;
+export const diskCalmWrites = 10;
+export const diskProbeWrites = 5;
+/** Until the disk is slow, this share of the time between slow writes is taken off their sum. */
+export const diskFadeShare = 1 / 4;
+/** A node with a slow disk leaves its work to a majority that is this many times as fast. */
+export const diskOutpacedFactor = 4;
+/** Time between two reads by which a node with a slow disk learns how fast the others commit. */
+export const diskCommitAskMs = 200;
+/** After one write has taken this long, the node ignores its peers until the write ends. */
+export const diskHungMs = 600_000;
+/** Writes in a row that a change or an election can wait for. Each of two nodes first finishes another write. */
+export const writesPerRound = 4;
+
 /** Terms in a timeline. The oldest one is dropped first. */
 export const timelineTermsMax = 512;
 /** Largest random step of a term. Two histories draw the same step once in so many restores. */

@@ -3,13 +3,17 @@
  * orchestrator and a load balancer never disagree.
  */
 import { systemScheduler, type Timers } from "../base/scheduler.ts";
+import type { DiskState } from "../metadata/consensus/disk_watch.ts";
 import type { Metadata } from "../metadata/consensus/metadata.ts";
 import type { Health } from "../net/rpc/health.ts";
+
+type Disk = Pick<DiskState, "isOutpaced" | "onChange">;
 
 export class Readiness {
   /** True if a load balancer may have seen this router as ready. */
   wasReady = false;
   readonly #health: Pick<Health, "setAll" | "drain">;
+  readonly #disk: Disk;
   #obstacle: string | undefined = "the router is starting";
   #isStopping = false;
   #hasLeader: boolean;
@@ -17,12 +21,16 @@ export class Readiness {
 
   /** A lost leader counts after `electionMs`. Otherwise each election would take all routers out of their balancer. */
   constructor(
-    metadata: Pick<Metadata<unknown>, "role" | "onRoleChange">,
+    metadata: Pick<Metadata<unknown>, "role" | "onRoleChange"> & {
+      readonly disk: Disk;
+    },
     health: Pick<Health, "setAll" | "drain">,
     electionMs: number,
     timers: Timers = systemScheduler,
   ) {
     this.#health = health;
+    this.#disk = metadata.disk;
+    this.#disk.onChange(() => this.#tell());
     this.#hasLeader = metadata.role.lead !== 0;
     metadata.onRoleChange(() => {
       if (this.#isStopping) return;
@@ -38,6 +46,7 @@ export class Readiness {
   /** Why the router takes no records; undefined if it does. */
   get reason(): string | undefined {
     if (this.#isStopping) return "the router is draining";
+    if (this.#disk.isOutpaced) return "the disk of the router is slow";
     return this.#obstacle ??
       (this.#hasLeader ? undefined : "the cluster has no leader");
   }

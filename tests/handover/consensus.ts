@@ -80,6 +80,7 @@ export class Member {
     type Options = { readonly signal?: AbortSignal };
     const metadata = {
       members: consensus.ids,
+      disk: { slowWriteMs: 0, changeMs: 0, isOutpaced: false },
       get levels() {
         return { levelLowest: consensus.level, levelOpen: consensus.level };
       },

@@ -47,6 +47,8 @@ export class SimDisk {
   commits = 0;
   /** Factor on the usual duration of a commit. */
   slowness = 1;
+  /** Gives the time that the next commit takes in addition. */
+  delayMs: () => number = () => 0;
   /** No commit ends before this. */
   stalledUntilMs = 0;
   fault: DiskFault = "none";
@@ -128,7 +130,7 @@ export class SimDisk {
     >();
     this.#pending.add(pending);
     pending.scheduled = this.#world.after(
-      takesMs + stallMs,
+      takesMs + stallMs + this.delayMs(),
       process.node,
       () => {
         this.#pending.delete(pending);

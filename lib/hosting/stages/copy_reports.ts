@@ -76,7 +76,7 @@ export async function keepReport(
       checkpointId,
       data: new TextEncoder().encode(JSON.stringify(entry)),
     },
-  }, AbortSignal.timeout(cursorTimeoutMs));
+  }, AbortSignal.timeout(replicated.timeoutMs(cursorTimeoutMs)));
 }
 
 /** A table that a mirror skips is not followed, whatever its source says. */

@@ -15,19 +15,25 @@ import { cursorPartitions, storedCursor } from "./start_cursors.ts";
 
 export function replicatedCursors(replicated: ReplicatedState): CursorStore {
   const current = () =>
-    withTimeout(cursorTimeoutMs, (signal) => replicated.upToDate(signal));
+    withTimeout(
+      replicated.timeoutMs(cursorTimeoutMs),
+      (signal) => replicated.upToDate(signal),
+    );
   return {
     load: async (sourceId, partition) =>
       storedCursor(await current(), sourceId, partition),
     epoch: async (sourceId, partition) =>
       (await current()).position(sourceId, partition)?.epoch ?? 0,
     save: async (sourceId, partition, saved) => {
-      await withTimeout(cursorTimeoutMs, (signal) =>
-        replicated.change(
-          `save the cursor of source "${sourceId}"`,
-          { saveCheckpoint: checkpointOf(sourceId, partition, saved) },
-          signal,
-        ));
+      await withTimeout(
+        replicated.timeoutMs(cursorTimeoutMs),
+        (signal) =>
+          replicated.change(
+            `save the cursor of source "${sourceId}"`,
+            { saveCheckpoint: checkpointOf(sourceId, partition, saved) },
+            signal,
+          ),
+      );
     },
   };
 }

@@ -52,7 +52,9 @@ export class ReplicatedGaps {
 
   /** Resolves when the gap is stored. A new gap is logged. */
   async keep(name: StageName, partition: number, gap: NewGap): Promise<void> {
-    const signal = AbortSignal.timeout(cursorTimeoutMs);
+    const signal = AbortSignal.timeout(
+      this.#replicated.timeoutMs(cursorTimeoutMs),
+    );
     await this.#replicated.upToDate(signal);
     const saveCheckpoint = this.checkpointWith(name, partition, gap);
     if (saveCheckpoint === undefined) return;
@@ -77,7 +79,9 @@ export class ReplicatedGaps {
       withoutGap(found.gaps, storedId(id), accepted[partition] ?? 0);
     if (!gaps) return;
     const stage = hostedName(name.pipelineId, name.stageId);
-    const signal = AbortSignal.timeout(cursorTimeoutMs);
+    const signal = AbortSignal.timeout(
+      this.#replicated.timeoutMs(cursorTimeoutMs),
+    );
     await this.#save(
       `withdraw a gap of "${stage}"`,
       key,

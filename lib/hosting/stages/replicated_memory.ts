@@ -67,7 +67,7 @@ export class ReplicatedMemory implements StageMemory {
         ?.cursor;
     }
     const state = await replicated.upToDate(
-      AbortSignal.timeout(cursorTimeoutMs),
+      AbortSignal.timeout(this.#replicated.timeoutMs(cursorTimeoutMs)),
     );
     if (name === reportName) {
       const report = copyReports(state, pipelineId).find((each) =>
@@ -102,7 +102,7 @@ export class ReplicatedMemory implements StageMemory {
     await replicated.change(
       `store the ${name} of stage "${this.#sourceId}"`,
       { saveCheckpoint: gapCheckpoint(this.#keyOf(name), entry) },
-      AbortSignal.timeout(cursorTimeoutMs),
+      AbortSignal.timeout(this.#replicated.timeoutMs(cursorTimeoutMs)),
     );
   }
 

@@ -21,9 +21,11 @@ import { decodeManifest } from "../store/manifest.ts";
 import type { RaftStore } from "../store/store.ts";
 import { Applier } from "./applier.ts";
 import { type CoreBounds, coreBounds } from "./core_bounds.ts";
+import { type DiskState, DiskWatch } from "./disk_watch.ts";
+import { successorIn } from "./handover.ts";
 import { Outbox } from "./outbox.ts";
 import { Peers } from "./peers.ts";
-import { PersistQueue, type Write } from "./persist_queue.ts";
+import { PersistQueue, probeWrite, type Write } from "./persist_queue.ts";
 import type { Replicated } from "./replicated.ts";
 import { closed, OtherHistoryError, removed } from "./refusal.ts";
 import { Requests } from "./requests.ts";
@@ -69,6 +71,7 @@ export class Driver<Event> implements TransportEvents {
   readonly #outbox: Outbox;
   readonly #applier: Applier<Event>;
   readonly #writes: PersistQueue;
+  readonly #disk: DiskWatch;
   readonly #peers = new Peers();
   readonly #suspicion: Suspicion;
   readonly #failed = Promise.withResolvers<Error>();
@@ -91,6 +94,7 @@ export class Driver<Event> implements TransportEvents {
     this.#parts = parts;
     const { store, settings, random } = parts;
     this.#writes = new PersistQueue(settings.electionTicks / 2);
+    this.#disk = new DiskWatch(settings, store.view.lastIndex());
     this.termSteps = new TermSteps(settings.electionTicks, random);
     this.#node = new RaftNode({
       id: store.identity.nodeId,
@@ -145,6 +149,10 @@ export class Driver<Event> implements TransportEvents {
   /** Index of the last entry in the state. */
   get applied(): number {
     return this.#applier.applied;
+  }
+
+  get disk(): DiskState {
+    return this.#disk;
   }
 
   status(): Status {
@@ -254,7 +262,10 @@ export class Driver<Event> implements TransportEvents {
 
   #stepInbox(): void {
     const messages = this.#inbox.splice(0, inboxSliceMessages);
-    for (const message of messages) this.#node.step(message);
+    for (const message of this.#disk.isHung ? [] : messages) {
+      this.#disk.received(message);
+      this.#node.step(message);
+    }
     if (this.#inbox.length > 0) this.#wake();
   }
 
@@ -271,7 +282,10 @@ export class Driver<Event> implements TransportEvents {
         pausedTicks > settings.electionTicks
       ? 2 * settings.electionTicks
       : 1;
-    for (let tick = 0; tick < ticks; tick++) this.#node.tick();
+    if (this.#role.lead !== 0 || this.#disk.takeElectionTick()) {
+      for (let tick = 0; tick < ticks; tick++) this.#node.tick();
+    }
+    this.#watchDisk();
     this.requests.tick();
     this.#writes.tick();
     this.termSteps.tick(this.#role.lead !== 0);
@@ -281,6 +295,20 @@ export class Driver<Event> implements TransportEvents {
     const suspicion = this.#suspicion.tick(this.#node.status());
     if (suspicion === "forget") this.#node.forgetLeader();
     if (suspicion === "campaign") this.#node.campaign();
+  }
+
+  #watchDisk(): void {
+    this.#disk.tick();
+    if (this.#disk.needsProbe && !this.#writing) this.#begin(probeWrite);
+    // The answer reaches the watch in a Ready, and a failed read is repeated.
+    if (this.#disk.takeRead()) this.requests.read(true).catch(() => {});
+    if (this.#role.role !== "leader" || !this.#disk.takeHandover()) return;
+    const successor = successorIn(this.#node.status());
+    if (successor === undefined) return;
+    log.warn("Handing the lead over: the disk of this router is slow", {
+      successor,
+    });
+    this.requests.transferLeader(successor);
   }
 
   /** Processes the output of the core until there is none left. */
@@ -295,7 +323,8 @@ export class Driver<Event> implements TransportEvents {
   #take(ready: Ready): void {
     if (ready.softState) this.#changeRole(ready.softState);
     const leaving = ready.messages.filter((each) => !waitsForPersist(each));
-    this.#outbox.send(leaving);
+    this.#outbox.send(this.#disk.marked(leaving));
+    this.#disk.follow(ready);
     this.requests.confirmed(ready.readStates);
     this.#applier.push(ready.committedEntries);
     this.#writes.push(ready);
@@ -318,13 +347,16 @@ export class Driver<Event> implements TransportEvents {
   #write(): void {
     if (this.#writing) return;
     for (let write = this.#writes.take(); write; write = this.#writes.take()) {
-      if (write.needed) {
-        this.#writing = true;
-        this.#persist(write).catch((error) => this.fail(error));
-        return;
-      }
+      if (write.needed) return this.#begin(write);
       this.#durable(write);
     }
+  }
+
+  #begin(write: Write): void {
+    this.#writing = true;
+    this.#disk.writeBegan(write.entries.length > 0);
+    this.#armTick();
+    this.#persist(write).catch((error) => this.fail(error));
   }
 
   async #persist(write: Write): Promise<void> {
@@ -332,6 +364,7 @@ export class Driver<Event> implements TransportEvents {
     const { hardState, entries, snapshot } = write;
     const manifest = snapshot && decodeManifest(snapshot.data);
     await store.persist({ hardState, entries, snapshot: manifest });
+    this.#disk.writeEnded();
     if (snapshot !== undefined && manifest !== undefined) {
       // The state is restored chunk by chunk, so that heartbeats are answered in between.
       const install = await replicated.restoring(store.readSnapshot(manifest));
@@ -386,10 +419,11 @@ export class Driver<Event> implements TransportEvents {
     );
   }
 
-  /** A leader without other members has no timeouts to watch, so it does not tick. */
+  /** A leader without other members has no timeouts to watch, so it ticks only to time its disk. */
   #armTick(): void {
     if (this.#cancelTick || this.#stopped) return;
-    if (this.#isOnlyMember && this.#role.role === "leader") return;
+    const leadsAlone = this.#isOnlyMember && this.#role.role === "leader";
+    if (leadsAlone && !this.#disk.needsTicks) return;
     const { scheduler, settings, clock } = this.#parts;
     if (!this.#tickDue) this.#lastTickMs = clock.monotonicMs();
     this.#cancelTick = scheduler.after(settings.tickMs, () => {

@@ -12,6 +12,7 @@ import { commandBytesMax } from "../limits.ts";
 import type { ConfChangeSingle, SoftState, Status } from "../raft/types.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import { type CommandLevels, firstLevels } from "./command_level.ts";
+import type { DiskState } from "./disk_watch.ts";
 import type { Driver } from "./driver.ts";
 import type { RequestIds } from "./envelope.ts";
 import type { AppliedEvent, EventLog } from "./event_log.ts";
@@ -108,6 +109,10 @@ export class Metadata<Event> {
     return this.#parts.driver.requests;
   }
 
+  get disk(): DiskState {
+    return this.#parts.driver.disk;
+  }
+
   status(): Status {
     return this.#parts.driver.status();
   }
@@ -191,11 +196,21 @@ export class Metadata<Event> {
 
   /** Resolves when this node's state contains every change answered before the call. */
   read(options: Pick<RequestOptions, "signal"> = {}): Promise<number> {
-    return this.#bounded(options.signal, async (signal) => {
+    return this.#read(options.signal, false);
+  }
+
+  /** Resolves with the commit index once a majority has confirmed the leader. It does not wait for this node's disk. */
+  confirmLeader(signal: AbortSignal): Promise<number> {
+    return this.#read(signal, true);
+  }
+
+  #read(signal: AbortSignal | undefined, skipsApply: boolean): Promise<number> {
+    const { requests } = this.#parts.driver;
+    return this.#bounded(signal, async (signal) => {
       for (;;) {
         const { lead } = this.role;
         try {
-          return await abortable(this.#parts.driver.requests.read(), signal);
+          return await abortable(requests.read(skipsApply), signal);
         } catch (error) {
           await this.#beforeRepeat(error, lead, signal);
         }

@@ -3,6 +3,7 @@
  * renews its lease with the leader, and registers again if the lease was lost. If no renewal has
  * succeeded for the time of a lease, the node stops writing: the others may take over from then on.
  * A node that has lost its lease takes a longer one for a while, so that a busy machine keeps its partitions.
+ * A node with a slow disk lets its lease run out, unless the disks of a majority are slow too.
  */
 import { pause } from "../../base/pause.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -15,6 +16,7 @@ import {
   longNodeLeaseForMs,
   nodeLeaseFactorMax,
   nodeLeaseMs,
+  nodeLeaseMsMax,
   nodeLeaveMs,
   nodeRenewalsPerLease,
 } from "../limits.ts";
@@ -88,6 +90,8 @@ export class NodeLease {
   /** Until this time the node asks for a longer lease, as it has lost one. */
   #isBusyUntilMs = -Infinity;
   #longMs = 0;
+  /** The state of this node has all changes from before this time. */
+  #upToDateAtMs = -Infinity;
   #cancelEnd = (): void => {};
   #running: Promise<void> | undefined;
 
@@ -102,6 +106,12 @@ export class NodeLease {
 
   get current(): Lease | undefined {
     return this.#term && this.#term.leftMs() > 0 ? this.#term : undefined;
+  }
+
+  /** False if the state of this node may be older than a lease, as behind a slow disk. */
+  get knowsOthers(): boolean {
+    const ageMs = this.#parts.clock.monotonicMs() - this.#upToDateAtMs;
+    return ageMs < (this.#term?.ttlMs ?? 0);
   }
 
   /** Registers, and renews the lease from then on. */
@@ -153,12 +163,17 @@ export class NodeLease {
       const abort = (): void => attempt.abort();
       // A lost request must leave time for another one.
       const cancel = isAlone(replicated) ? undefined : scheduler.after(
-        this.held ? this.#term!.ttlMs / 2 : Math.max(2 * leaseMs, this.#longMs),
+        this.held ? this.#term!.ttlMs / 2 : Math.max(
+          2 * leaseMs,
+          this.#longMs,
+          replicated.metadata.disk.changeMs,
+        ),
         abort,
       );
       signal.addEventListener("abort", abort);
       try {
-        await this.#renew(leaseMs, attempt.signal);
+        if (this.#yields) await this.#shorten(leaseMs, attempt.signal);
+        else await this.#renew(leaseMs, attempt.signal);
       } catch (error) {
         if (signal.aborted) return;
         log.debug("Cannot renew the lease of this node, trying again", {
@@ -177,9 +192,7 @@ export class NodeLease {
   async #renew(leaseMs: number, signal: AbortSignal): Promise<void> {
     const { replicated, leases, nodeId, clock } = this.#parts;
     const term = this.#term, sentMs = clock.monotonicMs();
-    const ttlMs = sentMs < this.#isBusyUntilMs
-      ? Math.min(this.#longMs, nodeLeaseFactorMax * leaseMs)
-      : leaseMs;
+    const ttlMs = this.#ttlMs(leaseMs, sentMs);
     if (term === undefined || !this.held) {
       return await this.#register(new Term(this.#parts), ttlMs, signal);
     }
@@ -187,7 +200,9 @@ export class NodeLease {
       return await this.#register(term, ttlMs, signal);
     }
     // A leader that is cut off still renews leases for a moment, and the next leader would not know of that.
-    if (!isAlone(replicated)) await replicated.upToDate(signal);
+    if (isAlone(replicated) || await this.#confirmLeader(signal)) {
+      this.#upToDateAtMs = sentMs;
+    }
     const lease = {
       kind: LeaseKind.Node,
       id: `${nodeId}`,
@@ -200,6 +215,46 @@ export class NodeLease {
     if (kind === "renewed" && this.held) return this.#extend(term, sentMs);
     // The lease has ended meanwhile, or a backup was restored.
     if (kind !== "renewed") this.#end();
+  }
+
+  /** A move would stop the sources that no other node can read. A node keeps those while it writes within a lease. */
+  get #yields(): boolean {
+    const { leaseMs = nodeLeaseMs, replicated, nodeId } = this.#parts;
+    const { isOutpaced, slowWriteMs } = replicated.metadata.disk;
+    if (!isOutpaced) return false;
+    return slowWriteMs > leaseMs ||
+      replicated.state.nodes.list().some((other) =>
+        other.nodeId !== nodeId && !other.expired && !other.exclusions
+      );
+  }
+
+  /** The others wait for the end of the lease, so a long one gets its normal length back. */
+  async #shorten(leaseMs: number, signal: AbortSignal): Promise<void> {
+    const term = this.#term;
+    if (term === undefined || term.leftMs() <= leaseMs) return;
+    await this.#register(term, leaseMs, signal);
+  }
+
+  #ttlMs(leaseMs: number, nowMs: number): number {
+    const { isMajoritySlow, changeMs } = this.#parts.replicated.metadata.disk;
+    // Another length needs a registration, and the lease could end before that is on disk.
+    if ((isMajoritySlow || changeMs > 0) && this.held) return this.#term!.ttlMs;
+    const usualMs = nowMs < this.#isBusyUntilMs
+      ? Math.min(this.#longMs, nodeLeaseFactorMax * leaseMs)
+      : leaseMs;
+    if (!isMajoritySlow) return usualMs;
+    return Math.max(usualMs, Math.min(changeMs, nodeLeaseMsMax));
+  }
+
+  /** Resolves with true if the state is up to date too. A slow disk can take longer for that than a lease lasts. */
+  async #confirmLeader(signal: AbortSignal): Promise<boolean> {
+    const { replicated } = this.#parts;
+    const { metadata } = replicated;
+    if (metadata.disk.slowWriteMs > 0) {
+      return await metadata.confirmLeader(signal) <= metadata.appliedIndex;
+    }
+    await replicated.upToDate(signal);
+    return true;
   }
 
   async #register(
@@ -223,6 +278,7 @@ export class NodeLease {
       { registerNode: { node, ...dealsEvenly && { dealsEvenly } } },
       signal,
     );
+    this.#upToDateAtMs = sentMs;
     const isNew = term !== this.#term;
     if (!isNew && !this.held) return;
     this.#term = Object.assign(term, { address, ttlMs });
@@ -242,11 +298,17 @@ export class NodeLease {
 
   #ranOut({ ttlMs }: Term): void {
     if (isAlone(this.#parts.replicated)) return;
+    this.losses++;
+    if (this.#yields) {
+      log.warn(
+        "Lease given up: this router pulls no partitions while its disk is slow",
+      );
+      return this.#end();
+    }
     log.warn(
       "Lease ended: this router writes no pulled records until it reaches the cluster",
       { leaseMs: ttlMs },
     );
-    this.losses++;
     this.#longMs = 2 * ttlMs;
     this.#isBusyUntilMs = this.#parts.clock.monotonicMs() + longNodeLeaseForMs;
     this.#end();

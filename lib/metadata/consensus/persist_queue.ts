@@ -25,6 +25,16 @@ export interface Write {
   readonly held: readonly Message[];
 }
 
+/** Stores the unchanged state again, to time the disk. It completes no job. */
+export const probeWrite: Write = {
+  job: 0,
+  needed: true,
+  hardState: undefined,
+  entries: [],
+  snapshot: undefined,
+  held: [],
+};
+
 /** Jobs of the core that wait for the disk. */
 export class PersistQueue {
   #jobs: Ready[] = [];

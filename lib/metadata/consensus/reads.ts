@@ -10,6 +10,8 @@ import type { ReadState } from "../raft/types.ts";
 export interface Reader {
   readonly resolve: (index: number) => void;
   readonly reject: (reason: Error) => void;
+  /** True if the reader needs only the index, and not the state. */
+  readonly skipsApply?: boolean;
 }
 
 interface Round {
@@ -79,7 +81,12 @@ export class Reads {
     const asked = this.#asked;
     if (asked === undefined || !sameBytes(context, asked.context)) return;
     this.#asked = undefined;
-    this.#confirmed.push({ index, readers: asked.readers });
+    const readers: Reader[] = [];
+    for (const reader of asked.readers) {
+      if (reader.skipsApply) reader.resolve(index);
+      else readers.push(reader);
+    }
+    if (readers.length > 0) this.#confirmed.push({ index, readers });
   }
 
   /** Resolves the reads whose index is applied. */

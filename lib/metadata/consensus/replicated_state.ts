@@ -51,6 +51,11 @@ export class ReplicatedState {
     return decoded;
   }
 
+  /** Extends the timeout of a change or read while disks are slow. Otherwise each attempt would fail. */
+  timeoutMs(usualMs: number): number {
+    return usualMs + this.metadata.disk.changeMs;
+  }
+
   /** Resolves with the state once it contains every change that was answered before the call. */
   async upToDate(signal?: AbortSignal): Promise<State> {
     await this.metadata.read(signal ? { signal } : {});

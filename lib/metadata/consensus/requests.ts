@@ -151,14 +151,14 @@ export class Requests {
     this.#wake();
   }
 
-  /** Resolves when this node's state contains every change that was answered before the call. */
-  read(): Promise<number> {
+  /** Resolves when this node's state contains every change that was answered before the call. See `Reader`. */
+  read(skipsApply: boolean = false): Promise<number> {
     if (this.#stopped) return Promise.reject(this.#stopped);
     if (this.#reads.size >= readsWaitingMax) {
       return Promise.reject(full("read", readsWaitingMax));
     }
     const { promise, resolve, reject } = Promise.withResolvers<number>();
-    this.#reads.add({ resolve, reject });
+    this.#reads.add({ resolve, reject, skipsApply });
     this.#wake();
     return promise;
   }

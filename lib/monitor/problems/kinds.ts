@@ -54,6 +54,11 @@ const kinds = {
     opensAfterMs: minuteMs,
     advice: "Read the last line of its log, and start it again",
   },
+  disk_slow: {
+    severity: "critical",
+    advice:
+      "Check the volume of its data directory for throttling, errors and other writers. The router recovers without a restart",
+  },
   gap: {
     severity: "critical",
     explains: [...backlog, ...noInput],

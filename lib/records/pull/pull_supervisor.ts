@@ -126,6 +126,7 @@ export class PullSupervisor {
   leaseLeftMs(id: string): number {
     const lease = this.#lease?.current;
     if (lease?.id === id) return lease.leftMs();
+    if (!this.#lease?.knowsOthers) return 0;
     const isLive = this.#parts.replicated.state.nodes.list()
       .some(({ registrationId, expired }) => registrationId === id && !expired);
     return isLive && lease ? Math.min(lease.leftMs(), pullBeginMs) : 0;

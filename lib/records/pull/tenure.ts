@@ -241,7 +241,8 @@ export class Tenure {
     change: (record: ShareRecord) => ShareRecord,
   ): Promise<boolean> {
     const { scheduler, stopped } = this.#parts, late = new AbortController();
-    const cancel = scheduler.after(tenureWriteMs, () => late.abort());
+    const timeoutMs = this.#parts.replicated.timeoutMs(tenureWriteMs);
+    const cancel = scheduler.after(timeoutMs, () => late.abort());
     try {
       const signal = AbortSignal.any([late.signal, stopped]);
       await this.#stored.update(change, signal);

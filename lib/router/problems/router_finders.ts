@@ -33,6 +33,7 @@ export function routerFinders(parts: RouterFinderParts): Finder[] {
   const { state } = parts.node.replicated;
   return [
     () => cluster(parts.node),
+    () => slowDisks(parts.node),
     () => gaps(state),
     () => heldTables(state),
     () => unplacedStages(state),
@@ -60,6 +61,18 @@ function* cluster(node: StartedNode): Iterable<Finding> {
     if (id === node.nodeId || !away.some((peer) => peer.id === id)) continue;
     const text = `Router ${id} at ${address} does not answer the leader`;
     yield { kind: "router_unreachable", subject: `router ${id}`, text };
+  }
+}
+
+/** The leader speaks for the others too, because nobody can ask a router that has no lease. */
+function* slowDisks({ nodeId, replicated }: StartedNode): Iterable<Finding> {
+  const { disk } = replicated.metadata;
+  const others = replicated.metadata.status().peers
+    .filter(({ id, recentActive }) => recentActive && disk.isSlowAt(id))
+    .map(({ id }) => id);
+  for (const id of disk.isSlow ? [nodeId, ...others] : others) {
+    const text = `The disk of router ${id} takes seconds for a write, or hangs`;
+    yield { kind: "disk_slow", subject: `router ${id}`, text };
   }
 }
 

@@ -43,19 +43,22 @@ export class StoredTurns {
   readonly note = (
     request: NoteTurnRequest,
   ): Promise<NoteTurnResponse | undefined> =>
-    withTimeout(turnNoteTimeoutMs, async (signal) => {
-      // The client chooses the length of its id.
-      const short = { ...request, producer: digest([request.producer]) };
-      for (;;) {
-        try {
-          const turn = await this.#store(short, signal);
-          return turn && answerOf(turn);
-        } catch (error) {
-          // Aborted means that another note was stored first.
-          if (signal.aborted || !hasCode(error, Code.Aborted)) throw error;
+    withTimeout(
+      this.#replicated.timeoutMs(turnNoteTimeoutMs),
+      async (signal) => {
+        // The client chooses the length of its id.
+        const short = { ...request, producer: digest([request.producer]) };
+        for (;;) {
+          try {
+            const turn = await this.#store(short, signal);
+            return turn && answerOf(turn);
+          } catch (error) {
+            // Aborted means that another note was stored first.
+            if (signal.aborted || !hasCode(error, Code.Aborted)) throw error;
+          }
         }
-      }
-    });
+      },
+    );
 
   async #store(
     request: NoteTurnRequest,

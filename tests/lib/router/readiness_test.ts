@@ -10,17 +10,23 @@ import { Loopback } from "../../../lib/net/rpc/loopback.ts";
 
 const service = serviceOf<HealthMethods>("grpc.health.v1.Health");
 
-Deno.test("Readiness is false at the start, without a leader and during a drain, and the health agrees", async () => {
+Deno.test("Readiness is false at the start, without a leader, with a slow disk and during a drain, and the health agrees", async () => {
   const health = new Health(["a"]);
   const client = new Loopback().add(service, health.handlers());
   let lead = 1;
   let changed = (): void => {};
   let electionEnds: (() => void) | undefined;
+  let diskChanged = (): void => {};
+  const disk = {
+    isOutpaced: false,
+    onChange: (listener: () => void) => diskChanged = listener,
+  };
   const readiness = new Readiness(
     {
       get role() {
         return { lead, role: "follower" as const };
       },
+      disk,
       onRoleChange: (listener) => changed = listener,
     },
     health,
@@ -63,7 +69,14 @@ Deno.test("Readiness is false at the start, without a leader and during a drain,
   lead = 2;
   changed();
   assertEquals(await answers(), ready);
+  disk.isOutpaced = true;
+  diskChanged();
+  assertEquals(await answers(), ["the disk of the router is slow", ...not]);
+  disk.isOutpaced = false;
+  diskChanged();
+  assertEquals(await answers(), ready);
   readiness.close();
+  diskChanged();
   changed();
   assertEquals(await answers(), ["the router is draining", ...not]);
 });

@@ -46,6 +46,7 @@ async function start() {
       writes.late = async () => void await real.change(action, command);
       throw new ConveyorError(Code.DeadlineExceeded, "no answer");
     },
+    timeoutMs: (ms: number) => ms,
   } as unknown as ReplicatedState;
   const host = { nodeId: 2, peers: { live: [] } } as unknown as ConnectorHost;
   const written = new WrittenFiles(replicated, "c", host);

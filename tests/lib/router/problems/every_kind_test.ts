@@ -51,6 +51,7 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
   },
   other_history: ({ is }) => is.alert = "met router 2",
   router_unreachable: ({ is }) => is.isPeerActive = false,
+  disk_slow: ({ is }) => is.isPeerSlow = true,
   gap: (world) => {
     world.storeGap("stop");
     world.is.pulls.set("orders", refused);
