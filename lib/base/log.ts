@@ -5,7 +5,7 @@
 import { BaseHandler, Logger, type LogRecord } from "@std/log";
 import { invalidArgument } from "./errors.ts";
 import { inspect, print } from "./platform.ts";
-import { advised, type Problem } from "./problem.ts";
+import { advised, type LoggedProblem, type Problem } from "./problem.ts";
 import { currentScope } from "./scope.ts";
 
 /** The level of a log line. */
@@ -97,14 +97,14 @@ export interface LogLine {
   readonly level: keyof Log;
   readonly message: string;
   readonly fields: LogFields;
-  readonly problem?: Problem | undefined;
+  readonly problem?: LoggedProblem | undefined;
 }
 
 export type Log = {
   readonly [level in "debug" | "info" | "warn" | "error"]: (
     message: string,
     fields?: LogFields,
-    problem?: Problem,
+    problem?: LoggedProblem,
   ) => void;
 };
 

@@ -38,6 +38,31 @@ export interface Problem {
   readonly advice?: readonly Advice[];
 }
 
+/** Data that a connector leaves out unasked. See `omission.ts`. */
+export interface Omission {
+  /** `hosting/stages/omission_kinds.ts` has the text and the advice of each. */
+  readonly kind:
+    | "compressed_file"
+    | "expired_messages"
+    | "lost_buffer"
+    | "new_query_columns"
+    | "protobuf_field"
+    | "repeated_name"
+    | "replaced_target"
+    | "shared_group"
+    | "trimmed_entries"
+    | "unread_sheets"
+    | "vanished_column";
+  /** Tells apart the omissions of one kind that end on their own, such as those of two tables. */
+  readonly part?: string;
+  readonly isOver?: boolean;
+}
+
+/** The problem of a log line. Only the router sees its omission. */
+export interface LoggedProblem extends Problem {
+  readonly omission?: Omission;
+}
+
 /** An option with its value. */
 export interface Advice {
   /** The name, as a pipeline file has it. */

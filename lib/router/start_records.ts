@@ -74,6 +74,7 @@ import { homeOf } from "../plan/placement.ts";
 import { lettersByStage } from "./edits/letters_by_stage.ts";
 import { shownMetrics } from "./handlers/shown_calls.ts";
 import { startLags } from "./start_lags.ts";
+import { Omissions } from "../hosting/stages/omissions.ts";
 
 export interface StartedRecords {
   readonly flow: Flow;
@@ -199,6 +200,7 @@ export async function startRecords(
     }),
   );
   problems.add(() => targets.host.requests.findings());
+  problems.add(() => targets.host.omissions.findings());
   const clusterProblems = new ClusterProblems(node, problems, dial).report;
   const activity = new FlowActivity(
     flow,
@@ -321,6 +323,7 @@ async function openTargets(
   });
   const host = {
     values,
+    omissions: new Omissions(systemClock),
     requests: new SourceRequests(replicated, nodeId),
     local,
     checked: local && started.add(new CheckedFunctions()),

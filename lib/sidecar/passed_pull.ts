@@ -18,15 +18,24 @@ import type {
 } from "../records/pull/pull_attempt.ts";
 import { isWaitingReason } from "../router/handlers/waiting_source.ts";
 import { passedPullBytesMax } from "./limits.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
+
+type Rejections = Pick<Flow["counters"], "rejected" | "neverTaken">;
 
 export class PassedPull implements PullSession {
   inFlight = 0;
   readonly #client: SourceClient;
   readonly #listener: PullListener;
+  readonly #counters: Rejections;
   #bytes = 0;
 
   /** `routers` stays open. */
-  constructor(routers: Transport, sourceId: string, listener: PullListener) {
+  constructor(
+    routers: Transport,
+    sourceId: string,
+    listener: PullListener,
+    counters: Rejections,
+  ) {
     const shared: Transport = {
       unary: (...call) => routers.unary(...call),
       stream: (...call) => routers.stream(...call),
@@ -37,6 +46,7 @@ export class PassedPull implements PullSession {
       logsRejections: false,
     });
     this.#listener = listener;
+    this.#counters = counters;
   }
 
   get mayRead(): boolean {
@@ -84,6 +94,9 @@ export class PassedPull implements PullSession {
         reasons[at] = Rejection.RecordTooLarge;
       }
     }
+    // The router counts the records that it rejects itself.
+    this.#counters.rejected += count - sent.length;
+    this.#counters.neverTaken += count - sent.length;
     const rejected = reasons.filter((reason) => reason !== Rejection.None);
     if (rejected.length > 0) {
       log.warn("Records of a pulled source rejected", {

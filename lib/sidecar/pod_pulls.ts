@@ -13,6 +13,7 @@ import type { KnownService } from "./known_service.ts";
 import { PassedPull } from "./passed_pull.ts";
 import type { Place } from "./source_places.ts";
 import { isPulled } from "../metadata/state/source_presence.ts";
+import type { Flow } from "../records/flow/front/flow.ts";
 
 export interface PodPullsParts extends PullPorts {
   readonly sidecarId: string;
@@ -23,6 +24,7 @@ export interface PodPullsParts extends PullPorts {
   /** Where the records of a source go. Undefined while that is open. */
   readonly placeOf: (sourceId: string) => Place | undefined;
   readonly routers: Transport;
+  readonly counters: Flow["counters"];
   /** Largest number of records in flight per source. */
   readonly inFlightMax: number;
 }
@@ -62,9 +64,9 @@ export class PodPulls {
   #start(
     { serviceName: sourceId, localEndpoint: url }: KnownService,
   ): SourcePull {
-    const { sidecarId, inFlightMax, placeOf, routers } = this.#parts;
+    const { sidecarId, inFlightMax, placeOf, routers, counters } = this.#parts;
     const openSession = (listener: PullListener): PassedPull => {
-      const session = new PassedPull(routers, sourceId, listener);
+      const session = new PassedPull(routers, sourceId, listener, counters);
       this.#passed.set(pull, session);
       return session;
     };

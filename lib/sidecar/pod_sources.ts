@@ -70,6 +70,7 @@ export class PodSources {
       wanted: () => assigned.sourceNames,
       placeOf: (sourceId) => places.settled(sourceId),
       intake: flow,
+      counters: flow.counters,
       routers: this.#routers,
       scheduler: systemScheduler,
       inFlightMax: windowRecords,

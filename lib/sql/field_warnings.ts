@@ -9,6 +9,7 @@ import {
 import type { Rows } from "./rows.ts";
 import type { Column } from "./table.ts";
 import { changed, ofSink, ofSource } from "../base/problem.ts";
+import { VanishedColumns } from "./vanished_columns.ts";
 
 const computedField = {
   ...unknownField,
@@ -18,6 +19,7 @@ const computedField = {
 };
 
 export class FieldWarnings {
+  readonly vanished: VanishedColumns;
   readonly #stage: StageContext;
   readonly #warnings: ValueWarnings;
   #version = "";
@@ -29,6 +31,7 @@ export class FieldWarnings {
   readonly #keptEmpty = new Set<string>();
 
   constructor(stage: StageContext) {
+    this.vanished = new VanishedColumns(stage);
     this.#stage = stage;
     this.#warnings = new ValueWarnings(stage);
   }
@@ -44,6 +47,7 @@ export class FieldWarnings {
       this.#layout = layout;
     }
     this.#version = version;
+    this.vanished.see(rows.table, [...rows.unknownFields.keys()]);
     for (const [name, records] of rows.unknownFields) {
       const warning = names.includes(name) ? computedField : unknownField;
       warnings.add(warning, name, records, { table });

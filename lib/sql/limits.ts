@@ -20,3 +20,5 @@ export const blockStepBytesMin = 256 * 1024;
 export const declaringRowsMax = 100;
 /** Rows that go as records after a database has refused lines. The number doubles with each refusal, up to this. */
 export const blockPauseRowsMax = 1_000_000;
+/** Size of a sink's note on the columns that its tables have had. It knows further ones only until it stops. */
+export const rememberedColumnsCharsMax = 16 * 1024;

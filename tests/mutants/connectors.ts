@@ -11,6 +11,15 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "folder ? steps : []",
   }],
 }, {
+  name: "quick rotations lose the files in the middle",
+  job: "lib/builtin/file/quick_rotations",
+  filter: "behind a link",
+  edits: [{
+    file: "lib/builtin/file/quick_rotations.ts",
+    from: 'original ? "copy" : "missed"',
+    to: '"copy"',
+  }],
+}, {
   name: "a run waits for a late key of a lost server",
   job: "connectors/upkeep/late_key",
   edits: [{

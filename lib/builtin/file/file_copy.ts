@@ -101,7 +101,7 @@ export function packedChecksum(file: Deno.FsFile): number {
     : crc32c(last(8));
 }
 
-async function* chunksOf(file: Deno.FsFile): AsyncGenerator<Uint8Array> {
+export async function* chunksOf(file: Deno.FsFile): AsyncGenerator<Uint8Array> {
   for (let at = 0;; at += readChunkBytes) {
     const chunk = readAt(file, at, readChunkBytes);
     if (chunk.length > 0) yield chunk;

@@ -5,6 +5,7 @@
 import { messageOf } from "../../base/errors.ts";
 import type { ReadEvent, StageContext } from "../../connector/contract.ts";
 import { reportDoubts } from "../../connector/files/listing_doubts.ts";
+import { compressionOfName } from "../../formats/format.ts";
 import { ClosedFiles } from "./closed_files.ts";
 import type { FileSettings } from "./definition.ts";
 import { isStartOf } from "./file_copy.ts";
@@ -27,10 +28,13 @@ import {
   openFound,
   slashed,
 } from "./listing.ts";
-import { gapOf } from "./losses.ts";
+import { gapOf, overrunGapOf } from "./losses.ts";
 import { type SourceFile, sourceFile } from "./open_binary_file.ts";
+import { type HeldFile, QuickRotations } from "./quick_rotations.ts";
 import {
+  type Copy,
   findCopies,
+  inRotationOrder,
   missedRotations,
   rotationsInNewFolders,
   stemOf,
@@ -54,7 +58,8 @@ export class FileFinder implements Disposable {
   /** The errors of the files that cannot be opened or read, by their paths. */
   faults = new Map<string, string>();
   /** Files that were opened during a read, so that a rotation cannot take them away. */
-  readonly #held = new Map<string, { found: FoundFile; file: Deno.FsFile }>();
+  readonly #held = new Map<string, HeldFile>();
+  readonly #rotations: QuickRotations;
   /** The matching files of the last scan. */
   matching: Listing["files"] = new Map();
   /** The same files by their paths without links. */
@@ -70,6 +75,7 @@ export class FileFinder implements Disposable {
     this.#options = options;
     this.#stage = stage;
     this.lake = new FileLake(options, stage, stage.log);
+    this.#rotations = new QuickRotations(stage);
     this.parked = bookmarksOf(cursor, options.follow);
     this.closed = new ClosedFiles(spansOf(cursor));
     this.#isSamePath = cursor.startsWith(cursorStart(options));
@@ -181,6 +187,13 @@ export class FileFinder implements Disposable {
     this.#heldListing = { ...listing, files: new Map() };
   }
 
+  /** Closes a rotated or deleted file that was read to its end. */
+  close(file: SourceFile): void {
+    this.#rotations.remember({ found: file.found, file: file.handle });
+    this.open.delete(file.found.id);
+    file.close();
+  }
+
   [Symbol.dispose](): void {
     for (const file of this.open.values()) file.close();
     for (const { file } of this.#held.values()) file.close();
@@ -227,17 +240,14 @@ export class FileFinder implements Disposable {
     }
     const continued = await this.#followReplaced(fresh);
     const lost = [...gone, ...cut.map((file) => this.#traceOf(file, false))];
-    if (
-      lost.length === 0 && !(follow && this.#isFirstScan && this.#isSamePath)
-    ) {
-      return [...unopened, ...continued];
-    }
+    const isResumed = follow && this.#isFirstScan && this.#isSamePath;
     // An archive without a position was skipped, so it can be the copy of a file.
-    const candidates = (await neighbors()).filter((file) =>
-      (!this.#isNamed(file.id) ||
-        gone.length > 0 && this.open.get(file.id)?.isSkipped) &&
-      !this.closed.has(file)
-    );
+    const candidates = (lost.length > 0 || isResumed ? await neighbors() : [])
+      .filter((file) =>
+        (!this.#isNamed(file.id) ||
+          lost.length > 0 && this.open.get(file.id)?.isSkipped) &&
+        !this.closed.has(file)
+      );
     const isFollowed = stemTest(options, listing);
     const copies = await findCopies(
       lost.map(({ bookmark }) => bookmark),
@@ -247,27 +257,40 @@ export class FileFinder implements Disposable {
       (file) => this.#tryOpen(file, new Map()),
       this.#partitionOf,
     );
-    const traces = [
-      ...lost.map((trace) => ({
-        ...trace,
-        file: copies.get(trace.bookmark.id)?.file ?? trace.file,
-      })),
-      ...this.open.values().filter((file) =>
-        !file.isOverwritten && !file.isSkipped
-      )
-        .map((file) => this.#traceOf(file, true, places)),
-    ];
-    const missed = follow
-      ? missedRotations(traces, candidates, isFollowed)
-      : [];
-    if (follow && this.#isFirstScan && this.#isSamePath) {
-      const others = candidates.filter((file) => !missed.includes(file));
-      missed.push(...rotationsInNewFolders(options, traces, others, fresh));
+    // The next rotation can rename a copy before the end of this scan.
+    for (const { bookmark } of cut) {
+      const found = copies.get(bookmark.id)?.file;
+      const file = found && this.#tryOpen(found);
+      if (file) this.#hold({ found, file });
+    }
+    const missed: FoundFile[] = [];
+    if (follow && this.#isFirstScan) {
+      const traces = [
+        ...lost.map((trace) => ({
+          ...trace,
+          file: copies.get(trace.bookmark.id)?.file ?? trace.file,
+        })),
+        ...this.open.values()
+          .filter((file) => !file.isOverwritten && !file.isSkipped)
+          .map((file) => this.#traceOf(file, true, places)),
+      ];
+      missed.push(...missedRotations(traces, candidates, isFollowed));
+      if (isResumed) {
+        const others = candidates.filter((file) => !missed.includes(file));
+        missed.push(...rotationsInNewFolders(options, traces, others, fresh));
+      }
+    }
+    for (const { file, bookmark } of gone) {
+      if (file && !copies.has(bookmark.id)) this.#rotations.forget(file);
+    }
+    if (follow) {
+      missed.push(...yield* this.#holdMissed(listing, fresh, cut, copies));
     }
     const losses = lost.filter(({ bookmark: { id, byte, isOwed }, file }) => {
       // An unread file has no checksum, so its rotation counts as its copy.
-      const isRotated = byte === 0 &&
-        missed.some(({ real }) => stemOf(real) === file?.real);
+      const isRotated = byte === 0 && file &&
+        (this.#rotations.hasFound(stemOf(file.real)) ||
+          missed.some(({ real }) => stemOf(real) === file.real));
       if (copies.has(id) || isRotated) return false;
       const open = this.open.get(id);
       return open
@@ -283,7 +306,62 @@ export class FileFinder implements Disposable {
     for (const { bookmark } of copies.values()) this.#park(bookmark);
     const restarted = cut.map((file) => this.#restart(file));
     const copied = copies.values().map(({ file }) => file);
-    return [...copied, ...missed, ...unopened, ...continued, ...restarted];
+    const rotated = this.#withTheirLogs(missed);
+    return [...copied, ...rotated, ...unopened, ...continued, ...restarted];
+  }
+
+  /** Opens the files that were filled and rotated since the last scan. */
+  async *#holdMissed(
+    listing: Listing,
+    fresh: readonly FoundFile[],
+    cut: readonly SourceFile[],
+    copies: ReadonlyMap<string, Copy>,
+  ): AsyncGenerator<ReadEvent, FoundFile[]> {
+    const { open, closed } = this;
+    const copied = new Set(copies.values().map(({ file }) => file.id));
+    const logs = [
+      ...open.values().filter((it) => !it.isSkipped).map((it) => it.found),
+      // The rotated files of a closed log can have been read.
+      ...this.isCrowded ? [] : fresh,
+    ];
+    const { missed, overrun } = await this.#rotations.find({
+      listing,
+      byPath: this.#byReal,
+      open,
+      held: [...this.#held.values()],
+      logs: new Set(this.#isFirstScan ? [] : logs.map(({ real }) => real)),
+      cut,
+      room: openFilesMax - open.size - this.#held.size,
+      isFollowed: stemTest(this.#options, listing),
+      isTaken: (file) =>
+        copied.has(file.id) || this.parked.has(file.id) || closed.has(file) ||
+        // An archive that was opened by its own name is skipped.
+        !compressionOfName(file.real) &&
+          [open, this.#held, this.waiting].some((ids) => ids.has(file.id)),
+      tryOpen: (file, isNeeded) =>
+        this.#tryOpen(file, isNeeded ? this.faults : new Map()),
+    });
+    for (const each of missed) this.#hold(each);
+    for (const file of open.values()) {
+      if (!overrun.has(file.found.real) || !file.mayGrow) continue;
+      const isGone = cut.includes(file) || file.handle.statSync().nlink === 0;
+      if (isGone && file.bookmark.byte > 0) yield overrunGapOf(file);
+    }
+    return missed.map(({ found }) => found);
+  }
+
+  /** Orders the missed files with the other unread files of their logs. */
+  #withTheirLogs(missed: readonly FoundFile[]): FoundFile[] {
+    const stems = new Set(missed.map(({ real }) => stemOf(real)));
+    const logs = [...stems].flatMap((stem) => this.#byReal.get(stem) ?? []);
+    const rotated = this.#held.values().map(({ found }) => found)
+      .filter(({ id, real }) => stems.has(real) && !this.isLive(id)).toArray();
+    // If `copytruncate` leaves a log as empty as it was, the log is still open.
+    const empty = logs.filter(({ id }) =>
+      this.open.get(id)?.size === 0 && !this.#isFirstScan
+    );
+    for (const { id } of empty) this.#park(this.open.get(id)!.bookmark);
+    return [...[...missed, ...rotated].sort(inRotationOrder), ...empty];
   }
 
   /** Programs such as rsync replace a file by a longer copy. */
@@ -331,6 +409,11 @@ export class FileFinder implements Disposable {
     this.#held.set(id, { found, file: file.handle });
     this.parked.set(id, { ...firstBookmark(id, generation + 1), isOwed: true });
     return found;
+  }
+
+  #hold(held: HeldFile): void {
+    this.#held.get(held.found.id)?.file.close();
+    this.#held.set(held.found.id, held);
   }
 
   #park(bookmark: Bookmark): void {

@@ -31,11 +31,13 @@ import { failOn, inTurns } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
 import { OpenFile } from "./open_file.ts";
 import { rotatedPairs } from "./rotated_events.ts";
+import { SkippedArchives } from "./skipped_archives.ts";
 
 export class FileSet implements Disposable {
   readonly #options: FileSettings;
   readonly #stage: StageContext;
   readonly #files: FileFinder;
+  readonly #archives: SkippedArchives;
   /** Absent without `when_done`. */
   readonly #done: DoneFiles | undefined;
   readonly #until: ReadStart["until"];
@@ -63,6 +65,7 @@ export class FileSet implements Disposable {
     this.#options = options;
     this.#stage = stage;
     this.#files = new FileFinder(options, cursor, stage);
+    this.#archives = new SkippedArchives(stage.log);
     this.#done = options.when_done && new DoneFiles(options, cursor, stage);
     this.#lastCursor = cursor || cursorStart(options);
   }
@@ -166,6 +169,7 @@ export class FileSet implements Disposable {
     this.#lastReadMs = nowMs;
     if (files.isCrowded) this.#closeOldest(nowMs);
     await this.#openNext();
+    await this.#archives.look(files, nowMs);
     this.#isReading = true;
     for await (const event of joinSmall(this.#readOpen(nowMs))) {
       this.#lastCursor = event.cursorAfter(event.batch.count - 1);
@@ -261,10 +265,8 @@ export class FileSet implements Disposable {
       if (isLate && !file.hasUnreadBytes && !file.isOverwritten) {
         open.delete(id);
         this.#done!.removed.add(file, nowMs);
-      } else if (isOver) {
-        open.delete(id);
-        file.close();
-      } else before += bookmarkText(file.bookmark);
+      } else if (isOver) this.#files.close(file);
+      else before += bookmarkText(file.bookmark);
     }
   }
 

@@ -32,7 +32,11 @@ export const fileScanMsMax = 10_000;
 export const folderClockMs = 2_000;
 /** Time between checks for new files under backpressure. A file that is there for less can be missed. */
 export const fileHoldPollMs = 1_000;
-/** The newest gzip files that are compared with a file that is gone. Older ones are not read. */
+/** Bytes at the start of a file that an archive must have to count as its compressed form. */
+export const fingerprintBytes = 64 * 1024;
+/** Scans that look for further files after a rotation, and remember a missing one. A listing can miss a file that is being renamed. */
+export const rotationScans = 4;
+/** The newest archives, and the first ones after its time, that are compared with a file that is gone. Others are not. */
 export const rotatedArchivesMax = 16;
 /** Time without a change after which a rotated or deleted file is closed. */
 export const fileQuietMs = 30_000;

@@ -77,6 +77,20 @@ export async function filesAround(
   return listings.flatMap(({ files }) => [...files.values()]);
 }
 
+/** `matches` gets each path without links. Undefined if the folder cannot be listed. */
+export async function filesIn(
+  { path, real }: Pick<Folder, "path" | "real">,
+  matches: (real: string) => boolean,
+  stage: StageContext,
+): Promise<FoundFile[] | undefined> {
+  const all = new PathPattern({ path: "*", all_files: true }, path);
+  const start = join(real, "x").slice(0, -1);
+  const listing = await filesOf(all, (name) => matches(start + name), stage)
+    .catch(() => undefined);
+  return listing?.files.values().filter((file) => dirname(file.real) === real)
+    .toArray();
+}
+
 /** True if another listing would have the same names. The targets of links can change unseen. */
 export function hasSameNames(listing: Listing | undefined): boolean {
   return listing?.targets.length === 0 &&

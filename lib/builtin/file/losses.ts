@@ -28,6 +28,17 @@ export function gapOf(losses: readonly Trace[], path: string): ReadGap {
   };
 }
 
+/** The rotations have already deleted the file that the source read last, and perhaps its successors. */
+export function overrunGapOf({ found, bookmark }: SourceFile): ReadGap {
+  return {
+    kind: "gap",
+    id: digest(["overrun", `${found.id}:${bookmark.generation}`]),
+    what: `The file ${JSON.stringify(found.path)} was rotated so often ` +
+      "that rotated files may have been deleted unread",
+    wayOut: "Let the rotation keep more files, or larger ones",
+  };
+}
+
 /** The source still reads these files, but it could not find them again after a restart. */
 export function lateGapOf(files: readonly SourceFile[]): ReadGap {
   const { found, size } = files[0]!;

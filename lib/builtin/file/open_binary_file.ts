@@ -57,6 +57,7 @@ class OpenBinaryFile implements SourceFile {
   readonly found: FoundFile;
   readonly isSkipped = false;
   readonly hasOpenEvent = false;
+  mayBeUnread = false;
   mayGrow = false;
   countsAge = false;
   isOverwritten = false;

@@ -36,6 +36,9 @@ import { firstLines, skipping, withLastCursor } from "./rotated_events.ts";
 /** The source's cursor without the bookmark of this file. */
 type OtherBookmarks = string;
 
+/** A skipped file has no last line, so `start` of its bookmark is free to keep `mayBeUnread`. */
+const unreadMark = 1;
+
 export class OpenFile {
   readonly handle: Deno.FsFile;
   readonly found: FoundFile;
@@ -47,6 +50,8 @@ export class OpenFile {
   isOverwritten = false;
   /** True for a compressed file that `follow` does not read. */
   isSkipped: boolean;
+  /** For such a file: false if another file had its content, or if the source has started after it. */
+  mayBeUnread: boolean;
   /** True if a dead letter without the bytes stands for the rest of the file. */
   isDamaged = false;
   readonly #options: FileSettings;
@@ -81,6 +86,7 @@ export class OpenFile {
     const bookmark = from ?? firstBookmark(found.id);
     this.isSkipped = skipsPacked(bookmark, options) &&
       !!compressionOfFile(file);
+    this.mayBeUnread = !from || from.start === unreadMark;
     this.mayGrow = options.follow && bookmark.isOwed;
     this.#isBehind = from ? from.isOwed : found.size > 0;
     const modifiedMs = bookmark.modifiedMs || found.modifiedMs;
@@ -90,7 +96,9 @@ export class OpenFile {
   }
 
   get bookmark(): Bookmark {
-    return this.#pass.bookmark(this.#notes());
+    const bookmark = this.#pass.bookmark(this.#notes());
+    if (!this.isSkipped || bookmark.byte > 0) return bookmark;
+    return { ...bookmark, start: this.mayBeUnread ? unreadMark : 0 };
   }
 
   /** The size at the last read. */

@@ -12,6 +12,13 @@ export function stemOf(path: string): string {
   return path.replace(/([._-]\d[\d._T-]*)?(\.gz|\.zstd?)?$/, "");
 }
 
+/** The oldest file first. Quick rotations can share a time, and then the higher number is the older file. */
+export function inRotationOrder(a: FoundFile, b: FoundFile): number {
+  const numberOf = ({ real }: FoundFile): number =>
+    parseInt(real.slice(stemOf(real).length + 1)) || 0;
+  return a.modifiedMs - b.modifiedMs || numberOf(b) - numberOf(a);
+}
+
 /** Returns a test whether the source follows the file with this path, or a link to it. */
 export function stemTest(
   options: PathOptions,
@@ -42,10 +49,11 @@ export async function findCopies(
   const copies = new Map<string, Copy>();
   const left = new Set(candidates);
   const bySize = Map.groupBy(candidates, ({ size }) => size);
-  // Each comparison unpacks an archive, so only the newest are tried.
   const archives = candidates.filter(({ path }) => compressionOfName(path))
-    .slice(-rotatedArchivesMax).reverse();
-  function* likelyCopies({ byte, summed }: Bookmark): Generator<FoundFile> {
+    .sort(inRotationOrder);
+  function* likelyCopies(
+    { byte, summed, modifiedMs }: Bookmark,
+  ): Generator<FoundFile> {
     const size = Math.max(byte, summed);
     yield* bySize.get(size) ?? [];
     // The position in a compressed or binary file counts no bytes of the disk.
@@ -53,7 +61,12 @@ export async function findCopies(
     for (const file of left) {
       if (file.size > size && !compressionOfName(file.path)) yield file;
     }
-    yield* archives;
+    // Each comparison unpacks an archive, so only some are tried.
+    yield* new Set([
+      ...archives.slice(-rotatedArchivesMax).reverse(),
+      ...archives.values().filter((file) => file.modifiedMs >= modifiedMs)
+        .take(rotatedArchivesMax),
+    ]);
   }
   let comparisons = 0;
   for await (const each of inTurns(lost.filter(({ byte }) => byte > 0))) {
@@ -98,7 +111,7 @@ export function missedRotations(
     const stem = stemOf(real);
     return stem !== real && isFollowed(stem) &&
       modifiedMs >= (seenMs.get(stem) ?? seenMs.get(undefined) ?? Infinity);
-  });
+  }).sort(inRotationOrder);
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
+import { noteOmission } from "../../base/omission.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { Connections } from "../../connector/connection/pool.ts";
 import type { Redialer } from "../../connector/connection/redialer.ts";
@@ -206,10 +207,12 @@ class BufferWriter implements Writer {
       this.#lastSequence = Math.max(this.#lastSequence, sequence);
     } else if (this.#lastSequence >= before) {
       this.#lastSequence = sequence;
+      const lost = { stream: this.#options.stream, from: sequence, to: before };
       this.#stage.log.error(
         "Acked records may be lost: NATS no longer has the latest messages of the buffer",
-        { stream: this.#options.stream, from: sequence, to: before },
+        lost,
       );
+      noteOmission(this.#stage.log, "lost_buffer", lost);
     }
   }
 

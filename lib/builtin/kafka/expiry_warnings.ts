@@ -1,6 +1,7 @@
 /** Kafka's retention counts from the time of a message. So a message with an old time can be deleted unread. */
 import { systemClock } from "../../base/clock.ts";
 import type { Log } from "../../base/log.ts";
+import { noteOmission } from "../../base/omission.ts";
 import { kafkaPatternTopicsMax } from "./limits.ts";
 import { settingsOf } from "./topic_checks.ts";
 import type { TopicClient } from "./topic_client.ts";
@@ -9,6 +10,7 @@ export class ExpiryWarnings {
   readonly #log: Log;
   /** By topic. Infinity if messages do not expire by their own time, and after the warning. */
   readonly #retentionsMs = new Map<string, number>();
+  readonly #warned = new Set<string>();
 
   constructor(log: Log) {
     this.#log = log;
@@ -21,10 +23,15 @@ export class ExpiryWarnings {
     timeMs: number,
   ): Promise<void> {
     const known = this.#retentionsMs, nowMs = systemClock.nowMs();
-    if (known.size > kafkaPatternTopicsMax) known.clear();
+    if (known.size > kafkaPatternTopicsMax) {
+      known.clear();
+      this.#warned.clear();
+    }
     if (!known.has(topic)) known.set(topic, await retentionOf(client, topic));
     if (nowMs - timeMs <= known.get(topic)!) return;
-    known.set(topic, Infinity);
+    noteOmission(this.#log, "expired_messages", { topic });
+    if (this.#warned.has(topic)) return;
+    this.#warned.add(topic);
     this.#log.warn(
       'Kafka may delete new messages at once, as their time is older than "retention.ms": set timestamp: now',
       { topic, time: new Date(timeMs).toJSON() },

@@ -50,6 +50,8 @@ const noView = viewOf(noBytes);
 export class FetchedRecords {
   /** The name of a header that a message had twice, so that a value was dropped. */
   repeatedHeader: string | undefined;
+  /** Grows with each such header. */
+  repeats = 0;
   /** The mark of the last record so far. */
   mark: string | undefined;
   /** The start and the size of each header name of the message so far. */
@@ -332,7 +334,7 @@ export class FetchedRecords {
       }
     }
     const name = this.#textAt(start, size);
-    if (texts.has(name)) this.repeatedHeader ??= name;
+    if (texts.has(name)) this.#noteRepeat(start, size);
     texts.add(name);
   }
 
@@ -345,7 +347,12 @@ export class FetchedRecords {
     for (let at = size - 1; at >= 0; at--) {
       if (bytes[one + at] !== bytes[other + at]) return;
     }
-    this.repeatedHeader ??= this.#textAt(one, size);
+    this.#noteRepeat(one, size);
+  }
+
+  #noteRepeat(start: number, size: number): void {
+    this.repeats++;
+    this.repeatedHeader ??= this.#textAt(start, size);
   }
 
   /** Reads a zigzag varint. */

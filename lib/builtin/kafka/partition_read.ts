@@ -3,6 +3,7 @@
  * log no longer has the position. Any error ends only this read.
  */
 import { abortable } from "../../base/abortable.ts";
+import { noteOmission } from "../../base/omission.ts";
 import { viewOf } from "../../data/byte_writer.ts";
 import type {
   ReadEvent,
@@ -251,13 +252,18 @@ export class PartitionRead {
 
   #next(records: FetchedRecords): ReadEvent {
     if (this.#isClosed) throw new Error("the read is closed");
-    const known = records.repeatedHeader;
+    const { repeatedHeader: known, repeats } = records;
     const event = records.next();
     if (records.repeatedHeader !== known) {
       this.#parts.stage.log.warn(
         "Header values dropped: a message repeats a name, and only the last value arrives",
         { header: records.repeatedHeader },
       );
+    }
+    if (records.repeats > repeats) {
+      noteOmission(this.#parts.stage.log, "repeated_name", {
+        header: records.repeatedHeader,
+      });
     }
     const bytes = event.kind === "records" ? event.batch.byteLength() : 0;
     this.#hold(bytes + records.openBytes);

@@ -7,6 +7,7 @@
 import type { Redis } from "ioredis";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { warningOnce } from "../../base/log.ts";
+import { noteOmission } from "../../base/omission.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import type {
   ReadEvent,
@@ -160,11 +161,13 @@ async function* follow(
     what,
   });
   const warn = warningOnce(stage.log);
-  const onRepeatedName = (id: string): void =>
+  const onRepeatedName = (id: string): void => {
     warn(
       "Field values dropped: an entry repeats a name, and only the last value arrives",
       { stream, id },
     );
+    noteOmission(stage.log, "repeated_name", { stream, id });
+  };
   let count = 1;
   let mayCount = true;
   /** The last entry at the start of a read with `until`. */

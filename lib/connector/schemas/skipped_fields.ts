@@ -1,5 +1,6 @@
 /** Warns once of each field that Protobuf messages have and their schema lacks. */
 import type { Log } from "../../base/log.ts";
+import { noteOmission } from "../../base/omission.ts";
 import type { NoteSkipped } from "../../formats/byte_reader.ts";
 import { warnedNamesMax } from "../limits.ts";
 
@@ -7,6 +8,7 @@ export function skippedFieldWarning(log: Log): NoteSkipped {
   const warned = new Map<string, Set<number>>();
   let count = 0;
   return (type, number) => {
+    noteOmission(log, "protobuf_field", { type, number });
     const numbers = warned.get(type);
     if (numbers?.has(number) || count >= warnedNamesMax) return;
     warned.set(type, new Set(numbers).add(number));

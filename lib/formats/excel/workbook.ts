@@ -89,10 +89,13 @@ async function firstSheet(
         read: first!.name,
         unread: namesOf(filled.filter((each) => each !== first)),
       },
-      guess(
-        ofSource("Name one, or read all with", "sheet", "*"),
-        ofSource("For a table of each, set", "tables", ["*"]),
-      ),
+      {
+        ...guess(
+          ofSource("Name one, or read all with", "sheet", "*"),
+          ofSource("For a table of each, set", "tables", ["*"]),
+        ),
+        omission: { kind: "unread_sheets" },
+      },
     );
   }
   return first ? [first] : [];

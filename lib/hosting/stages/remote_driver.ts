@@ -2,7 +2,7 @@
 import type { SelectedFrom } from "../../metadata/state/selection.ts";
 import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
-import { log, withFields } from "../../base/log.ts";
+import { fieldsText, log, withFields } from "../../base/log.ts";
 import { inTime } from "../../base/pause.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { onBeat } from "../../base/scheduler.ts";
@@ -56,6 +56,7 @@ import {
   type Tenant,
 } from "./connector_workers.ts";
 import type { Grants } from "./grants.ts";
+import type { Omissions } from "./omissions.ts";
 import type { ReplicatedGaps } from "./replicated_gaps.ts";
 import { SourceAcks } from "./source_acks.ts";
 import type { SourceRequests } from "./source_requests.ts";
@@ -78,6 +79,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly registry?: () => SelectedFrom;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
+  readonly omissions?: Omissions;
   readonly requests?: SourceRequests;
   /** The time that is left of a lease of this router. */
   readonly leaseLeftMs?: (id: string) => number;
@@ -119,6 +121,7 @@ export class RemoteDriver implements Tenant {
   readonly pool: string | undefined;
   readonly #worker: ConnectorWorker;
   readonly #backlog: Backlog;
+  readonly #omissions: Omissions | undefined;
   readonly #link: Link<RouterCalls, DriverCalls>;
   readonly #explain: (message: string, code: Code) => string;
   readonly #loaded: Promise<void>;
@@ -156,6 +159,7 @@ export class RemoteDriver implements Tenant {
         : withAdviceByPhrase(hide(message), explanations);
     this.secrets = secrets;
     this.#renewed = secrets;
+    this.#omissions = host.omissions;
     try {
       this.pool = requireAllowed(stage, secrets, host).pool;
     } catch (error) {
@@ -182,14 +186,24 @@ export class RemoteDriver implements Tenant {
     );
     const memory = memoryOf(stage);
     this.#link = new Link<RouterCalls, DriverCalls>(this.#worker.add(this), {
-      log: (lines) =>
-        lines.forEach((line) =>
+      log: (lines) => {
+        for (const line of lines) {
+          const { omission, ...problem } = line.problem ?? {};
+          const { fields } = withFields(line, (it) => hide(`${it}`));
           log[line.level](
             hide(line.message),
-            { stage: name, ...withFields(line, (it) => hide(`${it}`)).fields },
-            withoutSecrets({ ...line.problem, stage: stage.stageId }, hide),
-          )
-        ),
+            { stage: name, ...fields },
+            withoutSecrets({ ...problem, stage: stage.stageId }, hide),
+          );
+          if (!omission) continue;
+          host.omissions?.note(
+            this,
+            stage,
+            omission,
+            fieldsText(fields).trim(),
+          );
+        }
+      },
       countValues: ({ kind, count }) => values.add(stage, kind, count),
       reportRequests: (report) => host.requests?.add(stage, report),
       leaseLeftMs: (id) => host.leaseLeftMs?.(id) ?? 0,
@@ -351,6 +365,7 @@ export class RemoteDriver implements Tenant {
     this.#endedBy ??= new ConveyorError(Code.Unavailable, reason, { problem });
     this.#link.close(this.#endedBy);
     this.#backlog.close();
+    this.#omissions?.remove(this);
     this.#acks.release();
     this.#worker.remove(this);
     return this.#endedBy;

@@ -1,6 +1,7 @@
 /** The copy of one table in a `MirrorStore`. Its claim says who owns it, and turns positions into versions. */
 import { systemClock } from "../../base/clock.ts";
 import { Code, hasCode, messageOf } from "../../base/errors.ts";
+import { noteOmission } from "../../base/omission.ts";
 import type { TableName } from "../../connector/contract.ts";
 import { isLevelOpen } from "../../connector/sink/router_level.ts";
 import {
@@ -134,6 +135,7 @@ export class StoreCopy implements TableCopy, StoreTable {
       stage.log.warn(
         `The ${this.#label} was replaced, and may lack changes. Run: conveyor verify ${stage.pipelineId} --repair`,
       );
+      noteOmission(stage.log, "replaced_target", { target: this.target });
     }
     return undefined;
   }

@@ -147,6 +147,12 @@ const kinds = {
     advice:
       'Repair its service or server. To keep such records, set "on_unavailable: dead_letter"',
   },
+  data_left_out: {
+    severity: "warning",
+    // A source can skip an archive for a moment, until it knows it as a missed rotation.
+    opensAfterMs: secondLookMs,
+    advice: "Read the warnings of the stage in the log",
+  },
   records_never_taken: {
     severity: "warning",
     explains: ["records_rejected"],

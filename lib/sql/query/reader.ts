@@ -5,6 +5,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { type Log, warningOnce } from "../../base/log.ts";
+import { noteOmission } from "../../base/omission.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { type DataType, isSameType } from "../../table/data_type.ts";
 import type {
@@ -297,6 +298,7 @@ export class QueryReader implements Reader {
         `Query has new columns, which the rows before its cursor lack at the target. To send all rows again: ${step}`,
         { columns: added.join(", ") },
       );
+      noteOmission(log, "new_query_columns", { columns: added.join(", ") });
     }
     await memory?.save(columnsName, text);
     this.#columns = text;

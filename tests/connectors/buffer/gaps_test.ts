@@ -86,6 +86,7 @@ test(
     for (const text of ["fourth", "fifth"]) await writer.write([text]);
     assertEquals(stage.logged.length, 1);
     assertMatch(stage.logged[0]!, /may be lost.*from: 2,\s+to: 3/s);
+    assertEquals(stage.omitted, ["lost_buffer"]);
     await using reader = await openReader(readerDriver, options);
     assertEquals(payloadsOf(await readAfter(reader, undefined, 3)), [
       "first",

@@ -103,6 +103,7 @@ export const groupSituations: Situations = {
     }
     assertEquals([own.logged, other.logged.length], [[], 1]);
     assertMatch(other.logged[0]!, /Messages skipped.*"own\/stage"/s);
+    assertEquals([own.omitted, other.omitted], [[], ["shared_group"]]);
   },
 
   "warns of a login that may not commit to the group": async (server) => {

@@ -109,5 +109,6 @@ export const roundTripSituations: Situations = {
     assertStringIncludes(drivers.stage.logged.pop()!, "retention.ms");
     await take(drivers.reader("warned"), 2);
     assertStringIncludes(drivers.stage.logged.pop()!, 'header: "tag"');
+    assertEquals(drivers.stage.omitted, ["expired_messages", "repeated_name"]);
   },
 };

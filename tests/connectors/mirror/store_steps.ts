@@ -78,6 +78,7 @@ export async function assertNoticesSwap(
   assertEquals(await warnings(), []);
   await swap();
   assertMatch(`${await warnings()}`, /Run: conveyor verify swapped --repair/);
+  assertEquals(stage.omitted, ["replaced_target"]);
 }
 
 /** `afterCopy` runs while the odd table has only ordinary values. */

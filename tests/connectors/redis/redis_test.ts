@@ -297,6 +297,7 @@ test("redis sink warns if max_length deletes entries that a group has not read",
     await using sink = await openSink(sinkDriver, options, stage);
     assertEquals(await sink.write(numbers(count)), Array(count).fill("ok"));
     assertEquals(await run("XLEN orders"), max_length);
+    assertEquals(stage.omitted, stage.logged.map(() => "trimmed_entries"));
     return stage.logged.join();
   };
   for (const group of ["fast", "slow"]) {

@@ -83,6 +83,7 @@ test("redis source warns if an entry repeats a name", async (server) => {
   );
   await assertRead(reader, undefined, "no gap", ['{"a":"2"}']);
   assertMatch(stage.logged.join(), /repeats a name.*1-0/s);
+  assertEquals(stage.omitted, ["repeated_name"]);
 });
 
 test("redis source shows that it works while it is idle", async (server) => {

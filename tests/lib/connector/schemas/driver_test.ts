@@ -331,6 +331,7 @@ Deno.test("a source warns once of a field that its Protobuf schema lacks", async
     await sink.write(payloads);
     assertEquals(await topic.payloads(old), Array(2).fill('{"item":{"a":1}}'));
     assertMatch(topic.warnings.pop()!, /not in the Protobuf schema/);
+    assertEquals(topic.omitted, ["protobuf_field"]);
     assertEquals([await topic.payloads(current), topic.warnings], [
       payloads,
       [],

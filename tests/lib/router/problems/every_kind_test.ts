@@ -26,6 +26,7 @@ import { ProblemWorld, source } from "../../../fixtures/flow/problem_world.ts";
 import { writesAll } from "../../../fixtures/flow/world_services.ts";
 import { orders } from "../../../fixtures/flow/world_source.ts";
 import { invalidPipelines } from "../../../../lib/router/problems/process_finders.ts";
+import { Omissions } from "../../../../lib/hosting/stages/omissions.ts";
 
 const minuteMs = 60_000;
 /** It stands for a secret or a part of a record in an error. */
@@ -106,6 +107,14 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
       straight({ onUnavailable: UnavailablePolicy.Drop, ...retries(3, 100) }),
     );
     world.time.after(5 * minuteMs, () => world.source().push(orders(1, 3)));
+  },
+  data_left_out: ({ list, time }) => {
+    const omissions = new Omissions(time);
+    list.add(() => omissions.findings());
+    time.after(
+      5 * minuteMs,
+      () => omissions.note({}, source, { kind: "repeated_name" }, secret),
+    );
   },
   records_never_taken: ({ is, flow: { counters } }) =>
     is.goesOn = () => counters.rejected = ++counters.neverTaken,

@@ -1,0 +1,75 @@
+/**
+ * Notes an omission if records have a field whose column the table has lost. The stage's memory keeps the columns
+ * that its tables have had, so a restart or another router knows them too. No write waits for that memory.
+ */
+import { endOmission, noteOmission } from "../base/omission.ts";
+import type { StageContext, StageMemory } from "../connector/contract.ts";
+import { rememberedColumnsCharsMax } from "./limits.ts";
+import type { Table } from "./table.ts";
+
+const noteName = "former-columns";
+/** The tables of a stage share one note, so they change it in turn. */
+const updates = new WeakMap<StageMemory, Promise<unknown>>();
+
+/** For one table. It keeps all names in lower case, because a field also fits a column of another case. */
+export class VanishedColumns {
+  readonly #stage: StageContext;
+  #table: Table | undefined;
+  #present: ReadonlySet<string> = new Set();
+  #former: ReadonlySet<string> = new Set();
+  /** The vanished columns that records have had values for. */
+  readonly #missed = new Set<string>();
+  /** The fields without a column in the last batch that had some. */
+  #unknown: readonly string[] = [];
+
+  constructor(stage: StageContext) {
+    this.#stage = stage;
+  }
+
+  /** Takes the table of each write, and the fields that had no column. */
+  see(table: Table, unknown: readonly string[] = []): void {
+    if (this.#stage.run || table.unknownFields !== "warn") return;
+    if (table !== this.#table) this.#use(table);
+    if (unknown.length === 0) return;
+    this.#unknown = unknown;
+    this.#report(table.name);
+  }
+
+  #use(table: Table): void {
+    const { log, memory } = this.#stage;
+    const present = new Set(table.names.map((name) => name.toLowerCase()));
+    this.#table = table;
+    this.#present = present;
+    if (this.#missed.size > 0 && this.#missed.isSubsetOf(present)) {
+      this.#missed.clear();
+      endOmission(log, "vanished_column", table.name);
+    }
+    if (present.isSubsetOf(this.#former)) return;
+    this.#former = this.#former.union(present);
+    if (!memory || !table.matchesByName) return;
+    const update = Promise.resolve(updates.get(memory))
+      .then(() => this.#remember(memory, table.name))
+      .catch((error) => log.debug("Columns not remembered", { error }));
+    updates.set(memory, update);
+  }
+
+  async #remember(memory: StageMemory, table: string): Promise<void> {
+    const before = await memory.load(noteName);
+    const tables = new Map<string, string[]>(JSON.parse(before || "[]"));
+    this.#former = new Set(tables.get(table)).union(this.#former);
+    this.#report(table);
+    tables.set(table, [...this.#former]);
+    const text = JSON.stringify([...tables]);
+    if (text === before || text.length > rememberedColumnsCharsMax) return;
+    await memory.save(noteName, text);
+  }
+
+  #report(table: string): void {
+    const vanished = this.#unknown.map((field) => field.toLowerCase())
+      .filter((name) => this.#former.has(name) && !this.#present.has(name));
+    if (vanished.length === 0) return;
+    for (const name of vanished) this.#missed.add(name);
+    const fields = { table, columns: vanished.join(", ") };
+    noteOmission(this.#stage.log, "vanished_column", fields, table);
+  }
+}

@@ -1,0 +1,110 @@
+/** Goal: data that is left out opens a problem, and its advice helps. Method: a real router, files and SQLite. */
+import { gzipSync } from "node:zlib";
+import { assertEquals, assertMatch } from "@std/assert";
+import { AdminClient } from "../../../lib/apply/admin_client.ts";
+import { append } from "../../fixtures/drivers/file_follower.ts";
+import { rowsXml, workbookOf } from "../../fixtures/formats/zips.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { SqliteFile } from "../sqlite/file.ts";
+
+Deno.test("data that is left out is a problem", async (t) => {
+  using db = new SqliteFile();
+  await using router = await HostedRouter.start();
+  const folder = `${router.folder}/in`;
+  const files = { path: "in/*", follow: true };
+  const apply = (source: object, sink: object = {}, id = "p") =>
+    router.apply(JSON.stringify({
+      id,
+      enabled: true,
+      edges: ["read -> write"],
+      stages: [
+        { id: "read", connector: source },
+        {
+          id: "write",
+          connector: { sqlite: { path: db.path, table: "t", ...sink } },
+        },
+      ],
+    }));
+  const openAre = async (...subjects: string[]) => {
+    await using admin = await AdminClient.connect(router.url);
+    await until(async () => {
+      const { open, undecidedMs } = await admin.problems();
+      const found = open.map(({ subject, kind }) => subject || kind);
+      return `${found}` === `${subjects}` && undecidedMs === 0;
+    });
+    return (await admin.problems()).open;
+  };
+  const arrived = (where: string) =>
+    until(() => db.values(`select 1 from t where ${where}`).length > 0);
+  const send = async (id: number): Promise<void> => {
+    append(`${folder}/a.jsonl`, `{"id":${id},"Note":"x","never":1}\n`);
+    await arrived(`id = ${id}`);
+  };
+  Deno.mkdirSync(folder);
+  db.exec("create table t (id int, note text)");
+  await apply({ file: files });
+
+  await t.step("but not a field that never had a column", async () => {
+    await send(1);
+    await openAre();
+  });
+
+  await t.step("a compressed file, until it is unpacked", async () => {
+    Deno.writeFileSync(`${folder}/b.jsonl.gz`, gzipSync('{"id":2}\n'));
+    const [problem] = await openAre("compressed_file");
+    assertEquals([problem!.kind, problem!.stageId], ["data_left_out", "read"]);
+    assertMatch(problem!.detail, /b.jsonl.gz/);
+    append(`${folder}/b.jsonl`, '{"id":2}\n');
+    Deno.removeSync(`${folder}/b.jsonl.gz`);
+    await arrived("id = 2");
+    await openAre();
+  });
+
+  await t.step("a vanished column, until it is back", async () => {
+    db.exec("alter table t drop note");
+    await send(3);
+    assertMatch((await openAre("vanished_column"))[0]!.detail, /columns=note$/);
+    db.exec("alter table t add note text");
+    await send(4);
+    await arrived("id = 4 and note = 'x'");
+    await openAre();
+  });
+
+  await t.step(
+    "also after a restart, and so are sheets, until an edit",
+    async () => {
+      db.exec("alter table t rename note to remark");
+      await router.restart();
+      await send(5);
+      await openAre("vanished_column");
+      const sheets = { A: rowsXml(["id"], [6]), B: rowsXml(["id"], [7]) };
+      const ignore = { unknown_fields: "ignore" };
+      await apply({ file: files }, ignore);
+      Deno.writeFileSync(`${folder}/c.xlsx`, workbookOf(sheets));
+      await openAre("unread_sheets");
+      await apply({ file: { ...files, sheet: "*" } }, ignore);
+      await openAre();
+      Deno.writeFileSync(`${folder}/d.xlsx`, workbookOf(sheets));
+      await arrived("id = 7");
+    },
+  );
+
+  await t.step("a new column of a query, which a reset fills", async () => {
+    db.exec(
+      "create table s (id integer primary key); insert into s values (8)",
+    );
+    const query = { query: "select * from s", cursor: "id", key: ["id"] };
+    await apply(
+      { sqlite: { path: db.path, ...query, overlap: 0, every: "1s" } },
+      {},
+      "q",
+    );
+    await arrived("id = 8");
+    db.exec("alter table s add remark text default 'late'");
+    const [problem] = await openAre("new_query_columns");
+    const [, command] = /"conveyor (.*)"/.exec(problem!.advice)!;
+    assertEquals((await router.ctl(...command!.split(" "))).code, 0);
+    await arrived("id = 8 and remark = 'late'");
+  });
+});
