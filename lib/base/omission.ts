@@ -1,7 +1,7 @@
 /**
  * How a connector says that it leaves out data unasked. The note travels as a line of the stage's log, and the
- * router lists it as the problem `data_left_out`. A connector warns once, but notes each occurrence, because the
- * problem ends when the notes stop.
+ * router lists it as the problem `data_left_out`. A connector warns once, but notes each occurrence, because
+ * most kinds end when the notes stop.
  */
 import { systemClock } from "./clock.ts";
 import type { Log, LogFields } from "./log.ts";

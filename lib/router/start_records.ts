@@ -200,7 +200,8 @@ export async function startRecords(
     }),
   );
   problems.add(() => targets.host.requests.findings());
-  problems.add(() => targets.host.omissions.findings());
+  // A run has printed the warning, and the next steps are those for a cluster.
+  if (!options.local) problems.add(() => targets.host.omissions.findings());
   const clusterProblems = new ClusterProblems(node, problems, dial).report;
   const activity = new FlowActivity(
     flow,

@@ -65,7 +65,7 @@ export class FileSet implements Disposable {
     this.#options = options;
     this.#stage = stage;
     this.#files = new FileFinder(options, cursor, stage);
-    this.#archives = new SkippedArchives(stage.log);
+    this.#archives = new SkippedArchives(stage.log, this.#files.parked.keys());
     this.#done = options.when_done && new DoneFiles(options, cursor, stage);
     this.#lastCursor = cursor || cursorStart(options);
   }
@@ -218,6 +218,7 @@ export class FileSet implements Disposable {
   [Symbol.dispose](): void {
     this.#isReading = false;
     this.#files[Symbol.dispose]();
+    this.#archives[Symbol.dispose]();
     this.#done?.removed[Symbol.dispose]();
   }
 
@@ -338,6 +339,7 @@ export class FileSet implements Disposable {
     const read = [...open.values()]
       .filter((file) => matching.has(file.found.id) && file.isAtRest(nowMs))
       .filter((file) => !this.#done?.takes(file, matching.get(file.found.id)!))
+      .filter((file) => !this.#archives.kept.has(file))
       .map((file) => ({ file, bookmark: file.bookmark }))
       .sort((a, b) => a.bookmark.modifiedMs - b.bookmark.modifiedMs);
     const isFull = open.size >= openFilesMax && read.length <= filesPerStep;

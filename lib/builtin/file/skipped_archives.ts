@@ -7,28 +7,34 @@ import {
   fingerprintOf,
   unpackedFingerprint,
 } from "./fingerprint.ts";
-import { fileQuietMs } from "./limits.ts";
+import { fileQuietMs, unreadArchivesKeptMax } from "./limits.ts";
 import { inTurns } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
 
-export class SkippedArchives {
+export class SkippedArchives implements Disposable {
   readonly #log: Log;
   /** The archives whose content no other file has. */
   readonly #unread = new WeakSet<SourceFile>();
-  #isNoted = false;
+  /** The first of them that are still there. They must stay open, because the source forgets a closed one. */
+  kept: ReadonlySet<SourceFile> = new Set();
+  /** The files of the first cursor, by identity. An earlier read has judged the archives among them. */
+  readonly #resumed: ReadonlySet<string>;
 
-  constructor(log: Log) {
+  constructor(log: Log, resumed: Iterable<string>) {
+    this.#resumed = new Set(resumed);
     this.#log = log;
   }
 
   /** Must come before the read, which closes deleted files. */
   async look(
-    { open, matching, isCrowded }: FileFinder,
+    { open, closed, matching, isCrowded }: FileFinder,
     nowMs: number,
   ): Promise<void> {
     const archives = open.values().filter((file) =>
       file.isSkipped && file.mayBeUnread && matching.has(file.found.id)
     ).toArray();
+    // A crowded source closes files, and then knows their content no more.
+    const hasForgotten = isCrowded && closed.text !== "";
     let read: ReadonlySet<string | undefined> | undefined;
     for (const file of archives.filter((each) => !this.#unread.has(each))) {
       const fingerprint = await unpackedFingerprint(file.handle);
@@ -38,19 +44,33 @@ export class SkippedArchives {
         if (isQuiet) this.#unread.add(file);
         continue;
       }
-      // A deleted file stays open for a while. But a crowded source closes files, and knows their content no more.
-      read ??= await fingerprintsOf(isCrowded ? [] : open.values());
-      if (isCrowded || read.has(fingerprint)) file.mayBeUnread = false;
+      if (hasForgotten && !this.#resumed.has(file.found.id)) {
+        file.mayBeUnread = false;
+        continue;
+      }
+      // A deleted file stays open for a while.
+      read ??= await fingerprintsOf(open.values());
+      if (read.has(fingerprint)) file.mayBeUnread = false;
       else this.#unread.add(file);
     }
     const unread = archives.filter((each) => this.#unread.has(each));
-    if (unread.length > 0) {
-      noteOmission(this.#log, "compressed_file", {
-        file: matching.get(unread[0]!.found.id)!.path,
-        count: unread.length,
-      });
-    } else if (this.#isNoted) endOmission(this.#log, "compressed_file");
-    this.#isNoted = unread.length > 0;
+    if (unread.length === 0) return this.#end();
+    this.kept = new Set(unread.slice(0, unreadArchivesKeptMax));
+    noteOmission(this.#log, "compressed_file", {
+      file: matching.get(unread[0]!.found.id)!.path,
+      count: unread.length,
+    });
+  }
+
+  /** The next read notes the archives again, maybe on another router. */
+  [Symbol.dispose](): void {
+    this.#end();
+  }
+
+  #end(): void {
+    if (this.kept.size === 0) return;
+    this.kept = new Set();
+    endOmission(this.#log, "compressed_file");
   }
 }
 

@@ -8,7 +8,7 @@ import type { TopicClient } from "./topic_client.ts";
 
 export class ExpiryWarnings {
   readonly #log: Log;
-  /** By topic. Infinity if messages do not expire by their own time, and after the warning. */
+  /** By topic. Infinity if messages do not expire by their own time. */
   readonly #retentionsMs = new Map<string, number>();
   readonly #warned = new Set<string>();
 

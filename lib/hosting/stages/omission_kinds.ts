@@ -1,10 +1,16 @@
 /** The words of the problem `data_left_out`. PIPELINE and STAGE stand for their ids. */
 import type { Omission } from "../../base/problem.ts";
 
-export const omissionKinds: Readonly<
-  Record<Omission["kind"], { readonly text: string; readonly nextStep: string }>
-> = {
+interface OmissionKind {
+  readonly text: string;
+  readonly nextStep: string;
+  /** True if only the connector ends the problem. A source that waits for its sink cannot repeat a note. */
+  readonly lasts?: true;
+}
+
+export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
   compressed_file: {
+    lasts: true,
     text: "The source skips a compressed file, whose lines it has not read",
     nextStep:
       'Replace the file by its unpacked form, under a name that matches "path". If you do not need its lines, name it in "exclude"',

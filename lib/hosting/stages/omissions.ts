@@ -30,6 +30,7 @@ export class Omissions {
     const notes = this.#notes.getOrInsert(driver, new Map());
     notes.delete(kind + part);
     if (isOver || notes.size >= warnedNamesMax) return;
+    const { lasts, ...words } = omissionKinds[kind];
     notes.set(kind + part, {
       finding: {
         kind: "data_left_out",
@@ -37,9 +38,9 @@ export class Omissions {
         stage,
         subject: kind,
         detail,
-        ...omissionKinds[kind],
+        ...words,
       },
-      endMs: this.#clock.monotonicMs() + eventLastsMs,
+      endMs: lasts ? Infinity : this.#clock.monotonicMs() + eventLastsMs,
     });
   }
 

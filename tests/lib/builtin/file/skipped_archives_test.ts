@@ -1,6 +1,11 @@
 import { gzipSync } from "node:zlib";
 import { assertEquals } from "@std/assert";
-import { fileQuietMs } from "../../../../lib/builtin/file/limits.ts";
+import {
+  fileQuietMs,
+  openFilesMax,
+} from "../../../../lib/builtin/file/limits.ts";
+import { Omissions } from "../../../../lib/hosting/stages/omissions.ts";
+import { eventLastsMs } from "../../../../lib/monitor/limits.ts";
 import { append, Follower } from "../../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 
@@ -11,7 +16,7 @@ Deno.test("only an archive with unread content is an omission, also after a rest
     const afterRestart = async (given = {}): Promise<string[]> => {
       using next = new Follower(`${folder}/*`, source.cursor, given);
       assertEquals(await next.read(), []);
-      return next.stage.omitted;
+      return [...next.stage.omitted];
     };
     await source.read();
     Deno.writeFileSync(`${folder}/app-monday.log.gz`, gzipSync("1\n"));
@@ -37,3 +42,33 @@ Deno.test("half an archive is an omission once nobody writes it", () =>
     await source.read(2 * fileQuietMs);
     assertEquals(source.stage.omitted, ["compressed_file"]);
   }));
+
+Deno.test("an archive stays an omission among more files than can be open", () =>
+  inFolder(async (folder) => {
+    Deno.writeFileSync(`${folder}/a.gz`, gzipSync("unread\n"));
+    Deno.utimeSync(`${folder}/a.gz`, 1, 1);
+    for (let n = 0; n < openFilesMax; n++) append(`${folder}/${n}.log`, "1\n");
+    let cursor = "";
+    for (const count of [openFilesMax, 0]) {
+      using source = new Follower(`${folder}/*`, cursor);
+      do await source.read(); while (source.files.hasBacklog);
+      assertEquals(source.records.length, count);
+      assertEquals(new Set(source.stage.omitted), new Set(["compressed_file"]));
+      cursor = source.cursor;
+      source[Symbol.dispose]();
+      assertEquals(source.stage.omitted.at(-1), "end of compressed_file");
+    }
+  }));
+
+Deno.test("the problem of an archive lasts while its source cannot look", () => {
+  let ms = 0;
+  const omissions = new Omissions({ nowMs: () => ms, monotonicMs: () => ms });
+  const driver = {}, stage = { pipelineId: "p", stageId: "read" };
+  const open = () => Array.from(omissions.findings(), (it) => it.subject);
+  omissions.note(driver, stage, { kind: "compressed_file" }, "");
+  omissions.note(driver, stage, { kind: "unread_sheets" }, "");
+  ms += eventLastsMs;
+  assertEquals(open(), ["compressed_file"]);
+  omissions.note(driver, stage, { kind: "compressed_file", isOver: true }, "");
+  assertEquals(open(), []);
+});
