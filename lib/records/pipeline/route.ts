@@ -20,7 +20,7 @@ import { withoutUnreadable } from "./unreadable_routes.ts";
 export interface Routed {
   /** Every stage that gets records, with these records. */
   readonly targets: readonly RouteTarget[];
-  /** Records that match no edge and no rule. */
+  /** Records that match no edge and no rule, or are above a bound of a condition. The latter can be in `targets` too. */
   readonly unrouted: Selection;
   /** Unreadable records that no stage asks for. They are not in `unrouted`. */
   readonly unreadable?: Uint32Array;
@@ -104,40 +104,29 @@ export class Router {
     const reader = this.#reader;
     const conditional = edges.filter(({ condition }) => condition !== always);
     const tests = conditional.map(({ condition }) => condition.holds);
-    const lists = this.#emptyLists(conditional.length + 1, count);
-    const results = tests.map((): boolean | undefined => false);
+    const lists = this.#emptyLists(conditional.length, count);
     const hasPlainEdge = conditional.length < edges.length;
-    const decided = lists[conditional.length]!;
     for (let n = 0; n < count; n++) {
       const i = records === "all" ? n : records[n]!;
       reader.seek(i);
-      let isDecided = true;
-      for (let edge = 0; edge < tests.length && isDecided; edge++) {
-        const test = tests[edge]!;
-        results[edge] = test(reader) &&
-          (!this.#isStrict || this.#byValues(test, true));
-        isDecided = results[edge] !== undefined;
-      }
-      // The record takes no edge, so its replay repeats nothing.
-      if (!isDecided) {
-        this.#leave(i, reader.expressionRecord.undecided);
-        continue;
-      }
-      decided.add(i);
       let routed = hasPlainEdge;
+      let undecided: ExpressionFailure | undefined;
       for (let edge = 0; edge < tests.length; edge++) {
-        if (!results[edge]) continue;
+        const test = tests[edge]!;
+        const holds = test(reader) &&
+          (!this.#isStrict || this.#byValues(test, true));
+        if (holds === undefined) undecided = reader.expressionRecord.undecided;
+        if (!holds) continue;
         lists[edge]!.add(i);
         routed = true;
       }
-      if (!routed) this.#leave(i);
+      if (!routed || undecided) this.#leave(i, undecided);
     }
-    const ofPlainEdges = decided.take(records, count);
     let next = 0;
     return edges.map(({ target, condition }) => ({
       stage: target,
       records: condition === always
-        ? ofPlainEdges
+        ? records
         : lists[next++]!.take(records, count),
     }));
   }
@@ -193,7 +182,7 @@ export class Router {
     return result;
   }
 
-  /** Notes that nothing takes the current record, which has the index `i`. */
+  /** Adds the current record, which has the index `i`, to the unrouted ones. */
   #leave(i: number, cause?: ExpressionFailure): void {
     this.#unrouted.add(i);
     if (this.#isStrict) cause ??= this.#reader.expressionRecord.mismatch;

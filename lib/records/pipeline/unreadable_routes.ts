@@ -57,14 +57,15 @@ export function withoutUnreadable(
   for (const target of targets) {
     for (const i of listOf(target.records)) isRouted[i] = 1;
   }
-  const loose = listOf(records).filter((i) => !isRouted[i]);
   const isUnreadable = (i: number): boolean =>
     view.recordTypes[i] === unreadableType;
   return {
     ...routed,
     targets,
-    unrouted: loose.filter((i) => !isUnreadable(i)),
-    unreadable: loose.filter(isUnreadable),
+    unrouted: listOf(routed.unrouted).filter((i) =>
+      isRouted[i] || !isUnreadable(i)
+    ),
+    unreadable: listOf(records).filter((i) => !isRouted[i] && isUnreadable(i)),
   };
 }
 

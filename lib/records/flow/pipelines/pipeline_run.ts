@@ -342,7 +342,10 @@ export class PipelineRun implements PipelineScope {
     { targets, unrouted, unreadable }: Routed,
   ): void {
     const { slots } = buffer;
-    if (targets.every((target) => target.records === records)) {
+    if (
+      buffer.countOf(unrouted) === 0 &&
+      targets.every((target) => target.records === records)
+    ) {
       const more = targets.length - 1;
       forEach(buffer, records, (i) => this.addBranches(slots[i]!, more));
       return;

@@ -202,13 +202,38 @@ Deno.test("Flow makes a dead letter of a record whose route depends on a bound o
             /has more than/.test(errorMessage)
           ),
         ],
-        [arrived, arrived, isDecided ? [] : [true]],
+        [arrived, hasRules ? arrived : [1, 2, 3], isDecided ? [] : [true]],
         JSON.stringify(condition),
       );
       assertEquals(world.flow.inFlight.bytes, 0);
       world.flow.close();
     }
   }
+});
+
+Deno.test("Flow sends a whole batch above a bound along the other edges, and makes its dead letters", () => {
+  const world = new FlowWorld();
+  const sinks = ["some", "typed", "all"];
+  for (const sink of sinks) world.serve(sink, writesAll);
+  world.flow.setPipeline(validPipeline({
+    stages: [
+      stage("orders", "source"),
+      ...sinks.map((id) => stage(id, "sink")),
+    ],
+    edges: [
+      edge("orders", "some", {
+        expression: "record.json.items.exists(n, n == 1)",
+      }),
+      edge("orders", "typed", { expression: "has(record.json.items)" }),
+      edge("orders", "all"),
+    ],
+  }));
+  const payload = json({ items: Array(loopValuesMax).fill(1) });
+  world.source().push([order(1, { payload })]);
+  world.time.pass(100);
+  assertEquals(sinks.map((id) => got(world, id)), [[], [1], [1]]);
+  assertEquals([world.letters.length, world.flow.inFlight.bytes], [1, 0]);
+  world.flow.close();
 });
 
 Deno.test("Flow settles a split record when every part is at its sink, and a filtered one at once", () => {
