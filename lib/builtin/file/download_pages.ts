@@ -85,6 +85,7 @@ export class PageTrail {
   #checksum: number | undefined;
   #equalPages = 0;
   #emptyPages = 0;
+  #largestPageRows = 0;
 
   constructor(options: PageOptions, log: Log) {
     this.#options = options;
@@ -117,7 +118,7 @@ export class PageTrail {
       return void this.end(page);
     }
     if (this.#emptyPages >= downloadEmptyTokensMax) {
-      if (signs.length > 0) {
+      if (signs.length > 0 && this.#mayHaveLaterRows(page)) {
         throw new Error(
           `${this.#emptyPages} pages in a row are empty after ${this.#counts.rows} rows, although the answer has ${
             factsText(signs)
@@ -152,9 +153,17 @@ export class PageTrail {
     this.#seen.add(withoutFragment(url));
     this.#counts.pages++;
     this.#counts.rows += rows;
+    this.#largestPageRows = Math.max(this.#largestPageRows, rows);
     this.#emptyPages = rows === 0 ? this.#emptyPages + 1 : 0;
     this.#equalPages = checksum === this.#checksum ? this.#equalPages + 1 : 1;
     this.#checksum = checksum;
+  }
+
+  /** A total is merely wrong if the pages so far had room for it. */
+  #mayHaveLaterRows({ facts }: ReadPage): boolean {
+    const { pages } = this.#counts;
+    const rows = pages * this.#largestPageRows;
+    return signsOfMore(facts, { pages, rows }, true).length > 0;
   }
 
   #isPastLastRow({ facts }: ReadPage, next: URL): boolean {

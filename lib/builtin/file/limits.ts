@@ -98,7 +98,7 @@ export const downloadFirstPauseMsMax = 60_000;
 export const downloadHeldPageBytes = 16 * 1024 * 1024;
 /** Empty pages in a row that end a download, if only a number changes in their addresses. */
 export const downloadEmptyPagesMax = 5;
-/** The same if each address has a new token. The run then warns, or fails if the server states that it has more rows. */
+/** The same if each address has a new token. The run then warns, or fails if the server states rows beyond these pages. */
 export const downloadEmptyTokensMax = 100;
 /** Members beside the rows that a message names. It counts the others. */
 export const downloadShownFactsMax = 10;

@@ -355,6 +355,7 @@ Deno.test("empty pages end a download, but rows behind a few of them arrive", as
     [[{ body: '{"data":null,"total":3}' }], true],
     [empty(5), false],
     [empty(100, "x"), true],
+    [empty(100).map((_, n) => page(`?p=${n}`, "", ',"total":3')), true],
   ];
   for (const [ending, warns] of endings) {
     server.files["/a"] = [...empty(4), page("/b", rows[0])];

@@ -109,6 +109,6 @@ Deno.test("Lake has a fault while a listing has more tables than it can follow",
     }
     lake.adopt(leftovers);
     lake.report(leftovers);
-    assertEquals(/at most 1000 tables/.test(`${lake.fault}`), surplus > 0);
+    assertEquals(/at most 50000 tables/.test(`${lake.fault}`), surplus > 0);
   }
 });
