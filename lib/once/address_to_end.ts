@@ -61,6 +61,7 @@ export class AddressToEnd {
   #silence: Failure | undefined;
   /** True if the run has ended the latest stream, and not the source. */
   #wasCut = false;
+  #hasWarnedOfTrickle = false;
 
   constructor(
     source: AddressedSource,
@@ -185,7 +186,9 @@ export class AddressToEnd {
       untilNow: true,
     });
     let cancel = (): void => {};
+    let wasLate = false;
     const awaitBatch = (leftMs: number): void => {
+      wasLate ||= this.#silenceMs - leftMs >= silentStreamMsMin;
       cancel = systemScheduler.after(Math.min(quietStreamMs, leftMs), () => {
         // Only a stream with new records is followed by another one.
         if (this.#attempt?.settled) return cut.abort();
@@ -210,5 +213,19 @@ export class AddressToEnd {
     }
     this.isRead = true;
     this.#wasCut = cut.signal.aborted;
+    if (wasLate && this.#wasCut && this.#attempt?.settled) {
+      this.#warnOfTrickle();
+    }
+  }
+
+  /** Rare records without an end look like the pages of a slow query, so only the user can decide. */
+  #warnOfTrickle(): void {
+    if (this.#hasWarnedOfTrickle || this.#needsEnd) return;
+    this.#hasWarnedOfTrickle = true;
+    log.warn("Source keeps the run going", {
+      stage: this.#source.sourceId,
+      reason:
+        `It sends records between long pauses. If it never ends its stream, set ${waitOption()} below these pauses`,
+    });
   }
 }

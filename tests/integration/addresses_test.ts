@@ -482,6 +482,27 @@ Deno.test("a slow query, a frozen source, a stop or a reset is no end for once",
   assertStringIncludes(ofProxy.error, "asked again");
 });
 
+Deno.test("once says how to end a run that rare records keep going, and the advice works", async () => {
+  await using rare = await serveSource(async function* ({ positions, signal }) {
+    if (positions.size > 0) return;
+    await pause(silentStreamMsMin + 2_000, signal);
+    if (!signal.aborted) yield row(1n);
+    await pause(600_000, signal);
+  }, loopback);
+  const run = async (wait: string) => {
+    using folder = new OnceFolder().pipeline({
+      source: { source: { url: `http://${rare.address}` } },
+      out: { connector: { file: { path: "out.txt" } } },
+    });
+    const { code, stderr } = await folder.run(`once p.yaml --wait ${wait}`);
+    return [code, stderr.includes("set --wait below these pauses")];
+  };
+  assertEquals(await Promise.all([run("60s"), run("5s")]), [[0, true], [
+    0,
+    false,
+  ]]);
+});
+
 Deno.test("once fails if a record of a service is too large, or is rejected", async () => {
   await using large = await serveSource(async function* () {
     yield row(1n, "x".repeat(3_000_000));
