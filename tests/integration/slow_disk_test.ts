@@ -11,9 +11,14 @@ import {
   RouterCluster,
   type RouterNode,
 } from "../fixtures/routers/router_cluster.ts";
-import { until } from "../fixtures/time/until.ts";
+import { until, type UntilOptions } from "../fixtures/time/until.ts";
 
 const pipelines = ["a", "b", "c", "d", "e", "f"];
+/**
+ * A cursor needs up to four flushes, and a checkpoint of SQLite adds three. Two cursors can so take 11 flushes
+ * of 8 s, and longer on a busy machine.
+ */
+const twoCursorsMs = 2 * 11 * 8_000;
 
 async function page(node: RouterNode, path: string): Promise<string> {
   return await (await fetch(await node.dashboard() + path)).text();
@@ -50,7 +55,11 @@ testOrSkip(
         return new Response();
       });
       /** Waits until these routers have delivered `count` more records of each pipeline, and each router has had a part. */
-      function deliveredBy(nodes: RouterNode[], count: number): Promise<void> {
+      function deliveredBy(
+        nodes: RouterNode[],
+        count: number,
+        wait: UntilOptions = {},
+      ): Promise<void> {
         const from = got.length;
         const ids = nodes.map(({ id }) => id);
         return until(() => {
@@ -61,7 +70,7 @@ testOrSkip(
             pipelines.every((id) =>
               own.filter(({ pipeline }) => pipeline === id).length >= count
             );
-        });
+        }, wait);
       }
       const disks = new SlowDisks(folder);
       await using cluster = await RouterCluster.start(
@@ -122,8 +131,8 @@ edges: [in -> out]
           (await page(node, "metrics")).includes("disk_slow")
         );
       }
-      // The sources wait for their cursors by now, so the next record proves a stored one.
-      await deliveredBy(nodes, 1);
+      // The sources wait for their cursors by now. Each stored cursor lets about five records pass.
+      await deliveredBy(nodes, 6, { stallMs: twoCursorsMs });
       const lines = others.flatMap(({ process }) => process.lines);
       assertEquals(
         lines.filter((line) => line.includes("Handing the lead over")),
