@@ -7,6 +7,11 @@ import type { StageContext, StageMemory } from "../connector/contract.ts";
 import { rememberedColumnsCharsMax } from "./limits.ts";
 import type { Table } from "./table.ts";
 
+export type SeenTable = Pick<
+  Table,
+  "name" | "names" | "matchesByName" | "unknownFields" | "aliasesOf"
+>;
+
 const noteName = "former-columns";
 /** The tables of a stage share one note, so they change it in turn. */
 const updates = new WeakMap<StageMemory, Promise<unknown>>();
@@ -14,42 +19,54 @@ const updates = new WeakMap<StageMemory, Promise<unknown>>();
 /** For one table. It keeps all names in lower case, because a field also fits a column of another case. */
 export class VanishedColumns {
   readonly #stage: StageContext;
-  #table: Table | undefined;
+  #table: SeenTable | undefined;
   #present: ReadonlySet<string> = new Set();
   #former: ReadonlySet<string> = new Set();
   /** The vanished columns that records have had values for. */
   readonly #missed = new Set<string>();
-  /** The fields without a column in the last batch that had some. */
+  /** The fields without a column in the last batch of `#table` that had some. */
   #unknown: readonly string[] = [];
+  /** True if the next write must compare `#former` with the memory. */
+  #isUpdateDue = false;
 
   constructor(stage: StageContext) {
     this.#stage = stage;
   }
 
   /** Takes the table of each write, and the fields that had no column. */
-  see(table: Table, unknown: readonly string[] = []): void {
+  see(table: SeenTable, unknown: readonly string[] = []): void {
     if (this.#stage.run || table.unknownFields !== "warn") return;
     if (table !== this.#table) this.#use(table);
+    if (this.#isUpdateDue && table.matchesByName) this.#update(table.name);
     if (unknown.length === 0) return;
     this.#unknown = unknown;
     this.#report(table.name);
   }
 
-  #use(table: Table): void {
-    const { log, memory } = this.#stage;
+  #use(table: SeenTable): void {
     const present = new Set(table.names.map((name) => name.toLowerCase()));
     this.#table = table;
     this.#present = present;
+    this.#unknown = [];
     if (this.#missed.size > 0 && this.#missed.isSubsetOf(present)) {
       this.#missed.clear();
-      endOmission(log, "vanished_column", table.name);
+      endOmission(this.#stage.log, "vanished_column", table.name);
     }
     if (present.isSubsetOf(this.#former)) return;
     this.#former = this.#former.union(present);
-    if (!memory || !table.matchesByName) return;
+    this.#isUpdateDue = true;
+  }
+
+  #update(table: string): void {
+    const { log, memory } = this.#stage;
+    this.#isUpdateDue = false;
+    if (!memory) return;
     const update = Promise.resolve(updates.get(memory))
-      .then(() => this.#remember(memory, table.name))
-      .catch((error) => log.debug("Columns not remembered", { error }));
+      .then(() => this.#remember(memory, table))
+      .catch((error) => {
+        this.#isUpdateDue = true;
+        log.debug("Columns not remembered", { error });
+      });
     updates.set(memory, update);
   }
 
@@ -65,11 +82,13 @@ export class VanishedColumns {
   }
 
   #report(table: string): void {
-    const vanished = this.#unknown.map((field) => field.toLowerCase())
+    const vanished = this.#unknown
+      .flatMap((field) => [field, ...this.#table!.aliasesOf?.(field) ?? []])
+      .map((name) => name.toLowerCase())
       .filter((name) => this.#former.has(name) && !this.#present.has(name));
     if (vanished.length === 0) return;
     for (const name of vanished) this.#missed.add(name);
-    const fields = { table, columns: vanished.join(", ") };
+    const fields = { table, columns: [...new Set(vanished)].join(", ") };
     noteOmission(this.#stage.log, "vanished_column", fields, table);
   }
 }

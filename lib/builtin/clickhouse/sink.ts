@@ -16,7 +16,10 @@ import {
   repeatingBeforeHalving,
   unknownFault,
 } from "../../connector/sink/unknown_fault.ts";
-import { ValueWarnings } from "../../connector/sink/value_warnings.ts";
+import {
+  unknownField,
+  ValueWarnings,
+} from "../../connector/sink/value_warnings.ts";
 import {
   type Encode,
   type Encoded,
@@ -24,6 +27,7 @@ import {
   writeEncoded,
 } from "../../connector/sink/write_encoded.ts";
 import type { TargetKeys } from "../../connector/target_keys.ts";
+import { type SeenTable, VanishedColumns } from "../../sql/vanished_columns.ts";
 import {
   type ClickHouseOptions,
   settingWarnings,
@@ -126,9 +130,11 @@ class Inserts {
   readonly #options: ClickHouseOptions;
   readonly #dialect: Dialect;
   readonly #warnings: ValueWarnings;
+  readonly #vanished: VanishedColumns;
   readonly #doubts = new Doubts();
   readonly #targetKeys: TargetKeys | undefined;
   #table!: Table;
+  #seen!: SeenTable;
   /** Undefined until it is read for `#table`. */
   #behind: Behind | undefined;
   /** Changes with each stored insert. */
@@ -145,6 +151,7 @@ class Inserts {
     stage: StageContext,
   ) {
     this.#warnings = new ValueWarnings(stage);
+    this.#vanished = new VanishedColumns(stage);
     this.#targetKeys = stage.targetKeys;
     this.#dialect = dialect;
     this.#server = server;
@@ -168,10 +175,13 @@ class Inserts {
         await this.#server.rehearse(select, { ...call, body: rows.bytes });
       }
       const refusals = await this.#insert(batch, rows, !!key?.length, call);
-      for (const doubt of refusals.length > 0 ? [] : doubts) {
+      if (refusals.length > 0) return refusals;
+      for (const doubt of doubts) {
         this.#warnings.add(...doubt, { table: this.#table.name });
       }
-      return refusals;
+      const unknown = doubts.filter(([warning]) => warning === unknownField);
+      this.#vanished.see(this.#seen, unknown.map(([, field]) => field));
+      return [];
     });
     if (sent.length === batch.count) return failures;
     // A column may have become wider. The other rows are stored, so an error must not fail the batch.
@@ -240,6 +250,12 @@ class Inserts {
         this.#doubts,
       );
       this.#warnings.clear();
+      this.#seen = {
+        name: table.name,
+        names: columns.map(({ name }) => name),
+        matchesByName: !this.#options.columns,
+        unknownFields: unknownFieldsOf(this.#options),
+      };
     }
     this.#table = table;
     this.#behind = undefined;
