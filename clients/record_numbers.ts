@@ -9,7 +9,8 @@
 import { asConveyorError, invalidArgument } from "../lib/base/errors.ts";
 import { pause } from "../lib/base/pause.ts";
 import { systemRandom } from "../lib/base/random.ts";
-import { backoffMs, resolveRetryPolicy } from "../lib/base/retry.ts";
+import { backoffMs } from "../lib/base/retry.ts";
+import { resolveRetryPolicy } from "../lib/base/retry_option.ts";
 import { mayReopen } from "../lib/net/reopening.ts";
 import type { Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";

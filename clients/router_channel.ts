@@ -6,11 +6,8 @@
  */
 import { pause } from "../lib/base/pause.ts";
 import { systemClock } from "../lib/base/clock.ts";
-import {
-  backoffMs,
-  isTransient,
-  resolveRetryPolicy,
-} from "../lib/base/retry.ts";
+import { backoffMs, isTransient } from "../lib/base/retry.ts";
+import { resolveRetryPolicy } from "../lib/base/retry_option.ts";
 import {
   asConveyorError,
   Code,

@@ -7,7 +7,8 @@
 import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
 import { pause } from "../lib/base/pause.ts";
 import { systemRandom } from "../lib/base/random.ts";
-import { backoffMs, resolveRetryPolicy } from "../lib/base/retry.ts";
+import { backoffMs } from "../lib/base/retry.ts";
+import { resolveRetryPolicy } from "../lib/base/retry_option.ts";
 import { Channel } from "../lib/net/channel.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import { reconnectBackoffMs } from "../lib/net/limits.ts";

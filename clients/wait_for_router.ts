@@ -4,7 +4,8 @@
  * timeout.
  */
 import { pause } from "../lib/base/pause.ts";
-import { backoffMs, resolveRetryPolicy } from "../lib/base/retry.ts";
+import { backoffMs } from "../lib/base/retry.ts";
+import { resolveRetryPolicy } from "../lib/base/retry_option.ts";
 import { asConveyorError, Code } from "../lib/base/errors.ts";
 import { connectTimeoutMs } from "../lib/net/limits.ts";
 import { routerNoticeMs } from "./limits.ts";

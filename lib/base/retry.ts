@@ -4,18 +4,6 @@
  * a pipeline, `dead_letter_decision.ts` decides what is at fault.
  */
 import { Code } from "./errors.ts";
-import {
-  retryAttempts,
-  retryBackoffMs,
-  retryBackoffMsMax,
-  retryMultiplier,
-} from "./limits.ts";
-import {
-  integerOption,
-  numberOption,
-  requiredObject,
-  timeOption,
-} from "./options.ts";
 import type { Random } from "./random.ts";
 
 /** True if a retry of the same call can succeed soon. */
@@ -37,41 +25,6 @@ export interface RetryPolicy {
   readonly maxBackoffMs?: number;
   /** Factor from one pause to the next. @default 2 */
   readonly multiplier?: number;
-}
-
-/** Fills in the defaults of `policy`. Throws InvalidArgument for a value out of range. */
-export function resolveRetryPolicy(
-  policy: RetryPolicy = {},
-): Required<RetryPolicy> {
-  requiredObject("retry", policy);
-  const initialBackoffMs = timeOption(
-    "retry.initialBackoffMs",
-    policy.initialBackoffMs,
-    retryBackoffMs,
-  );
-  return {
-    maxAttempts: integerOption(
-      "retry.maxAttempts",
-      policy.maxAttempts,
-      retryAttempts,
-      1,
-      1_000,
-    ),
-    initialBackoffMs,
-    maxBackoffMs: timeOption(
-      "retry.maxBackoffMs",
-      policy.maxBackoffMs,
-      Math.max(initialBackoffMs, retryBackoffMsMax),
-      initialBackoffMs,
-    ),
-    multiplier: numberOption(
-      "retry.multiplier",
-      policy.multiplier,
-      retryMultiplier,
-      1,
-      100,
-    ),
-  };
 }
 
 /**

@@ -15,7 +15,8 @@ import {
 import { log } from "../base/log.ts";
 import { forbiddenAddress } from "../base/permissions.ts";
 import { systemRandom } from "../base/random.ts";
-import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
+import { backoffMs } from "../base/retry.ts";
+import { resolveRetryPolicy } from "../base/retry_option.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import type { CallLimits, TransformPort } from "../records/flow/ports.ts";
 import type { Effect, FunctionSettings } from "../records/pipeline/types.ts";

@@ -2,7 +2,7 @@
  * Checks the options that every call accepts. If an option has a wrong type, the error names it,
  * and nothing is sent.
  */
-import { resolveRetryPolicy } from "../base/retry.ts";
+import { resolveRetryPolicy } from "../base/retry_option.ts";
 import { invalidArgument } from "../base/errors.ts";
 import { requiredObject, timeOption } from "../base/options.ts";
 import { metadataToGrpc } from "./runtime/status.ts";

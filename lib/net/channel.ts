@@ -3,7 +3,8 @@
  * it. If the server goes away, the channel dials it again with growing pauses. Calls meanwhile fail
  * with Unavailable, or wait if they have a retry policy.
  */
-import { backoffMs, isTransient, resolveRetryPolicy } from "../base/retry.ts";
+import { backoffMs, isTransient } from "../base/retry.ts";
+import { resolveRetryPolicy } from "../base/retry_option.ts";
 import {
   asConveyorError,
   Code,

@@ -13,7 +13,8 @@ import {
 import { requiredObject, timeOption } from "../base/options.ts";
 import { pause } from "../base/pause.ts";
 import { type Random, systemRandom } from "../base/random.ts";
-import { backoffMs, isTransient, resolveRetryPolicy } from "../base/retry.ts";
+import { backoffMs, isTransient } from "../base/retry.ts";
+import { resolveRetryPolicy } from "../base/retry_option.ts";
 import { streamFailuresUnsaid, streamWorkedMs } from "./limits.ts";
 import type { CallOptions } from "./transport.ts";
 

@@ -15,7 +15,8 @@ import {
   servicePingMs,
   servicePingTimeoutMs,
 } from "./limits.ts";
-import { resolveRetryPolicy, type RetryPolicy } from "../base/retry.ts";
+import type { RetryPolicy } from "../base/retry.ts";
+import { resolveRetryPolicy } from "../base/retry_option.ts";
 import {
   integerOption,
   requiredObject,

@@ -16,7 +16,8 @@ import { log } from "../base/log.ts";
 import { waitOption } from "../base/option_words.ts";
 import { inTime, pause } from "../base/pause.ts";
 import { systemRandom } from "../base/random.ts";
-import { backoffMs, resolveRetryPolicy } from "../base/retry.ts";
+import { backoffMs } from "../base/retry.ts";
+import { resolveRetryPolicy } from "../base/retry_option.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { type Failure, failureOf } from "../records/flow/failure.ts";
 import {

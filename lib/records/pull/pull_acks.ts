@@ -4,11 +4,8 @@
  * acks, none are sent.
  */
 import { pause } from "../../base/pause.ts";
-import {
-  backoffMs,
-  isTransient,
-  resolveRetryPolicy,
-} from "../../base/retry.ts";
+import { backoffMs, isTransient } from "../../base/retry.ts";
+import { resolveRetryPolicy } from "../../base/retry_option.ts";
 import {
   asConveyorError,
   Code,

@@ -6,7 +6,8 @@
  */
 import { abortable } from "../../base/abortable.ts";
 import { pause } from "../../base/pause.ts";
-import { backoffMs, resolveRetryPolicy } from "../../base/retry.ts";
+import { backoffMs } from "../../base/retry.ts";
+import { resolveRetryPolicy } from "../../base/retry_option.ts";
 import {
   asConveyorError,
   Code,

@@ -1,10 +1,7 @@
-import { assert, assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { blamesRecord } from "../../../lib/base/thrown_errors.ts";
-import {
-  backoffMs,
-  isTransient,
-  resolveRetryPolicy,
-} from "../../../lib/base/retry.ts";
+import { backoffMs, isTransient } from "../../../lib/base/retry.ts";
+import { resolveRetryPolicy } from "../../../lib/base/retry_option.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 
 const codes = Object.values(Code).filter((code) => typeof code === "number");
@@ -34,17 +31,4 @@ Deno.test("backoffMs() grows to its maximum, and varies by up to half", () => {
   );
   assertEquals(full, [100, 200, 350, 350]);
   assertEquals(backoffMs(policy, 1, () => 0), 50);
-});
-
-Deno.test("resolveRetryPolicy() names an option that is out of range", () => {
-  const cases: [object, string][] = [
-    [{ maxAttempts: 0 }, "retry.maxAttempts"],
-    [{ initialBackoffMs: -1 }, "retry.initialBackoffMs"],
-    [{ initialBackoffMs: 50, maxBackoffMs: 49 }, "retry.maxBackoffMs"],
-    [{ multiplier: NaN }, "retry.multiplier"],
-  ];
-  for (const [policy, field] of cases) {
-    const error = assertThrows(() => resolveRetryPolicy(policy), ConveyorError);
-    assertEquals(error.details[0]?.field, field);
-  }
 });

@@ -8,7 +8,7 @@
  *               A is refused, C passes, A is refused, D passes, A is refused, E passes.
  *               A is refused once more, and is at fault.
  */
-import { quotaFillMs } from "../../../records/flow/scheduling/limits.ts";
+import { quotaFillMs } from "../../../records/flow/scheduling/quota/limits.ts";
 import { refusalProofs, refusedTestWeight } from "../limits.ts";
 
 export class RefusalInquiry {

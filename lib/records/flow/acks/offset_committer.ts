@@ -2,7 +2,8 @@
  * Commits the offsets of partitions, many in one commit. A commit starts after a short time or a number of settled
  * records. A failed commit is repeated with the latest offsets.
  */
-import { backoffMs, resolveRetryPolicy } from "../../../base/retry.ts";
+import { backoffMs } from "../../../base/retry.ts";
+import { resolveRetryPolicy } from "../../../base/retry_option.ts";
 import { onBeat } from "../../../base/scheduler.ts";
 import type { PartitionWindow } from "./partition_window.ts";
 import type { PartitionCommit } from "../ports.ts";

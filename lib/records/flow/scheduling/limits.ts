@@ -23,8 +23,6 @@ export const cutMsMin = 400;
 export const passesAfterCut = 256;
 /** Time after a refusal for which a service counts as having a quota. */
 export const quotaKnownMs = 3 * 60_000;
-/** Time in which a usual quota fills. A costly record can need all of it. */
-export const quotaFillMs = 60_000;
 /** A replica that hangs is avoided for at most this time. */
 export const hungRestMsMax = 5 * 60_000;
 /** A call is overdue after this time, and after this many times the longest recent call of its stage. */

@@ -1,6 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** Remembers what the answer "busy" has meant at a stage: a quota, or a record that the service cannot take. */
-import { quotaFillMs, quotaKnownMs } from "./limits.ts";
+import { quotaKnownMs } from "./limits.ts";
+import { quotaFillMs } from "./quota/limits.ts";
 import { knownRefusalMs } from "../../limits.ts";
 
 export class Refusals {

@@ -23,7 +23,8 @@ import type {
   ServedStage,
   ServiceInstance,
 } from "../ports.ts";
-import { callGoalMs, quotaFillMs } from "../scheduling/limits.ts";
+import { callGoalMs } from "../scheduling/limits.ts";
+import { quotaFillMs } from "../scheduling/quota/limits.ts";
 import { Overflow } from "../scheduling/overflow.ts";
 import { Refusals } from "../scheduling/refusals.ts";
 import type { Call, ReplicaModel } from "../scheduling/replica_model.ts";

@@ -11,10 +11,9 @@ import {
   turnedAwayMax,
 } from "../../limits.ts";
 import { type Failure, ServerFailure } from "../failure.ts";
-import { usualRefusalsMax } from "../scheduling/quota/limits.ts";
+import { quotaFillMs, usualRefusalsMax } from "../scheduling/quota/limits.ts";
 import type { CallingBatch } from "./next_call.ts";
 import type { ServiceCall } from "./stage_service.ts";
-import { quotaFillMs } from "../scheduling/limits.ts";
 
 export class TurnedAway {
   /** The failures in a row. */

@@ -29,3 +29,5 @@ export const measuredCallsMin = 3;
 export const quotaUnusedMs = 90_000;
 /** Time after which small calls are compared with large ones again. */
 export const smallCallsTrialMs = 15 * 60_000;
+/** Time in which a usual quota fills. A costly record can need all of it. */
+export const quotaFillMs = 60_000;

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { ReplicaModel } from "../../../../../lib/records/flow/scheduling/replica_model.ts";
-import { resolveRetryPolicy } from "../../../../../lib/base/retry.ts";
+import { resolveRetryPolicy } from "../../../../../lib/base/retry_option.ts";
 
 function newModel(): ReplicaModel {
   const size = { firstRecords: 1, isGiven: false, timeoutMs: 1_000 };

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { StageScheduler } from "../../../../../lib/records/flow/scheduling/scheduler.ts";
-import { resolveRetryPolicy } from "../../../../../lib/base/retry.ts";
+import { resolveRetryPolicy } from "../../../../../lib/base/retry_option.ts";
 import type { ServiceInstance } from "../../../../../lib/records/flow/ports.ts";
 
 Deno.test("A failing replica gets a call only if the other one is away, and the stage waits if both are", () => {
