@@ -35,6 +35,7 @@ export interface PipelinesPort extends
   pullsChanged(): void;
   /** An operator has reset offsets of the source. */
   sourceReset(sourceId: string): void;
+  checkpointSaved(serviceId: string): void;
 }
 
 export class PipelineSupervisor {
@@ -178,6 +179,8 @@ export class PipelineSupervisor {
       case "offsetsReset":
         this.#tellOfPositions(event);
         return this.#pipelines.sourceReset(event.sourceId);
+      case "checkpointSaved":
+        return this.#pipelines.checkpointSaved(event.serviceId);
       case "refusedSkipped":
         for (const partition of event.partitions) {
           this.#pipelines.skipRefused(event.sourceId, partition);

@@ -35,6 +35,9 @@ export function pipelinesPort(
       hosted.set(pipeline);
       addressed.set(pipeline);
       flow.setPipeline(pipeline);
+      for (const { selector } of pipeline.sources) {
+        pulls.changed(selector.serviceName);
+      }
     },
     removePipeline: (pipelineId) => {
       outlets.remove(pipelineId);
@@ -47,10 +50,12 @@ export function pipelinesPort(
     servicesChanged: () => {
       directory.changed();
       flow.servicesChanged();
+      pulls.servicesChanged();
     },
     positionChanged: (...partition) => flow.positionChanged(...partition),
     positionsChanged: () => flow.positionsChanged(),
     skipRefused: (...partition) => flow.skipRefused(...partition),
+    checkpointSaved: (serviceId) => pulls.checkpointSaved(serviceId),
     sourceReset: (sourceId) => pulls.restart(sourceId),
     pullsChanged: () => {
       // This call follows each change of a pipeline.

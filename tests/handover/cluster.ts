@@ -158,7 +158,12 @@ export class Router {
     const time = { clock: process, scheduler: process, random };
     this.id = id;
     this.#cluster = cluster;
-    this.member = new Member(consensus, process, () => this.#pulls?.changed());
+    this.member = new Member(consensus, process, (event) => {
+      if (event.kind === "pullOwnersChanged") this.#pulls?.changed();
+      if (event.kind === "checkpointSaved") {
+        this.#pulls?.checkpointSaved(event.serviceId);
+      }
+    });
     this.toStore = new Link(world, process, cluster.store);
     this.toLog = new Link(world, process, cluster.log);
     const { replicated, leases } = this.member;
@@ -213,7 +218,7 @@ export class Router {
     if (compiled?.kind === "invalid") throw new Error("The plan has faults");
     if (compiled) this.flow.setPipeline(compiled.pipeline);
     else void this.flow.removePipeline("p");
-    this.#pulls.changed();
+    this.#pulls.changed(this.source.sourceId);
   }
 
   /** Commits no offset, but does all that comes before. */

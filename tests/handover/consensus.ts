@@ -70,10 +70,14 @@ export class Member {
   losesAnswers: string | undefined;
   readonly #consensus: Consensus;
   readonly #process: Process;
-  readonly #changed: () => void;
+  readonly #changed: (event: StateEvent) => void;
   #applied = 0;
 
-  constructor(consensus: Consensus, process: Process, changed: () => void) {
+  constructor(
+    consensus: Consensus,
+    process: Process,
+    changed: (event: StateEvent) => void,
+  ) {
     this.#consensus = consensus;
     this.#process = process;
     this.#changed = changed;
@@ -119,12 +123,12 @@ export class Member {
   }
 
   #apply(): void {
-    const { state } = this.replicated, { generation } = state.nodes;
+    const { state } = this.replicated;
     for (const entry of this.#consensus.log.slice(this.#applied)) {
-      state.apply(entry.command, entry);
+      const { events } = state.apply(entry.command, entry);
       this.#applied++;
+      for (const event of events) this.#changed(event);
     }
-    if (state.nodes.generation !== generation) this.#changed();
   }
 
   /** Runs `work` at the leader as soon as this router reaches one. */

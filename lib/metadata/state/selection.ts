@@ -59,6 +59,7 @@ export function selectServices(
  * `pull` capability that an enabled pipeline selects and that are not draining.
  */
 export function pulledSources(from: SelectedFrom): RegisteredService[] {
+  if (from.services.size === 0) return [];
   const found = new Map<string, RegisteredService>();
   const asked = new Set<string>();
   for (const pipeline of from.pipelines.list()) {

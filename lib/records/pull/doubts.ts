@@ -2,7 +2,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { isAlone, type Lease } from "../../metadata/consensus/node_lease.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { Fence } from "../flow/acks/fence.ts";
+import { Fence, type FenceOwner } from "../flow/acks/fence.ts";
 import { Watch, type WatchRoom, type Writer } from "../flow/acks/watch.ts";
 import type { Repairer } from "../flow/admission/repairer.ts";
 import { storedSuspectsBytesMax, suspectRecordsMax } from "../limits.ts";
@@ -56,12 +56,12 @@ export class Doubts {
     share: Share,
     lease: Lease,
     parts: DoubtsParts,
-    acksWait: () => void,
+    tenure: Omit<FenceOwner, "watchFor">,
   ) {
     this.#share = share;
     this.#parts = parts;
     const watchFor = (waitMs: number) => this.#watchFor(waitMs);
-    this.fence = new Fence(lease, { watchFor, acksWait });
+    this.fence = new Fence(lease, { ...tenure, watchFor });
   }
 
   /** True if a call of this tenure can still arrive late. */

@@ -35,6 +35,8 @@ import type { Reread } from "./repairs.ts";
 import type { Share } from "./stored_share.ts";
 import type { TenureParts } from "./tenure.ts";
 import { Tenures } from "./tenures.ts";
+import { LocalChanges } from "./local_changes.ts";
+import { Ownership } from "./ownership.ts";
 
 export type LateWrites = Pick<
   TenureParts,
@@ -64,17 +66,28 @@ export interface PullSupervisorParts extends Omit<PullPorts, "progress"> {
   readonly mayPull?: (sourceId: string) => boolean;
 }
 
+/** The functions that start pulls, by the keys of these pulls. */
+type Wanted = ReadonlyMap<string, () => SourcePull>;
+type Keeps = (sourceId: string, partition: number) => boolean;
+
+/** Stands for all registered and addressed sources, whose pulls are checked together. */
+const services = Symbol("services");
+
 export class PullSupervisor {
   readonly #parts: PullSupervisorParts;
   readonly #ports: PullPorts;
   /** By share, registration and address. If one of these changes, a new pull starts. */
   readonly #pulls: Map<string, SourcePull> = new Map();
+  /** The keys of these pulls, by the id of their local source. */
+  readonly #keys: Map<string | typeof services, readonly string[]> = new Map();
+  readonly #locals: LocalChanges = new LocalChanges();
+  readonly #ownership: Ownership;
   /** Pulls that no longer read and finish their records. */
   readonly #ending: Set<Promise<void>> = new Set();
   readonly #stopping: Set<SourcePull> = new Set();
-  /** Ids of sources that this node has pulled, and of those that some node must pull. */
+  /** Ids of sources that this node has pulled, and of the services that some node must pull. */
   readonly #pulledHere: Set<string> = new Set();
-  #pulledAnywhere: ReadonlySet<string> = new Set();
+  #pulledServices: ReadonlySet<string> = new Set();
   /** Ids of sources whose offsets are committed like those of pushed records. */
   #unfenced: ReadonlySet<string> = new Set();
   /** Largest number of records in flight per source on this node. */
@@ -88,6 +101,7 @@ export class PullSupervisor {
     this.#parts = parts;
     this.#ports = { ...parts, progress: replicatedProgress(parts.replicated) };
     this.#windowRecords = resolveFlowOptions(parts.flow).creditWindowRecords;
+    this.#ownership = new Ownership(parts.replicated);
     this.#tenures = new Tenures({
       ...parts,
       ...parts.lateWrites,
@@ -95,7 +109,7 @@ export class PullSupervisor {
       reread: (share, read) => this.#reread(share, read),
       lease: () => this.#lease?.current,
       owns: (share) => this.#owns(share),
-      changed: () => this.changed(),
+      changed: (sourceId) => this.changed(sourceId),
     });
   }
 
@@ -110,13 +124,24 @@ export class PullSupervisor {
     this.#tenures.start();
   }
 
-  /** Schedules a check of the sources to pull. */
-  changed(): void {
+  /** Schedules a check of the sources to pull. `sourceId` names a source whose pipeline or pulls have changed. */
+  changed(sourceId?: string): void {
+    if (sourceId !== undefined) this.#locals.mark(sourceId);
     if (this.#leaving || this.#cancelLook) return;
     this.#cancelLook = this.#parts.scheduler.after(pullLookMs, () => {
       this.#cancelLook = undefined;
       this.#look();
     });
+  }
+
+  /** The replicas of a sink decide whether a late write can do harm. */
+  servicesChanged(): void {
+    this.#tenures.wakeAll();
+  }
+
+  /** Another router can add a doubt to the record of a share. */
+  checkpointSaved(serviceId: string): void {
+    this.#tenures.wake(serviceId);
   }
 
   /**
@@ -159,7 +184,7 @@ export class PullSupervisor {
     for (const [key, pull] of this.#pulls) {
       if (pull.target.sourceId === sourceId) this.#end(key, pull);
     }
-    this.changed();
+    this.changed(sourceId);
   }
 
   /** Stops reading. Resolves when all records read are settled and acknowledged. */
@@ -203,27 +228,72 @@ export class PullSupervisor {
   }
 
   #look(): void {
-    const { replicated: { state }, nodeId } = this.#parts;
+    const { replicated: { state }, localSources, mayPull } = this.#parts;
     this.#lease?.endIfUnlisted();
     this.#tenures.look();
     const lease = this.#lease?.current;
+    const kept = this.#tenures.sharesIn("keeping");
+    const keeps: Keeps = (sourceId, partition) =>
+      kept.some((it) => it.sourceId === sourceId && it.partition === partition);
+    if (this.#ownership.hasChanged(lease)) this.#locals.markAll();
+    const wanted = new Map<string | typeof services, Wanted>();
+    wanted.set(services, this.#servicePulls(lease, keeps));
+    for (
+      const [id, source] of this.#locals.take([...localSources()], mayPull)
+    ) {
+      wanted.set(
+        id,
+        source ? this.#localPulls(source, lease, keeps) : new Map(),
+      );
+    }
+    for (const id of this.#pulledHere) {
+      if (this.#isPulledAnywhere(id) || state.services.get(id)) continue;
+      this.#pulledHere.delete(id);
+    }
+    // A new pull waits for the ending ones of its share, so all ends come first.
+    for (const [id, pulls] of wanted) this.#keepOnly(id, pulls);
+    for (const [key, begin] of wanted.values().flatMap((pulls) => pulls)) {
+      if (!this.#pulls.has(key)) this.#pulls.set(key, begin());
+    }
+    // After an edit, a share can need a claim before its next record.
+    this.#tenures.look();
+  }
+
+  #keepOnly(id: string | typeof services, wanted: Wanted): void {
+    for (const key of this.#keys.get(id) ?? []) {
+      const pull = this.#pulls.get(key);
+      if (pull === undefined) continue;
+      pull.target.tenure?.wake?.();
+      if (!wanted.has(key) || pull.isEnding) this.#end(key, pull);
+    }
+    if (wanted.size > 0) this.#keys.set(id, [...wanted.keys()]);
+    else this.#keys.delete(id);
+  }
+
+  #localPulls(
+    source: LocalSource,
+    lease: Lease | undefined,
+    keeps: Keeps,
+  ): Wanted {
+    return new Map(
+      this.partitionsOf(source, keeps).map((partition) => [
+        `${source.key}/${partition}`,
+        () => this.#pullLocal(source, partition, lease),
+      ]),
+    );
+  }
+
+  /** Also notes how the offsets of these sources are committed. */
+  #servicePulls(lease: Lease | undefined, keeps: Keeps): Wanted {
+    const { replicated: { state }, nodeId } = this.#parts;
     const sources = state.pulledSources();
-    const locals = [...this.#parts.localSources()];
     const addressed = this.#parts.addressedSources?.() ?? [];
-    this.#pulledAnywhere = new Set([
+    this.#pulledServices = new Set([
       ...sources.map(sourceIdFor),
-      ...locals.filter(({ partitions }) => partitions !== "local").map(idOf),
       // The state expects an owner for each partition, so the offsets of an undivided source count as pushed.
       ...addressed.filter(({ partitions }) => partitions > 0).map(idOf),
     ]);
-    for (const id of this.#pulledHere) {
-      if (this.#pulledAnywhere.has(id) || state.services.get(id)) continue;
-      this.#pulledHere.delete(id);
-    }
     const reachable = lease ? sources.filter(({ endpoint }) => endpoint) : [];
-    const kept = this.#tenures.sharesIn("keeping");
-    const keeps = (sourceId: string, partition: number): boolean =>
-      kept.some((it) => it.sourceId === sourceId && it.partition === partition);
     const shares = ownedShares(reachable, state.nodes, nodeId, keeps)
       .filter(({ sourceId }) => this.#parts.mayPull?.(sourceId) ?? true);
     this.#unfenced = new Set(
@@ -233,8 +303,8 @@ export class PullSupervisor {
         ...this.#tenures.sharesIn("keeping", "draining"),
       ].map(idOf),
     );
-    const wanted = new Map([
-      ...[
+    return new Map(
+      [
         ...shares.map(registeredPull),
         ...addressed.flatMap((source) =>
           this.partitionsOf(
@@ -246,27 +316,18 @@ export class PullSupervisor {
       ].map(({ key, target, of }) =>
         [key, () => this.#begin(target, of, lease)] as const
       ),
-      ...locals.flatMap((source) =>
-        this.partitionsOf(source, keeps).map((partition) =>
-          [
-            `${source.key}/${partition}`,
-            () => this.#pullLocal(source, partition, lease),
-          ] as const
-        )
-      ),
-    ]);
-    for (const [key, pull] of this.#pulls) {
-      if (!wanted.has(key) || pull.isEnding) this.#end(key, pull);
-    }
-    for (const [key, begin] of wanted) {
-      if (!this.#pulls.has(key)) this.#pulls.set(key, begin());
-    }
+    );
+  }
+
+  #isPulledAnywhere(sourceId: string): boolean {
+    return this.#pulledServices.has(sourceId) ||
+      this.#locals.isShared(sourceId);
   }
 
   /** The partitions of a local source that this node owns or `keeps`. */
   partitionsOf(
     { sourceId, partitions }: Pick<LocalSource, "sourceId" | "partitions">,
-    keeps: (sourceId: string, partition: number) => boolean = () => false,
+    keeps: Keeps = () => false,
   ): readonly number[] {
     if (partitions === "local") return [this.#parts.nodeId % 2 ** 32];
     if (this.#parts.mayPull?.(sourceId) === false) return [];
@@ -361,7 +422,7 @@ export class PullSupervisor {
   /** If no node pulls the source any longer, its records count as pushed. */
   #generationOf(sourceId: string): number {
     return this.#pulledHere.has(sourceId) &&
-        this.#pulledAnywhere.has(sourceId) && !this.#unfenced.has(sourceId)
+        this.#isPulledAnywhere(sourceId) && !this.#unfenced.has(sourceId)
       ? this.#parts.replicated.state.nodes.generation
       : 0;
   }

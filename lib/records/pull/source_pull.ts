@@ -55,7 +55,7 @@ export interface PullTarget {
   readonly openSession?: (listener: PullListener) => PullSession;
   /** Defined if another router can take the share over. The pull reads nothing until it is `ready`. */
   readonly tenure?:
-    | { readonly fence: Fence; readonly ready: Promise<void> }
+    | { readonly fence: Fence; readonly ready: Promise<void>; wake?(): void }
     | undefined;
 }
 

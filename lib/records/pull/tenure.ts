@@ -34,7 +34,9 @@ export interface TenureParts extends DoubtsParts, RepairsParts {
     | ((sourceId: string) => Promise<void> | undefined)
     | undefined;
   /** Called when the pulls of a share must start again. */
-  readonly changed: () => void;
+  readonly changed: (sourceId: string) => void;
+  /** Called when a tenure may no longer be at rest. */
+  readonly wake: (tenure: Tenure) => void;
   /** Called when a share is taken from a router that has lost its lease. */
   readonly tookOver: () => void;
   /** Aborts when the router stops, so that no tenure waits for records or calls. */
@@ -82,7 +84,10 @@ export class Tenure {
     this.#earlier = earlier;
     this.#state = { phase: "waiting", sinceMs: parts.clock.monotonicMs() };
     this.#stored = new StoredShare(parts.replicated, shareKey(share));
-    this.doubts = new Doubts(share, lease, parts, () => this.#lookIn(0));
+    this.doubts = new Doubts(share, lease, parts, {
+      acksWait: () => this.#lookIn(0),
+      callBegan: () => this.wake(),
+    });
     this.#repairs = new Repairs(share, this.doubts, parts, {
       store: (change) => this.#update(change),
       withoutPulls: (work) => this.#withoutPulls(work),
@@ -100,13 +105,21 @@ export class Tenure {
     return this.#state.phase;
   }
 
-  add(pull: Pull): void {
-    this.#pulls.add(pull);
-    void pull.ended.then(() => this.#pulls.delete(pull));
+  /** Asks for periodic looks, until the tenure is at rest again. */
+  wake(): void {
+    this.#parts.wake(this);
   }
 
-  /** Takes the steps that are due. Called periodically. */
-  look(): void {
+  add(pull: Pull): void {
+    this.#pulls.add(pull);
+    void pull.ended.then(() => {
+      this.#pulls.delete(pull);
+      this.wake();
+    });
+  }
+
+  /** Takes the steps that are due. Returns true if the tenure is at rest: time alone makes no further step due. */
+  look(): boolean {
     let facts = this.#facts();
     for (
       let phase;
@@ -128,11 +141,20 @@ export class Tenure {
     if (!["reading", "keeping", "ended"].includes(this.phase)) {
       this.#lookIn(tenureLookMs);
     }
+    return this.phase === "ended" ||
+      this.phase === "reading" && work === "repair" && !facts.hasRecords &&
+        !facts.hasOpenCalls && !this.#isRereading && !this.#hasDoubts;
   }
 
   /** False if the write has failed. */
   storeDoubts(): Promise<boolean> {
     return this.doubts.store((change) => this.#update(change));
+  }
+
+  get #hasDoubts(): boolean {
+    const { doubts = [] } = this.#stored.record ?? {};
+    return this.fence.watches.size > 0 ||
+      doubts.some(({ waitMs }) => waitMs !== undefined);
   }
 
   #facts(): TenureFacts {
@@ -182,7 +204,7 @@ export class Tenure {
       fence.close();
       this.#repairs.close();
       for (const pull of this.#pulls) void pull.close();
-      changed();
+      changed(this.share.sourceId);
       if (fence.records === 0 || stopping.aborted) return;
       log.info(
         "Records withdrawn: this router no longer holds their partition",
@@ -268,14 +290,16 @@ export class Tenure {
   }
 
   #drainPulls(): Promise<unknown> {
-    this.#parts.changed();
+    this.#parts.changed(this.share.sourceId);
     return Promise.all(Array.from(this.#pulls, (pull) => pull.drain()));
   }
 
   #lookIn(ms: number): void {
     if (this.phase === "ended") return;
     this.#cancelLook?.();
-    this.#cancelLook = this.#parts.scheduler.after(ms, () => this.look());
+    this.#cancelLook = this.#parts.scheduler.after(ms, () => {
+      if (!this.look()) this.wake();
+    });
   }
 
   /** A router of an earlier release stores no holder, so any share may come from it or go to it. */

@@ -1,4 +1,11 @@
-/** The tenures of the shares that this router pulls, or has not released yet. */
+/**
+ * The tenures of the shares that this router pulls, or has not released yet. A tenure without records and doubts
+ * is at rest, and gets no look until something wakes it:
+ *
+ *   a call begins with its records, or a pull ends      the tenure itself
+ *   its pipeline is edited, or its record is stored     `wake`
+ *   the lease ends, or a router comes or goes           `look` finds that out, and wakes all
+ */
 import { onBeat } from "../../base/scheduler.ts";
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import { nodeLeaveMs } from "../../metadata/limits.ts";
@@ -7,6 +14,7 @@ import { LeftShares } from "./left_shares.ts";
 import { type Share, shareKey } from "./stored_share.ts";
 import { Tenure, type TenureParts } from "./tenure.ts";
 import type { Phase } from "./tenure_step.ts";
+import { Ownership } from "./ownership.ts";
 
 const takesPulls: ReadonlySet<Phase> = new Set([
   "waiting",
@@ -15,7 +23,8 @@ const takesPulls: ReadonlySet<Phase> = new Set([
 ]);
 
 export interface TenuresParts
-  extends Omit<TenureParts, "stopping" | "stopped" | "room" | "tookOver"> {
+  extends
+    Omit<TenureParts, "stopping" | "stopped" | "room" | "tookOver" | "wake"> {
   readonly lease: () => Lease | undefined;
   readonly dataDir?: string;
 }
@@ -27,6 +36,8 @@ export class Tenures {
   /** By the key of their share. */
   readonly #latest: Map<string, Tenure> = new Map();
   readonly #unreleased: Set<Tenure> = new Set();
+  readonly #awake: Set<Tenure> = new Set();
+  readonly #ownership: Ownership;
   readonly #left: LeftShares;
   #leftLook:
     | { readonly atMs: number; readonly ending: AbortController }
@@ -40,13 +51,15 @@ export class Tenures {
       ...parts,
       room: { bytes: watchedBytesMax },
       tookOver: () => this.takeovers++,
+      wake: (tenure) => void this.#awake.add(tenure),
       stopping: this.#stopping.signal,
       stopped: this.#stopped.signal,
     };
+    this.#ownership = new Ownership(parts.replicated);
     this.#left = new LeftShares(parts.replicated, parts.dataDir);
   }
 
-  /** Looks at all tenures from now on. */
+  /** Looks at the tenures from now on. */
   start(): void {
     const timers = onBeat(this.#parts.scheduler);
     this.#cancelLook = timers.after(tenuresLookMs, () => {
@@ -63,6 +76,7 @@ export class Tenures {
     const tenure = new Tenure(share, lease, this.#parts, earlier);
     this.#latest.set(key, tenure);
     this.#unreleased.add(tenure);
+    this.#awake.add(tenure);
     void tenure.ended.then((isReleased) => {
       if (isReleased) this.#unreleased.delete(tenure);
       if (this.#latest.get(key) === tenure) this.#latest.delete(key);
@@ -71,20 +85,35 @@ export class Tenures {
   }
 
   look(): void {
-    for (const tenure of this.#unreleased) tenure.look();
+    if (this.#ownership.hasChanged(this.#parts.lease())) this.wakeAll();
+    for (const tenure of this.#awake) {
+      if (tenure.look()) this.#awake.delete(tenure);
+    }
+  }
+
+  /** Does nothing unless `key` is that of a share with a tenure. */
+  wake(key: string): void {
+    const tenure = this.#latest.get(key);
+    if (tenure) this.#awake.add(tenure);
+  }
+
+  wakeAll(): void {
+    for (const tenure of this.#unreleased) this.#awake.add(tenure);
   }
 
   /** Stores the doubts under which records have settled. False if that has failed. */
   async storeDoubts(): Promise<boolean> {
-    const unstored = this.#latest.values()
+    const unstored = this.#awake.values()
       .filter(({ fence, doubts }) => !fence.isClosed && doubts.isUnstored);
     const stored = await Promise.all(unstored.map((it) => it.storeDoubts()));
     return stored.every(Boolean);
   }
 
   /** The shares whose tenures are in one of these phases. */
-  sharesIn(...phases: readonly Phase[]): Share[] {
-    return [...this.#unreleased].filter(({ phase }) => phases.includes(phase))
+  sharesIn(...phases: readonly ("keeping" | "draining")[]): Share[] {
+    return [...this.#awake].filter(({ phase }) =>
+      phases.some((it) => it === phase)
+    )
       .map(({ share }) => share);
   }
 
@@ -93,6 +122,7 @@ export class Tenures {
     this.#cancelLook?.();
     this.#leftLook?.ending.abort();
     this.#stopping.abort();
+    this.wakeAll();
     this.look();
     const { scheduler } = this.#parts;
     const cancel = scheduler.after(nodeLeaveMs, () => this.#stopped.abort());

@@ -34,6 +34,7 @@ function recorded(): { port: PipelinesPort; told: string[] } {
     skipRefused: (sourceId, partition) =>
       void told.push(`skips ${sourceId}/${partition}`),
     sourceReset: (sourceId) => void told.push(`reset ${sourceId}`),
+    checkpointSaved: () => {},
     pullsChanged: () => {},
   };
   return { port, told };

@@ -31,6 +31,7 @@ export interface FenceOwner {
   watchFor(waitMs: number): Watch;
   /** Acks wait until the cluster has stored a watch. */
   acksWait(): void;
+  callBegan?(): void;
 }
 
 export class Fence {
@@ -66,6 +67,7 @@ export class Fence {
 
   callBegan(call: FencedCall): void {
     this.#calls.add(call);
+    this.#owner.callBegan?.();
   }
 
   callEnded(call: FencedCall, how: CallEnd): void {

@@ -18,6 +18,8 @@ import {
 import { nodeNamed } from "../../../fixtures/state/machine.ts";
 import { register } from "../../../fixtures/state/services.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
+import { pullLookMs, tenuresLookMs } from "../../../../lib/records/limits.ts";
+import { shareKey } from "../../../../lib/records/pull/stored_share.ts";
 
 /** Runs `work` with a supervisor that pulls the source `ticks`, and a count of its pulls. */
 async function pulling(
@@ -27,6 +29,7 @@ async function pulling(
     supervisor: PullSupervisor,
     pulls: () => number | undefined,
   ) => Promise<void>,
+  writersOf: () => [] = () => [],
 ): Promise<void> {
   const { replicated, leases, calls } = cluster.node(nodeId);
   const { time } = cluster;
@@ -52,7 +55,7 @@ async function pulling(
     intake: {
       withdraw: () => {},
       repairer: {
-        writersOf: () => [],
+        writersOf,
         missing: () => [],
         isGone: () => false,
         isReplaced: () => false,
@@ -130,5 +133,48 @@ Deno.test("PullSupervisor.commit() commits offsets of owned partitions after ano
     ]);
     assert(nodes.generation > generation);
     assertEquals(offsets.get("ticks", 0)?.offset, 7n);
+  });
+});
+
+Deno.test("an idle share gets no look until its record, its pipeline or a service changes", async () => {
+  await using cluster = await StateCluster.start(1);
+  let looks = 0;
+  const looksAfter = async (change: () => void, ms: number) => {
+    looks = 0;
+    change();
+    await cluster.time.advance(ms);
+    return looks;
+  };
+  await pulling(cluster, 1, async (supervisor) => {
+    await cluster.time.advance(tenuresLookMs);
+    const key = shareKey({ sourceId: "ticks", partition: 0 });
+    assertEquals([
+      await looksAfter(() => supervisor.checkpointSaved("other"), 10_000),
+      await looksAfter(() => supervisor.checkpointSaved(key), tenuresLookMs),
+      await looksAfter(() => supervisor.servicesChanged(), tenuresLookMs),
+      await looksAfter(() => supervisor.changed("ticks"), pullLookMs),
+    ], [0, 1, 1, 1]);
+  }, () => {
+    looks++;
+    return [];
+  });
+});
+
+Deno.test("the pull of an idle share ends one look after its lease", async () => {
+  await using cluster = await StateCluster.start(3, steadyLead);
+  const nodeId = await cluster.follower();
+  const { nodes, checkpoints } = cluster.node(nodeId).replicated.state;
+  await pulling(cluster, nodeId, async (supervisor, pulls) => {
+    await cluster.passUntil(() => checkpoints.size > 0);
+    await cluster.time.advance(tenuresLookMs);
+    cluster.raft.isolate(nodeId);
+    const { registrationId } = nodes.list()[0]!;
+    while (supervisor.leaseLeftMs(registrationId) > 0) {
+      assertEquals(pulls(), 1);
+      await cluster.time.advance(supervisor.leaseLeftMs(registrationId));
+    }
+    await cluster.time.advance(pullLookMs);
+    assertEquals(pulls(), 0);
+    cluster.raft.heal();
   });
 });
