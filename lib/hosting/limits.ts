@@ -34,9 +34,9 @@ export const gapAcceptedLookMs = 250;
 export const gapLogAgainMs = 600_000;
 /** Checkpoints with gaps that a deletion empties at once. More take further rounds. */
 export const gapRemovalsAtOnce = 64;
-/** Pause between two requests for the partitions of a hosted source. */
+/** Pause between two looks of a Worker at the partitions of its sources, and between two pings of that Worker. */
 export const partitionsLookMs = 3_000;
-/** The same for a source with a port. The look shows that its thread is not blocked, and renews its secrets. */
+/** Pause between two pings of a Worker whose sources have ports, and between two readings of their secrets. */
 export const listenerLookMs = 15_000;
 /** Time for a port to take new secrets, which includes the wait for slow uploads. Then the looks go on. */
 export const listenerRenewalMs = 60_000;

@@ -33,9 +33,16 @@ import { filesLag } from "./lag.ts";
 import { inTurns, openFound } from "./listing.ts";
 import { seesWriters } from "./open_writers.ts";
 import { isStandardInput, isUrl } from "./stream_path.ts";
+import { Rounds } from "../../base/rounds.ts";
+import { systemScheduler } from "../../base/scheduler.ts";
 
 const streamSource = new URL("./stream_source.ts", import.meta.url);
 const tableStore = new URL("./table_store.ts", import.meta.url);
+
+// All sources of a thread look at the same moments, because to wake the thread costs more than a look.
+const rounds = new Rounds(filePollMs, systemScheduler);
+const quietRounds = new Rounds(quietFilePollMs);
+const holdRounds = new Rounds(fileHoldPollMs);
 
 export const driver: SourceDriver<FileSourceOptions> = {
   async check(given, stage) {
@@ -202,23 +209,20 @@ async function* read(
 }
 
 /** `busyMs` is the time of the last event. */
-async function nextChange(
+function nextChange(
   files: FileSet,
   busyMs: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const isQuiet = systemClock.monotonicMs() - busyMs >= fileQuietMs;
-  const beatMs = isQuiet ? quietFilePollMs : filePollMs;
-  do await pause(untilBeat(beatMs, files.restMs), signal); while (
-    !signal.aborted && files.looksUnchanged(systemClock.monotonicMs())
-  );
-}
-
-/** All sources of a thread look at the same moments, because to wake the thread costs more than a look. */
-function untilBeat(beatMs: number, restMs: number): number {
-  // A timer can fire a little early, and must not then be set for the same beat.
-  const leastMs = Math.max(restMs, beatMs / 10);
-  return leastMs + beatMs - (systemClock.monotonicMs() + leastMs) % beatMs;
+  const { restMs } = files;
+  let lookedMs = systemClock.monotonicMs();
+  const isQuiet = lookedMs - busyMs >= fileQuietMs;
+  return (isQuiet ? quietRounds : rounds).until(() => {
+    const nowMs = systemClock.monotonicMs();
+    if (nowMs - lookedMs < restMs) return false;
+    lookedMs = nowMs;
+    return !files.looksUnchanged(nowMs);
+  }, signal);
 }
 
 /** Looks for new files while backpressure holds up a read. An idle source has no timer for that. */
@@ -252,7 +256,10 @@ class FileHolder implements AsyncDisposable {
   async #run(): Promise<void> {
     const files = this.#files, { signal } = this.#stop;
     while (this.#isNeeded) {
-      await pause(untilBeat(fileHoldPollMs, files.restMs), signal);
+      // A short read must not pay for a listing.
+      const restMs = Math.max(files.restMs, fileHoldPollMs / 10);
+      const dueMs = systemClock.monotonicMs() + restMs;
+      await holdRounds.until(() => systemClock.monotonicMs() >= dueMs, signal);
       if (signal.aborted) return;
       const error = await files.holdNewFiles().then(() => "", messageOf);
       if (error !== "" && error !== this.#lastError) {

@@ -31,6 +31,7 @@ import type {
 import type { Secrets } from "../../connector/references/secret_references.ts";
 import { connectorPingMs, emptyWorkerMs, groupWorkersMax } from "../limits.ts";
 import type { Grants } from "./grants.ts";
+import { WorkerPings } from "./worker_pings.ts";
 
 export interface Crash {
   readonly reason: string;
@@ -146,6 +147,7 @@ export class ConnectorWorker {
   group: string | undefined;
   /** True once a driver is loaded. Until then, the download of its library can block the thread. */
   hasLoaded = false;
+  readonly pings: WorkerPings = new WorkerPings();
   readonly #thread: Thread;
   readonly #link: Link<CrashCalls, WorkerCalls>;
   readonly #ended: () => void;

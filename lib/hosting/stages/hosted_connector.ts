@@ -9,10 +9,19 @@ import { systemRandom } from "../../base/random.ts";
 import { backoffMs } from "../../base/retry.ts";
 import { resolveRetryPolicy } from "../../base/retry_option.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
-import type { DriverCalls } from "../worker/worker_calls.ts";
+import type {
+  DriverCalls,
+  SourceState,
+  SteadyLag,
+} from "../worker/worker_calls.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { LocalSource } from "../../records/pull/local_source.ts";
-import { connectorBackoffMsMax, connectorStepMs } from "../limits.ts";
+import {
+  connectorBackoffMsMax,
+  connectorStepMs,
+  listenerLookMs,
+  partitionsLookMs,
+} from "../limits.ts";
 import { type Crash, groupOf } from "./connector_workers.ts";
 import {
   type ConnectorHost,
@@ -21,6 +30,8 @@ import {
   RemoteDriver,
 } from "./remote_driver.ts";
 import { areSameSecrets, resolveConnector } from "./secrets.ts";
+import { connectorTimeout } from "../worker/source_watch.ts";
+import { callTimeoutMs } from "../../net/limits.ts";
 
 const policy = resolveRetryPolicy({ maxBackoffMs: connectorBackoffMsMax });
 
@@ -61,12 +72,7 @@ export class HostedConnector {
       timeoutMs &&
       systemScheduler.after(timeoutMs, () => {
         void driver.endIfBlocked();
-        call.abort(
-          new ConveyorError(
-            Code.DeadlineExceeded,
-            `Connector ${this.#stage.name} did not answer within ${timeoutMs} ms`,
-          ),
-        );
+        call.abort(connectorTimeout(this.#stage.name, timeoutMs));
       });
     let cancel = startTimer();
     if (signal?.aborted) abort();
@@ -99,10 +105,40 @@ export class HostedConnector {
     return { ...read, ended };
   };
 
+  get steadyLag(): SteadyLag | undefined {
+    return this.#running?.steadyLag;
+  }
+
+  /** Waits until a source reports another state. Resolves with undefined if its driver ends first. */
+  async changedState(
+    known: SourceState,
+    signal: AbortSignal,
+  ): Promise<SourceState | undefined> {
+    const driver = this.#running;
+    if (driver === undefined) return undefined;
+    const silence = new AbortController();
+    using _pinged = driver.pings.add({
+      pauseMs: known.sharing === "local" ? listenerLookMs : partitionsLookMs,
+      ping: () => driver.call("ping", undefined),
+      timedOut: () => {
+        void driver.endIfBlocked();
+        silence.abort(connectorTimeout(this.#stage.name, callTimeoutMs));
+      },
+    });
+    try {
+      const ended = AbortSignal.any([signal, silence.signal]);
+      return await driver.call("changedState", known, ended);
+    } catch (error) {
+      if (driver.isEnding) return undefined;
+      await this.#followSecrets(driver, error);
+      throw error;
+    }
+  }
+
   /** Gives a listener the present values of its secrets. Resolves with true if they have changed. */
   async renew(signal: AbortSignal): Promise<boolean> {
-    const driver = await this.#started();
-    if (driver.secrets.size === 0) return false;
+    const driver = this.#running;
+    if (!driver?.secrets.size) return false;
     return await driver.renew((await this.#resolved()).secrets, signal);
   }
 
@@ -114,6 +150,10 @@ export class HostedConnector {
     );
     this.#down = { error, untilMs: Infinity };
     await Promise.resolve(this.#driver).then((it) => it?.close(), () => {});
+  }
+
+  get #running(): RemoteDriver | undefined {
+    return this.#driver instanceof RemoteDriver ? this.#driver : undefined;
   }
 
   #started(): RemoteDriver | Promise<RemoteDriver> {

@@ -1,4 +1,4 @@
-/** A hosted connector as a source that the router pulls from. It follows the number of partitions. */
+/** A hosted connector as a source that the router pulls from. Its Worker reports a change of its partitions. */
 import { systemClock } from "../../base/clock.ts";
 import {
   asConveyorError,
@@ -8,6 +8,7 @@ import {
 } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { inTime, pause } from "../../base/pause.ts";
+import { Rounds } from "../../base/rounds.ts";
 import { onBeat } from "../../base/scheduler.ts";
 import type { StageName } from "../../connector/contract.ts";
 import type { Lag } from "../../connector/lag.ts";
@@ -22,14 +23,18 @@ import {
   listenerRenewalMs,
   partitionsLookMs,
 } from "../limits.ts";
+import type { SourceState } from "../worker/worker_calls.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { HostedConnector } from "./hosted_connector.ts";
+import { referencesIn } from "../../connector/references/secret_references.ts";
 
 export interface SourceHost extends ConnectorHost {
   readonly messageBytesMax: number;
   /** The partitions of a source have changed. */
   readonly pullsChanged: () => void;
 }
+
+const renewals = new Rounds(listenerLookMs);
 
 export class HostedSource implements LocalSource {
   readonly stage: StageName;
@@ -42,7 +47,11 @@ export class HostedSource implements LocalSource {
   usefulBytes: number = Infinity;
   usefulRecords = 0;
   sendsWholeRows = false;
-  trouble: ConveyorError | undefined;
+  /** Why the source fails, or skips input. */
+  #failure: ConveyorError | undefined;
+  /** Why a listener keeps old secrets. */
+  #oldSecrets: ConveyorError | undefined;
+  readonly #hasSecrets: boolean;
   readonly #connector: HostedConnector;
   readonly #closing = new AbortController();
   readonly #pulls: Set<Promise<void>> = new Set();
@@ -57,7 +66,12 @@ export class HostedSource implements LocalSource {
     this.url = `connector:${stage.name}`;
     this.messageBytesMax = host.messageBytesMax;
     this.read = connector.read;
-    void this.#followPartitions(host);
+    this.#hasSecrets = referencesIn(stage.options).length > 0;
+    void this.#followState(host);
+  }
+
+  get trouble(): ConveyorError | undefined {
+    return this.#failure ?? this.#oldSecrets;
   }
 
   mayLog(): boolean {
@@ -76,6 +90,10 @@ export class HostedSource implements LocalSource {
 
   /** Undefined if the connector has no lag. */
   measureLag(partitions: readonly number[]): Promise<Lag | undefined> {
+    const steady = this.#connector.steadyLag;
+    if (steady?.partitions.join() === partitions.join()) {
+      return Promise.resolve(steady.lag);
+    }
     const call = { signal: this.#closing.signal, timeoutMs: lagTimeoutMs };
     const { sourceId } = this;
     return this.#connector.call("lag", { sourceId, partitions }, call);
@@ -95,56 +113,68 @@ export class HostedSource implements LocalSource {
     await this.#connector.close();
   }
 
-  async #followPartitions({ pullsChanged }: SourceHost): Promise<void> {
+  /** The router asks only at the start of a driver, and after a failure. */
+  async #followState(host: SourceHost): Promise<void> {
     const { signal } = this.#closing;
+    const call = { signal, timeoutMs: callTimeoutMs };
     while (!signal.aborted) {
       try {
-        const call = { signal, timeoutMs: callTimeoutMs };
-        const { sharing: found, skipped } = await this.#connector
+        let state: SourceState | undefined = await this.#connector
           .call("sourceState", undefined, call);
-        if (found !== "local" && found > hostedPartitionsMax) {
-          throw new ConveyorError(
-            Code.FailedPrecondition,
-            `A source can have ${hostedPartitionsMax} partitions, found ${found}`,
-          );
+        while (state) {
+          this.#take(state, host);
+          state = await this.#connector.changedState(state, signal);
         }
-        const isChanged = found !== this.partitions;
-        this.partitions = found;
-        if (isChanged) pullsChanged();
-        const trouble = found === "local" ? await this.#renew() : skipped;
-        this.trouble = trouble
-          ? new ConveyorError(Code.FailedPrecondition, trouble)
-          : undefined;
       } catch (error) {
         if (!signal.aborted) this.#failed(asConveyorError(error));
       }
-      const isListening = this.partitions === "local" && !this.trouble &&
-        this.#failedRenewals === 0;
-      const pauseMs = isListening ? listenerLookMs : partitionsLookMs;
-      await pause(pauseMs, signal, onBeat());
+      await pause(partitionsLookMs, signal, onBeat());
     }
   }
 
-  /** No call of a listener fails for an old secret, so each look reads the secrets. Returns why old ones stay. */
+  #take({ sharing, skipped }: SourceState, host: SourceHost): void {
+    if (sharing !== "local" && sharing > hostedPartitionsMax) {
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `A source can have ${hostedPartitionsMax} partitions, found ${sharing}`,
+      );
+    }
+    this.#failure = troubleOf(skipped);
+    if (sharing === this.partitions) return;
+    this.partitions = sharing;
+    host.pullsChanged();
+    if (sharing === "local" && this.#hasSecrets) void this.#followSecrets();
+  }
+
+  /** No call of a listener fails for an old secret, so the router reads the secrets again and again. */
+  async #followSecrets(): Promise<void> {
+    const { signal } = this.#closing;
+    while (!signal.aborted) {
+      this.#oldSecrets = troubleOf(await this.#renew());
+      if (this.#failedRenewals === 0) await renewals.next(signal);
+      else await pause(partitionsLookMs, signal, onBeat());
+    }
+  }
+
+  /** Returns why old secrets stay. */
   async #renew(): Promise<string | undefined> {
     const { signal } = this.#closing;
     const stage = this.sourceId;
     try {
       const renewed = this.#connector.renew(signal);
-      // The next look finds a thread that has blocked meanwhile.
       if (await inTime(listenerRenewalMs, renewed)) {
         log.info("Secrets renewed", { stage });
       }
       this.#failedRenewals = 0;
       return undefined;
     } catch (error) {
-      signal.throwIfAborted();
+      if (signal.aborted) return undefined;
       // One look can fall between the writes of a certificate and its key.
       if (++this.#failedRenewals === 1) return undefined;
       const text = `The port keeps an old secret or certificate: ${
         messageOf(error)
       }`;
-      if (text !== this.trouble?.message) log.warn(text, { stage });
+      if (text !== this.#oldSecrets?.message) log.warn(text, { stage });
       return text;
     }
   }
@@ -154,6 +184,10 @@ export class HostedSource implements LocalSource {
     if (error.message !== this.trouble?.message) {
       log.warn("Source waits", { stage: this.sourceId, reason: error.message });
     }
-    this.trouble = error;
+    this.#failure = error;
   }
+}
+
+function troubleOf(text: string | undefined): ConveyorError | undefined {
+  return text ? new ConveyorError(Code.FailedPrecondition, text) : undefined;
 }

@@ -32,6 +32,7 @@ import type {
   DriverCalls,
   OfRead,
   RouterCalls,
+  SteadyLag,
 } from "../worker/worker_calls.ts";
 import { cursorTimeoutMs } from "../../connector/limits.ts";
 import type { Secrets } from "../../connector/references/secret_references.ts";
@@ -119,6 +120,7 @@ export class RemoteDriver implements Tenant {
   /** By the id of the request. */
   readonly openWrites: PassingMap<number, OpenWrite> = new PassingMap();
   readonly pool: string | undefined;
+  steadyLag: SteadyLag | undefined;
   readonly #worker: ConnectorWorker;
   readonly #backlog: Backlog;
   readonly #omissions: Omissions | undefined;
@@ -206,6 +208,7 @@ export class RemoteDriver implements Tenant {
       },
       countValues: ({ kind, count }) => values.add(stage, kind, count),
       reportRequests: (report) => host.requests?.add(stage, report),
+      steadyLag: (steady) => this.steadyLag = steady,
       leaseLeftMs: (id) => host.leaseLeftMs?.(id) ?? 0,
       lostAnswer: (id) => this.openWrites.get(id)?.lostAnswer(),
       progressed: () => {
@@ -286,6 +289,14 @@ export class RemoteDriver implements Tenant {
         const problem = { kind: "not_loaded" } as const;
         this.crashed({ reason, group, isShared: false, problem });
       });
+  }
+
+  get isEnding(): boolean {
+    return this.#closed !== undefined || this.#endedBy !== undefined;
+  }
+
+  get pings(): ConnectorWorker["pings"] {
+    return this.#worker.pings;
   }
 
   readonly call: Link<RouterCalls, DriverCalls>["call"] = async (

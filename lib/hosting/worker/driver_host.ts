@@ -338,9 +338,15 @@ export class DriverHost implements DriverCalls {
   }
 
   async sourceState(): Promise<SourceState> {
+    return await (await this.#opened() as SourceReads).state();
+  }
+
+  async changedState(
+    known: SourceState,
+    signal: AbortSignal,
+  ): Promise<SourceState> {
     const reads = await this.#opened() as SourceReads;
-    const sharing = await reads.sharing(), text = reads.skipped();
-    return { sharing, skipped: text && this.#loaded.hide(text) };
+    return await reads.changedState(this.#loaded.setup.name, known, signal);
   }
 
   async lag(
@@ -348,10 +354,7 @@ export class DriverHost implements DriverCalls {
     signal: AbortSignal,
   ): Promise<Lag | undefined> {
     const { lag } = await this.#opened() as SourceReads;
-    const found = await lag.measure(request, signal);
-    return found?.ended
-      ? { ...found, ended: this.#loaded.hide(found.ended) }
-      : found;
+    return await lag.measure(request, signal);
   }
 
   async renew(secrets: DriverSetup["secrets"]): Promise<void> {
@@ -413,6 +416,8 @@ export class DriverHost implements DriverCalls {
       gaps: gapsOf(this.#router),
       log: stage.log,
       types: stage.types,
+      hide,
+      steadyLag: (steady) => this.#router.notify("steadyLag", steady),
       backlog: new Backlog(setup.backlog),
       // The call fails only if the link is closed, which also aborts all reads.
       admit: (batches) => this.#router.call("admit", batches).catch(() => {}),

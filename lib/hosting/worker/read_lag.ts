@@ -1,6 +1,7 @@
 /**
  * Measures the lag of one source in its Worker. While all reads are idle and all records are settled, the
  * lag is zero, and the server is not asked. A source that has ended does not see new data, so its server is asked.
+ * The router gets a report when a lag needs no server, and another one when that ends.
  */
 import { systemClock } from "../../base/clock.ts";
 import type { Reader, SourceEvent } from "../../connector/contract.ts";
@@ -8,7 +9,7 @@ import type { CursorRead } from "../../connector/cursor/cursor_read.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
 import type { Lag } from "../../connector/lag.ts";
 import { LagAge } from "../../connector/source/lag_age.ts";
-import type { LagRequest } from "./worker_calls.ts";
+import type { LagRequest, SteadyLag } from "./worker_calls.ts";
 
 /** The latest read of a partition. */
 interface Watch {
@@ -23,12 +24,19 @@ export class ReadLag {
   readonly #reader: Pick<Reader, "lag" | "skipped">;
   readonly #store: CursorStore;
   readonly #watches = new Map<number, Watch>();
+  readonly #report: (steady: SteadyLag | undefined) => void;
+  #isSteady = false;
   #events = 0;
   #age = new LagAge();
   /** The partitions to which the age belongs. */
   #partitions = "";
 
-  constructor(reader: Pick<Reader, "lag" | "skipped">, store: CursorStore) {
+  constructor(
+    reader: Pick<Reader, "lag" | "skipped">,
+    store: CursorStore,
+    report: (steady: SteadyLag | undefined) => void = () => {},
+  ) {
+    this.#report = report;
     this.#reader = reader;
     this.#store = store;
   }
@@ -37,11 +45,20 @@ export class ReadLag {
   watch(partition: number, read: Watch["read"]): (event: SourceEvent) => void {
     const watch: Watch = { read, last: undefined };
     this.#watches.set(partition, watch);
+    this.changed();
     return (event) => {
+      const { last, ended } = watch;
       watch.last = event.kind;
       if (event.kind === "idle") watch.ended = event.ended;
       this.#events++;
+      if (watch.last !== last || watch.ended !== ended) this.changed();
     };
+  }
+
+  /** Takes back a steady lag. Call it when a read ends, or when the source skips input. */
+  changed(): void {
+    if (this.#isSteady) this.#report(undefined);
+    this.#isSteady = false;
   }
 
   /** Undefined if the source has no lag, and has not ended. */
@@ -53,7 +70,10 @@ export class ReadLag {
     const watches = partitions.map((partition) => this.#running(partition));
     const ended = watches.every((watch) => watch?.ended) && watches[0]?.ended;
     if (meter === undefined) {
-      return ended ? { amount: 0, unit: "", ageMs: 0, ended } : undefined;
+      const lag: Lag | undefined = ended
+        ? { amount: 0, unit: "", ageMs: 0, ended }
+        : undefined;
+      return this.#steady(partitions, lag);
     }
     const { unit } = meter, events = this.#events;
     const isIdle = !ended && !meter.doubtsIdle && !this.#reader.skipped?.() &&
@@ -64,7 +84,7 @@ export class ReadLag {
       this.#partitions = partitions.join();
       this.#age = new LagAge();
     }
-    if (isIdle) return { amount: 0, unit, ageMs: 0 };
+    if (isIdle) return this.#steady(partitions, { amount: 0, unit, ageMs: 0 });
     const cursors = await Promise.all(partitions.map(async (partition, at) =>
       [
         partition,
@@ -92,6 +112,15 @@ export class ReadLag {
     const saved = await this.#store.load(sourceId, partition);
     const epoch = await this.#store.epoch(sourceId, partition);
     return saved?.epoch === epoch ? saved.cursor : undefined;
+  }
+
+  #steady(
+    partitions: readonly number[],
+    lag: Lag | undefined,
+  ): Lag | undefined {
+    this.#isSteady = true;
+    this.#report({ partitions, lag });
+    return lag;
   }
 
   #running(partition: number): Watch | undefined {

@@ -31,13 +31,22 @@ import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
 import { offeredBytesMax } from "./limits.ts";
 import { ReadLag } from "./read_lag.ts";
 import { rereadEvents } from "./reread_events.ts";
-import type { OfRead, Sharing } from "./worker_calls.ts";
+import type {
+  OfRead,
+  RouterCalls,
+  Sharing,
+  SourceState,
+} from "./worker_calls.ts";
+import { changedState } from "./source_watch.ts";
 
 export interface SourceParts extends Admission {
   readonly store: CursorStore;
   readonly gaps: SourceGaps;
   readonly log: Log;
   readonly backlog: Backlog;
+  /** Takes the secrets out of a text. */
+  readonly hide: (text: string) => string;
+  readonly steadyLag: RouterCalls["steadyLag"];
   /** As in CursorReadParts. */
   readonly isAlone?: boolean;
   readonly types?: PipelineTypes | undefined;
@@ -66,7 +75,11 @@ export class SourceReads {
       parts,
       "listen" in source ? 0 : offeredBytesMax,
     );
-    this.lag = new ReadLag("listen" in source ? {} : source, parts.store);
+    this.lag = new ReadLag(
+      "listen" in source ? {} : source,
+      parts.store,
+      parts.steadyLag,
+    );
   }
 
   async sharing(): Promise<Sharing> {
@@ -74,8 +87,26 @@ export class SourceReads {
     return "listen" in source ? "local" : await source.partitions?.() ?? 1;
   }
 
-  skipped(): string | undefined {
-    return "listen" in this.#source ? undefined : this.#source.skipped?.();
+  async state(): Promise<SourceState> {
+    return { sharing: await this.sharing(), skipped: this.#skipped() };
+  }
+
+  /** `name` is that of the connector. */
+  changedState(
+    name: string,
+    known: SourceState,
+    signal: AbortSignal,
+  ): Promise<SourceState> {
+    const source = this.#source;
+    const partitions = "listen" in source
+      ? undefined
+      : source.partitions?.bind(source);
+    return changedState(
+      { name, skipped: this.#skipped, ...partitions && { partitions } },
+      known,
+      signal,
+    )
+      .finally(() => this.lag.changed());
   }
 
   async renew(options: unknown): Promise<void> {
@@ -115,6 +146,13 @@ export class SourceReads {
     await this.#source.close?.();
   }
 
+  readonly #skipped = (): string | undefined => {
+    const text = "listen" in this.#source
+      ? undefined
+      : this.#source.skipped?.();
+    return text && this.#parts.hide(text);
+  };
+
   async #fetch(
     source: Reader,
     request: Request,
@@ -149,7 +187,11 @@ export class SourceReads {
     let admitted: Promise<unknown> | undefined;
     try {
       for await (const event of read.items(gated, cursorsIn, signal)) {
-        noteForLag(event);
+        noteForLag(
+          event.kind === "idle" && event.ended
+            ? { ...event, ended: this.#parts.hide(event.ended) }
+            : event,
+        );
         if (event.kind === "records" && event.batch.count > 0) {
           if (event.type) await this.#parts.types?.announce(event.type);
           const first = read.ledger.add(event.batch.count, event.cursorAfter);
@@ -163,6 +205,7 @@ export class SourceReads {
         isFirst = false;
       }
     } finally {
+      this.lag.changed();
       await admitted;
       await this.#queue.confirm(request.read);
     }

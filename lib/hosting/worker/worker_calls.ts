@@ -87,7 +87,6 @@ export interface DriverSetup extends StageName, DriverName {
 /** The number of partitions that routers share, or "local" for a source that runs on each. */
 export type Sharing = number | "local";
 
-/** The router asks each source for this every few seconds, so it takes only one call. */
 export interface SourceState {
   readonly sharing: Sharing;
   /** As in `Reader`. */
@@ -119,6 +118,11 @@ export interface LagRequest {
   readonly sourceId: string;
   /** The partitions that this router reads. */
   readonly partitions: readonly number[];
+}
+
+/** A lag that stays as it is until the source has news. */
+export interface SteadyLag extends Pick<LagRequest, "partitions"> {
+  readonly lag: Lag | undefined;
 }
 
 export interface CheckRequest {
@@ -193,6 +197,8 @@ export interface DriverCalls {
   /** Resolves with a serialized BatchLookupResponse. */
   lookUp(request: WriteRequest, signal: AbortSignal): Promise<Uint8Array>;
   sourceState(): Promise<SourceState>;
+  /** Stays open until the state differs from `known`, or the source fails. */
+  changedState(known: SourceState, signal: AbortSignal): Promise<SourceState>;
   /** Gives a listener the present values of its secrets. */
   renew(secrets: Secrets): Promise<void>;
   dismissSenders(): void;
@@ -210,6 +216,8 @@ export interface RouterCalls {
   log(lines: readonly LogLine[]): void;
   countValues(values: { kind: ValueWarningKind; count: number }): void;
   reportRequests(report: RequestReport): void;
+  /** Saves the router its calls of `lag`, until undefined takes it back. */
+  steadyLag(steady: SteadyLag | undefined): void;
   /** Resolves when each batch is in the flow, or its read has ended. No read has two of them. */
   admit(batches: readonly OfRead<SentBatch>[]): Promise<unknown>;
   /** The same without an answer. Later batches wait for these. */
