@@ -53,8 +53,18 @@ export async function folderIdentity(
   stage: ConnectorStage,
   host: ConnectorHost,
 ): Promise<string> {
-  const { dev, ino } = await Deno.stat(await nearestFolder(stage, host));
-  return `${dev}:${ino}`;
+  return await identityNear(await nearestFolder(stage, host));
+}
+
+/** The identity of an absolute path. If that does not exist, the nearest folder above it counts. */
+export function identityNear(path: string): Promise<string> {
+  return Deno.stat(path).then(
+    ({ dev, ino }) => `${dev}:${ino}:${path}`,
+    (error) =>
+      path === dirname(path)
+        ? Promise.reject(error)
+        : identityNear(dirname(path)),
+  );
 }
 
 /** A sink creates its folder with the first record. Until then the folder above it counts. */

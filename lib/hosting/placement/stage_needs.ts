@@ -79,6 +79,11 @@ export async function missingFiles(
   return `${what} ${quote(folder)} does not exist`;
 }
 
+/** A file with a secret can change or vanish at any time. */
+export function hasFileReference(stage: HostedStage): boolean {
+  return JSON.stringify(stage).includes("${file:");
+}
+
 export function exists(path: string): Promise<boolean> {
   return Deno.stat(path).then(() => true, () => false);
 }

@@ -35,7 +35,13 @@ import { lackedByOthers } from "./excluded_routers.ts";
 import { askForSharing, folderIdentity } from "./folder_marks.ts";
 import { placesLookMs, reasonCharsMax, reportPipelinesMax } from "./limits.ts";
 import type { Peers } from "./peers.ts";
-import { lackOf, missingFiles, presenceOf } from "./stage_needs.ts";
+import {
+  hasFileReference,
+  lackOf,
+  missingFiles,
+  presenceOf,
+} from "./stage_needs.ts";
+import { Surroundings } from "./surroundings.ts";
 
 export interface StagePlacesParts {
   readonly replicated: ReplicatedState;
@@ -56,6 +62,8 @@ export interface Placed {
   isKnown: boolean;
   /** Set during the first look at this version. */
   looking?: Promise<void> | undefined;
+  /** The surroundings before the last look, if that has left nothing open. Only other ones need a new look. */
+  settledIn?: string | undefined;
 }
 
 export interface PlacedStage {
@@ -183,14 +191,27 @@ export class StagePlaces {
   async #watch(): Promise<void> {
     const { signal } = this.#closing, { state } = this.#parts.replicated;
     while (await pause(placesLookMs, signal, onBeat()), !signal.aborted) {
+      const surroundings = new Surroundings(this.#parts.host);
       for (const [id, placed] of this.#placed) {
         if (!state.pipelines.get(id)) this.#placed.delete(id);
         else if (placed.isRunning && !placed.looking && !signal.aborted) {
+          const now = await surroundings.of(placed.stages.values());
+          if (now !== undefined && now === placed.settledIn) continue;
           await this.#look(placed);
+          placed.settledIn = this.#isSettled(placed) ? now : undefined;
         }
       }
       this.changed();
     }
+  }
+
+  /** False while a stage lacks something, or no router of its home has said whether it shares its folder. */
+  #isSettled({ stored, stages }: Placed): boolean {
+    const { nodeId, peers } = this.#parts.host;
+    return stages.entries().every(([stageId, { exclusion, sharing }]) => {
+      const home = homeOf(stored.homes, stageId, peers.members) ?? [nodeId];
+      return !exclusion?.isLack && (sharing || home.includes(nodeId));
+    });
   }
 
   async #look(placed: Placed): Promise<void> {
@@ -237,7 +258,7 @@ export class StagePlaces {
       (elsewhere ? undefined : await this.#missingFiles(stored, own));
     own.isElsewhere = elsewhere !== undefined;
     own.hasAll = !lack && !placing.folder &&
-      !JSON.stringify(stage).includes("${file:");
+      !hasFileReference(stage);
     if (lack === undefined) return elsewhere;
     const reason = lack.slice(0, reasonCharsMax);
     return { stageId: stage.stageId, reason, isLack: true };
