@@ -10,9 +10,15 @@ export const expositionType = "text/plain; version=0.0.4; charset=utf-8";
 /** All metrics of `sources` as text. Metrics with the same name are merged. */
 export function exposition(sources: readonly MetricSource[]): string {
   const lines: string[] = [];
+  // The samples of a stage share their labels over many metrics.
+  const texts = new Map<Sample["labels"], string>();
   for (const { name, kind, help, samples } of merged(sources)) {
     lines.push(`# HELP ${name} ${escaped(help)}`, `# TYPE ${name} ${kind}`);
-    for (const sample of samples) lines.push(lineOf(name, sample));
+    for (const { suffix = "", labels, value } of samples) {
+      const text = texts.get(labels) ?? labelsOf(labels);
+      texts.set(labels, text);
+      lines.push(`${name}${suffix}${text} ${numberOf(value)}`);
+    }
   }
   return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
 }
@@ -44,10 +50,6 @@ function merged(sources: readonly MetricSource[]): Iterable<Metric> {
     }
   }
   return metrics.values();
-}
-
-function lineOf(name: string, { suffix = "", labels, value }: Sample): string {
-  return `${name}${suffix}${labelsOf(labels)} ${numberOf(value)}`;
 }
 
 function labelsOf(labels: Sample["labels"]): string {

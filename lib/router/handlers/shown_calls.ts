@@ -118,7 +118,10 @@ export function shownMetrics(
       return { ...sample, labels };
     }),
   });
-  return () => Array.from(source(), shown);
+  return () =>
+    state.pipelines.withRenames.size === 0
+      ? source()
+      : Array.from(source(), shown);
 }
 
 export function shownTails(
