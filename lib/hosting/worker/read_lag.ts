@@ -34,7 +34,7 @@ export class ReadLag {
   constructor(
     reader: Pick<Reader, "lag" | "skipped">,
     store: CursorStore,
-    report: (steady: SteadyLag | undefined) => void = () => {},
+    report: (steady: SteadyLag | undefined) => void,
   ) {
     this.#report = report;
     this.#reader = reader;

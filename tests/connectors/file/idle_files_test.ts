@@ -1,10 +1,19 @@
 /** An idle `file` source skips its reads while nothing changes, so its short look must miss no change. */
 import { assert, assertEquals } from "@std/assert";
-import { fileScanMsMax } from "../../../lib/builtin/file/limits.ts";
+import { filePollMs, fileScanMsMax } from "../../../lib/builtin/file/limits.ts";
 import { folderVersion } from "../../../lib/builtin/file/listing.ts";
+import type { Reader } from "../../../lib/connector/contract.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { systemScheduler } from "../../../lib/base/scheduler.ts";
+import { connectorNamed } from "../../../lib/builtin/connectors.ts";
+import {
+  optionsOf,
+  Reading,
+  stageOf,
+} from "../../fixtures/drivers/direct_stage.ts";
+import { ManualTime } from "../../fixtures/time/manual_time.ts";
 
 /** Each change gets the path of a log with the line "old", and returns the lines that must arrive. */
 const changes: Record<string, (path: string) => string[]> = {
@@ -47,4 +56,35 @@ Deno.test("an idle file source sees each kind of change at its next look", () =>
       assertEquals(await follower.read(3), lines, name);
       assertEquals(follower.gaps, [], name);
     }
+  }));
+
+Deno.test("idle file sources share one timer, and its next round finds their new lines", () =>
+  inFolder(async (folder) => {
+    await using stack = new AsyncDisposableStack();
+    const spec = connectorNamed("file")!.source!;
+    const { driver } = await spec.load();
+    const paths = Array.from({ length: 20 }, (_, at) => `${folder}/${at}.log`);
+    const readings = await Promise.all(paths.map(async (path) => {
+      const options = optionsOf(spec, { path, follow: true });
+      const reader = await driver.open(options, stageOf()) as Reader;
+      const reading = stack.use(new Reading(reader));
+      await reading.idle();
+      return reading;
+    }));
+    const time = new ManualTime();
+    const { after } = systemScheduler;
+    Object.assign(systemScheduler, { after: time.after });
+    stack.defer(() => void Object.assign(systemScheduler, { after }));
+    const lines: string[] = [];
+    for (const reading of readings) {
+      reading.next().then(({ payload }) =>
+        lines.push(new TextDecoder().decode(payload))
+      );
+    }
+    await time.advance(0);
+    assertEquals(time.waiting, 1);
+    for (const path of paths) append(path, "new\n");
+    await time.advance(filePollMs);
+    await until(() => lines.length === paths.length);
+    assertEquals(new Set(lines), new Set(["new"]));
   }));
