@@ -100,6 +100,8 @@ export const diffContextLines = 3;
 export const diffLineCharsMax = 200;
 /** Changed lines before, times changed lines after. Above it, a diff replaces all of them. */
 export const diffCellsMax = 4_000_000;
+/** Stages of the pipelines that `apply` sends at once. The router checks all of them at the same time. */
+export const applyWaveStagesMax = 64;
 /** Attempts of `serve` to store a pipeline that another router changes at the same time. */
 export const serveAttempts = 3;
 /** Lines of the diff of one sink in a failed case. Further lines are only counted. */

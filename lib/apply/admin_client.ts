@@ -211,6 +211,23 @@ export class AdminClient extends Client {
     return found && config && status ? { config, status } : undefined;
   }
 
+  /** The `--max-hosted-stages` and `--max-functions` of the answering router. Undefined if it is too old to say. */
+  async hostedBounds(options?: CallOptions): Promise<
+    | { readonly hostedStagesMax: number; readonly functionsMax: number }
+    | undefined
+  > {
+    const request = { pipelineId: "any" };
+    const { hostedBounds } = await this.call(
+      methods.getPipeline,
+      request,
+      options,
+    );
+    return hostedBounds && {
+      hostedStagesMax: Number(hostedBounds.hostedStagesMax),
+      functionsMax: Number(hostedBounds.functionsMax),
+    };
+  }
+
   /** The enabled pipelines; with `includeDisabled` all of them. */
   async listPipelines(
     includeDisabled = false,

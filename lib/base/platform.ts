@@ -106,6 +106,12 @@ export function print(to: StandardStream, data: string | Uint8Array): boolean {
   return true;
 }
 
+export function isTerminal(stream: StandardStream): boolean {
+  return isDeno
+    ? Deno[stream].isTerminal()
+    : process.getBuiltinModule("node:tty").isatty(stream === "stdout" ? 1 : 2);
+}
+
 /** The bytes of standard input. */
 export function standardInput(): AsyncIterable<Uint8Array> {
   return isDeno ? Deno.stdin.readable : process.stdin;

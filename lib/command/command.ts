@@ -16,6 +16,8 @@ export interface Call {
   readonly read: (path: string) => Promise<string>;
   /** Prints data as it is. Returns false if the reader has closed the stream. */
   readonly print: Terminal["print"];
+  /** True if standard error is a terminal. */
+  readonly isWatched?: boolean | undefined;
   /** Prints a line to standard output. */
   readonly say: (line: string) => void;
   /** Prints a line to standard error. */

@@ -75,6 +75,7 @@ export async function runCtl(
           read: async (path) =>
             await (await load("../apply/files")).readText(path),
           print,
+          isWatched: terminal.isWatched,
           say: (text) => tell("stdout", text),
           note: (text) => tell("stderr", text),
           show: (found) => print("stdout", render(found)),

@@ -27,7 +27,7 @@ interface KeyedSink {
 /** The origin of a stage that selects its sources by group or labels, or that pulls from a stage. */
 const anyOrigin = "";
 
-/** The form of a pipeline to store. It replaces `before`, and `stored` has the cluster's pipelines. */
+/** The form of a pipeline to store. It replaces `before`, and `stored` has at least the rivals of both. */
 export function withOwnKeys(
   plan: Plan,
   before: Plan | undefined,
@@ -84,6 +84,27 @@ export function keyWarnings(
   );
 }
 
+/** The names under which an index keeps `plan`: each scope alone, and with each origin. */
+export function keyNames(plan: Plan): readonly string[] {
+  return keyedSinks(plan).flatMap(({ scope, origins }) => [
+    keyName(scope),
+    ...origins.map((origin) => keyName(scope, origin)),
+  ]);
+}
+
+/** A pipeline whose keys collide with those of `plan` has one of these among its `keyNames`. */
+export function rivalKeyNames(plan: Plan): readonly string[] {
+  return keyedSinks(plan).flatMap(({ scope, origins }) =>
+    origins.includes(anyOrigin)
+      ? [keyName(scope)]
+      : [anyOrigin, ...origins].map((origin) => keyName(scope, origin))
+  );
+}
+
+function keyName(scope: string, origin?: string): string {
+  return JSON.stringify([scope, origin]);
+}
+
 function collisions(
   plan: Plan,
   stored: readonly Plan[],
@@ -117,7 +138,7 @@ function mayShare(origin: string, others: readonly string[]): boolean {
   );
 }
 
-/** Each pipeline is compared with all others, so its sinks are found once. */
+/** A pipeline is compared many times, so its sinks are found once. */
 const knownSinks: WeakMap<Plan, readonly KeyedSink[]> = new WeakMap();
 
 function keyedSinks(plan: Plan): readonly KeyedSink[] {

@@ -2,6 +2,7 @@
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import type { Pipeline } from "../../proto/messages/state.ts";
 import { configCodec } from "../../proto/shared_codecs.ts";
+import type { PipelineNames } from "../metadata/state/pipeline_index.ts";
 import { hostedCountIn } from "../metadata/state/pipeline_outline.ts";
 import { Plan } from "./plan.ts";
 
@@ -25,4 +26,11 @@ export function hostedPlans(
 ): readonly Plan[] {
   return pipelines.filter(({ config }) => hostedCountIn(config) > 0)
     .map(storedPlan);
+}
+
+/** For an index of these pipelines. */
+export function hostedNames(
+  namesOf: (plan: Plan) => readonly string[],
+): PipelineNames {
+  return (pipeline) => hostedPlans([pipeline]).flatMap(namesOf);
 }

@@ -743,6 +743,16 @@ export interface GetPipelineResponse {
   hostsStages: boolean;
   /** The command level that this router knows; 0 if that is below 3. */
   level: number;
+  /** The bounds of this router; older routers send none. */
+  hostedBounds?: HostedBounds | undefined;
+}
+
+/** What all pipelines together may have. */
+export interface HostedBounds {
+  /** Connectors and functions. */
+  hostedStagesMax: bigint;
+  /** Functions alone. */
+  functionsMax: bigint;
 }
 
 /** Status of a pipeline. */

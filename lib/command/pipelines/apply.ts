@@ -1,24 +1,21 @@
 /** `apply`: creates or updates the pipelines in files and folders. */
 import process from "node:process";
-import { asConveyorError, Code, notAccepted } from "../../base/errors.ts";
+import { notAccepted } from "../../base/errors.ts";
 import { denoVersion } from "../../base/platform.ts";
 import { hasDeno, runInDeno } from "../../cli/deno_launcher.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient } from "../../apply/admin_client.ts";
 import type { Call } from "../command.ts";
-import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
-import { applied, plansOnce } from "../../apply/applied.ts";
 import { textOf } from "../../apply/unchanged.ts";
 import { withKeysOf } from "../../plan/key_collisions.ts";
 import { escaped } from "../output.ts";
 import { dryRun } from "./dry_run.ts";
 import { noteMissingServices } from "./missing_services.ts";
 import { lineDiff } from "./line_diff.ts";
-import { changeOptions } from "./pipelines.ts";
 import { confirmPrune, listPruned, prune } from "./prune.ts";
 import { noteEffects } from "./preview.ts";
-import { requireFreeId } from "../../apply/rename_order.ts";
+import { applyAll } from "./apply_all.ts";
 
 /** If any pipeline of any file is invalid, none is applied. */
 export async function apply(call: Call): Promise<void> {
@@ -80,37 +77,4 @@ async function showDiff(
     if (lines.length > 0 && !renamed.has(config.id)) changed.push(config);
   }
   await noteEffects(call, changed.map((config) => ({ config })));
-}
-
-/** Returns the pipelines that the router has accepted. */
-async function applyAll(
-  call: Call,
-  admin: AdminClient,
-  pipelines: readonly FilePipeline[],
-): Promise<readonly PipelineConfig[]> {
-  const accepted: PipelineConfig[] = [], refused: PipelineConfig[] = [];
-  const plans = plansOnce(admin);
-  for (const pipeline of pipelines) {
-    const { config } = pipeline, { id, enabled } = config;
-    try {
-      requireFreeId(config, refused);
-      const outcome = await applied(
-        admin,
-        pipeline,
-        changeOptions(call),
-        plans,
-      );
-      call.say(
-        `pipeline "${id}" ${outcome}${enabled ? "" : ", and is disabled"}`,
-      );
-      accepted.push(config);
-    } catch (thrown) {
-      const error = asConveyorError(thrown);
-      // Without a router, the other pipelines would fail in the same way.
-      if (error.code === Code.Unavailable) throw error;
-      refused.push(config);
-      call.fail(error);
-    }
-  }
-  return accepted;
 }

@@ -81,8 +81,7 @@ export class KeyExchange {
   }
 
   #pipelines(): readonly Readonly<Pipeline>[] {
-    return this.#parts.state.pipelines.list()
-      .filter(({ config }) => dedupeStagesIn(config).length > 0);
+    return this.#parts.state.pipelines.index(byDedupe).find(["dedupe"]);
   }
 
   async #fetch(
@@ -160,6 +159,10 @@ export class KeyExchange {
       ? this.#parts.files.memoryOf(pipeline.pipelineId, stageId, hosted)
       : undefined;
   }
+}
+
+function byDedupe({ config }: Pipeline): readonly string[] {
+  return dedupeStagesIn(config).length > 0 ? ["dedupe"] : [];
 }
 
 function warn(action: string, router: number, error: unknown): void {

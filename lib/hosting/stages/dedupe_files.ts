@@ -3,6 +3,7 @@
  * its file. A pipeline that is deleted and created again starts without keys.
  */
 import { hash } from "node:crypto";
+import type { Pipeline } from "../../../proto/messages/state.ts";
 import { systemClock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
@@ -58,15 +59,9 @@ export class DedupeFiles implements KeyPort {
   /** Removes the files of stages that no longer exist. */
   prune(): void {
     if (this.#files.size === 0) return;
-    const used = new Set(
-      this.#state.pipelines.list().flatMap((each) =>
-        dedupeStagesIn(each.config).map((stageId) =>
-          nameOf(each.pipelineId, each.createdAtMs, stageId)
-        )
-      ),
-    );
+    const used = this.#state.pipelines.index(fileNames);
     for (const [name, file] of this.#files) {
-      if (used.has(name)) continue;
+      if (used.count(name) > 0) continue;
       file?.close();
       this.#files.delete(name);
       const path = `${this.#folder}/${name}`;
@@ -77,6 +72,11 @@ export class DedupeFiles implements KeyPort {
   close(): void {
     for (const file of this.#files.values()) file?.close();
   }
+}
+
+function fileNames({ pipelineId, createdAtMs, config }: Pipeline): string[] {
+  return dedupeStagesIn(config)
+    .map((stageId) => nameOf(pipelineId, createdAtMs, stageId));
 }
 
 function nameOf(...parts: [string, createdAtMs: number, string]): string {

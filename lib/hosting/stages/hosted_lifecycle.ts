@@ -29,7 +29,7 @@ import { dedupeWarnings } from "../../plan/dedupe_checks.ts";
 import { keyWarnings } from "../../plan/key_collisions.ts";
 import { mirrorSource } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
-import { hostedPlans } from "../../plan/stored_plan.ts";
+import { keyRivals } from "../../plan/related_plans.ts";
 import { applyStepMs, keptWaitMs, verifyRunsMax } from "../limits.ts";
 import {
   checkOnAllRouters,
@@ -276,7 +276,7 @@ export function warnOfDisabled(plan: Plan): void {
 
 /** A pipeline of an earlier release is not applied again, so its warnings go into the log. */
 export function warnOfCollisions(plan: Plan, pipelines: PipelinesView): void {
-  for (const reason of keyWarnings(plan, hostedPlans(pipelines.list()))) {
+  for (const reason of keyWarnings(plan, keyRivals([plan], pipelines))) {
     log.warn("Idempotency keys can collide", {
       pipeline: plan.config.id,
       reason,

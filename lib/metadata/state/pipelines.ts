@@ -16,6 +16,7 @@ import type {
 } from "../../../proto/messages/state.ts";
 import { NameIndex } from "./name_index.ts";
 import { OrderedTable } from "./ordered_table.ts";
+import { PipelineIndex, type PipelineNames } from "./pipeline_index.ts";
 import { outlineOf, type StageOutline } from "./pipeline_outline.ts";
 import { badId, done, noRoomFor, notFound, refuse } from "./rules.ts";
 import type {
@@ -46,6 +47,8 @@ export interface PipelinesView {
   stagesNamed(stageId: string): StageOutline[];
   /** The enabled pipelines with a stage that selects this service by name, in order of their id. */
   using(service: string): Readonly<Pipeline>[];
+  /** The index by these names. It is kept from now on, so `namesOf` must be a constant. */
+  index(namesOf: PipelineNames): Pick<PipelineIndex, "find" | "count">;
 }
 
 /** The pipelines, by id. */
@@ -54,6 +57,7 @@ export class Pipelines implements Aggregate, PipelinesView {
   readonly #byStage: NameIndex = new NameIndex();
   readonly #byService: NameIndex = new NameIndex();
   readonly #byShownId: NameIndex = new NameIndex();
+  readonly #indexes: Map<PipelineNames, PipelineIndex> = new Map();
   readonly withRenames: Set<string> = new Set();
 
   get size(): number {
@@ -91,6 +95,16 @@ export class Pipelines implements Aggregate, PipelinesView {
   using(service: string): Readonly<Pipeline>[] {
     return this.#byService.ids(service).map((id) => this.#table.get(id)!)
       .filter(({ enabled }) => enabled);
+  }
+
+  index(namesOf: PipelineNames): PipelineIndex {
+    let index = this.#indexes.get(namesOf);
+    if (index === undefined) {
+      index = new PipelineIndex(namesOf);
+      for (const pipeline of this.#table.values()) index.set(pipeline);
+      this.#indexes.set(namesOf, index);
+    }
+    return index;
   }
 
   create(command: CreatePipeline, { atMs }: AppliedAt): Outcome {
@@ -159,6 +173,7 @@ export class Pipelines implements Aggregate, PipelinesView {
     }
     this.#unindex(before);
     this.#table.delete(pipelineId);
+    for (const index of this.#indexes.values()) index.delete(pipelineId);
     return changed("deleted", before, before);
   }
 
@@ -202,6 +217,7 @@ export class Pipelines implements Aggregate, PipelinesView {
       }
     }
     this.#table.set(pipelineId, pipeline);
+    for (const index of this.#indexes.values()) index.set(pipeline);
     return changed(change, pipeline, before);
   }
 

@@ -8,6 +8,7 @@ import { needsEmptyBuffer } from "../buffer_checks.ts";
 import { lackWarnings } from "../cursor_checks.ts";
 import { needsWholeRows } from "../mirror_paths.ts";
 import type { Plan } from "../plan.ts";
+import type { PlannedStage } from "../reading.ts";
 import { shownId } from "../shown_ids.ts";
 import { isTwin } from "./edit.ts";
 import type { Effect, Known } from "./effect.ts";
@@ -167,12 +168,29 @@ function feedingSame(plan: Plan, others: readonly Plan[]): readonly Source[] {
     .flatMap(sourcesIn);
 }
 
-function targetsOf({ stages }: Plan): ReadonlySet<string> {
-  const sinks = stages.filter((it) => it.config.stageType === StageType.Sink);
-  return new Set(sinks.map(({ config, facts: { writes, table } }) => {
-    const place = writes ?? table;
-    return place ? JSON.stringify(place) : workOf(config);
-  }));
+/** Only the pipelines that share one of these names with `plan` matter among `others` and `deleted`. */
+export function sinkNames(plan: Plan): readonly string[] {
+  const work = sinksOf(plan).map(({ config }) => workOf(config));
+  return [...new Set([...targetsOf(plan), ...work])];
+}
+
+/** Many pipelines can feed one target, and each new one is compared with them. */
+const knownTargets: WeakMap<Plan, ReadonlySet<string>> = new WeakMap();
+
+function targetsOf(plan: Plan): ReadonlySet<string> {
+  const targets = knownTargets.get(plan) ??
+    new Set(sinksOf(plan).map(targetOf));
+  knownTargets.set(plan, targets);
+  return targets;
+}
+
+function targetOf({ config, facts: { writes, table } }: PlannedStage): string {
+  const place = writes ?? table;
+  return place ? JSON.stringify(place) : workOf(config);
+}
+
+function sinksOf({ stages }: Plan): readonly PlannedStage[] {
+  return stages.filter(({ config }) => config.stageType === StageType.Sink);
 }
 
 /** Pipelines with different functions or queries often feed one target, and are no renames of each other. */

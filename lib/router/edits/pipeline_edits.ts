@@ -4,16 +4,13 @@ import type { Pipeline } from "../../../proto/messages/state.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import {
-  hostedCount,
-  hostedCountIn,
-  storedConfig,
-} from "../../metadata/state/pipeline_outline.ts";
+import { hostedCount } from "../../metadata/state/pipeline_outline.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { type Edit, editOf } from "../../plan/edits/edit.ts";
-import { Plan } from "../../plan/plan.ts";
+import type { Plan } from "../../plan/plan.ts";
+import { deletedSharingSink, sharingSink } from "../../plan/related_plans.ts";
 import { Ids, shownId } from "../../plan/shown_ids.ts";
-import { hostedPlans, storedPlan } from "../../plan/stored_plan.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
 import { audit, authorOf } from "../handlers/audit.ts";
 import {
   checkedPlan,
@@ -86,27 +83,21 @@ export class PipelineEdits {
   }
 
   deletion(stored: Readonly<Pipeline>): Promise<EditReview> {
-    const all = hostedCountIn(stored.config) > 0
-      ? this.#replicated.state.pipelines.list()
+    const before = storedPlan(stored);
+    const { pipelines } = this.#replicated.state;
+    const others = hostedCount(before.config) > 0
+      ? sharingSink(before, pipelines, stored.createdAtMs)
       : [];
-    const others = hostedPlans(
-      all.filter(({ createdAtMs }) => createdAtMs > stored.createdAtMs),
-    );
-    const change = { before: storedPlan(stored), present: stored, others };
-    return EditReview.of(change, this.#parts);
+    return EditReview.of({ before, present: stored, others }, this.#parts);
   }
 
   #review({ before, plan, earlier, present }: Edit): Promise<EditReview> {
     if (before || hostedCount(plan.config) === 0) {
       return EditReview.of({ before, plan, earlier, present }, this.#parts);
     }
-    const { pipelines, history } = this.#replicated.state;
-    const deleted = history.deletions()
-      .filter(({ pipelineId, replaced }) =>
-        !pipelines.get(pipelineId) && hostedCountIn(replaced) > 0
-      )
-      .map(({ replaced }) => new Plan(storedConfig(replaced)!));
-    const others = hostedPlans(pipelines.list());
+    const { state } = this.#replicated;
+    const deleted = deletedSharingSink(plan, state);
+    const others = sharingSink(plan, state.pipelines);
     return EditReview.of({ plan, earlier, others, deleted }, this.#parts);
   }
 

@@ -214,7 +214,11 @@ export class AdminHandler implements AdminHandlers {
     requiredString("pipeline_id", pipelineId);
     const state = await this.#replicated.upToDate(signal);
     const pipeline = state.pipelines.shownAs(pipelineId);
-    const known = { hostsStages: true, level: commandLevel };
+    const hostedBounds = {
+      hostedStagesMax: BigInt(this.#hosted.bounds.hostedStagesMax),
+      functionsMax: BigInt(this.#hosted.bounds.functionsMax),
+    };
+    const known = { hostsStages: true, level: commandLevel, hostedBounds };
     if (pipeline === undefined) return { found: false, ...known };
     const lags = includeLag ? await this.#activity.lags(signal) : undefined;
     return {

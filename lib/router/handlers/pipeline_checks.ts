@@ -9,11 +9,11 @@ import {
   invalidArgument,
 } from "../../base/errors.ts";
 import { pipelineBytesMax } from "../../metadata/limits.ts";
-import { hostedCount } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { keyWarnings, withOwnKeys } from "../../plan/key_collisions.ts";
 import { type Plan, planOf } from "../../plan/plan.ts";
-import { hostedPlans, storedPlan } from "../../plan/stored_plan.ts";
+import { keyRivals } from "../../plan/related_plans.ts";
+import { storedPlan } from "../../plan/stored_plan.ts";
 import { nameWarnings } from "../../records/pipeline/name_warnings.ts";
 import { requireRoom } from "../../hosting/stages/hosted_bounds.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
@@ -48,9 +48,7 @@ export async function checkHosted(
   }
 > {
   const { config } = plan;
-  const storedNow = (): readonly Plan[] =>
-    hostedCount(config) > 0 ? hostedPlans(pipelines.list()) : [];
-  requireRoom(plan, storedNow(), hosted.bounds);
+  requireRoom(plan, pipelines, hosted.bounds);
   const present = pipelines.get(config.id);
   const before = present && storedPlan(present);
   const { faults, warnings, homes } = await hosted.check(
@@ -58,7 +56,7 @@ export async function checkHosted(
     before && { plan: before, homes: present.homes },
   );
   refuse(config, faults);
-  const stored = storedNow();
+  const stored = keyRivals(before ? [plan, before] : [plan], pipelines);
   const keyed = withOwnKeys(plan, before, stored);
   return {
     bytes: configCodec.encode(keyed.config),

@@ -3,6 +3,7 @@ import { readPipelines } from "../../../../lib/apply/pipeline_file.ts";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
 import type { Plan } from "../../../../lib/plan/plan.ts";
 import { requireRoom } from "../../../../lib/hosting/stages/hosted_bounds.ts";
+import { machineWith } from "../../../fixtures/state/stored_plans.ts";
 
 const code = "export default (r) => r";
 const generate = { connector: "generate" };
@@ -17,7 +18,7 @@ function chain(id: string, ...parts: object[]): Plan {
 
 Deno.test("requireRoom() refuses a stage beyond the bound, and names the flag", () => {
   const bounds = { hostedStagesMax: 4, functionsMax: 4 };
-  const stored = [chain("a", generate, out)];
+  const stored = machineWith([chain("a", generate, out)]).state.pipelines;
   requireRoom(chain("b", generate, out), stored, bounds);
   requireRoom(chain("a", generate, change, change, out), stored, bounds);
   assertThrows(
@@ -29,7 +30,8 @@ Deno.test("requireRoom() refuses a stage beyond the bound, and names the flag", 
 
 Deno.test("requireRoom() counts a source with a function as a function", () => {
   const bounds = { hostedStagesMax: 100, functionsMax: 1 };
-  const stored = [chain("a", generate, change, out)];
+  const stored =
+    machineWith([chain("a", generate, change, out)]).state.pipelines;
   const poll = { function: { code, every: "1m" } };
   requireRoom(chain("b", generate, out), stored, bounds);
   assertThrows(
@@ -41,7 +43,8 @@ Deno.test("requireRoom() counts a source with a function as a function", () => {
 
 Deno.test("requireRoom() accepts a change that adds no stage above a lowered bound", () => {
   const bounds = { hostedStagesMax: 1, functionsMax: 0 };
-  const stored = [chain("a", generate, change, out)];
+  const stored =
+    machineWith([chain("a", generate, change, out)]).state.pipelines;
   requireRoom(chain("a", generate, change, out), stored, bounds);
   requireRoom(chain("b", { source: "shop" }, { sink: "db" }), stored, bounds);
   assertThrows(() => requireRoom(chain("b", generate, out), stored, bounds));
