@@ -46,5 +46,5 @@ export const stalledRunMs = 600_000;
 export const stalledRunFactor = 2;
 /** Time for which a source is left out of the looks after its runs were found in order. */
 export const runLookMs = 30_000;
-/** A process is overloaded while its event loop is later than this. */
+/** A process is overloaded while its event loop is mostly later than this. */
 export const overloadedLagMs = 100;

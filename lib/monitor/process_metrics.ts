@@ -25,6 +25,12 @@ export class ProcessMetrics {
     return Math.max(0, ...this.#lagsMs);
   }
 
+  /** The median of the recent delays. A busy machine also delays an idle process now and then. */
+  get usualLagMs(): number {
+    const sorted = this.#lagsMs.toSorted((a, b) => a - b);
+    return sorted[Math.floor(sorted.length / 2)] ?? 0;
+  }
+
   /** The current metrics. Reading changes nothing, so several scrapers see the same. */
   *metrics(): Generator<Metric, void, void> {
     const { rss, heapUsed, external } = Deno.memoryUsage();

@@ -20,8 +20,10 @@ export async function askRouters(
   place: RouterPlace,
   { method, request, timeoutMs, dial, kept }: SidecarQuestion,
   signal: AbortSignal,
+  { includeExpired = false } = {},
 ): Promise<readonly RouterAnswer[]> {
-  const urls = otherRouters(place);
+  const live = otherRouters(place);
+  const urls = otherRouters(place, { includeExpired });
   await using own = new ChannelPool({
     ...dial,
     connectTimeoutMs: timeoutMs,
@@ -41,7 +43,7 @@ export async function askRouters(
     expectedMembers(place).filter(({ id }) => id !== place.nodeId)
       .map(async ({ id }) => ({
         nodeId: id,
-        isLive: urls.has(id),
+        isLive: live.has(id),
         answer: await ask(urls.get(id)),
       })),
   );

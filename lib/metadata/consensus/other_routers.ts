@@ -23,11 +23,14 @@ export function expectedMembers(
 /** URLs of the other live routers, by node id. */
 export function otherRouters(
   { nodeId, replicated, useTls }: RouterPlace,
+  { includeExpired = false } = {},
 ): ReadonlyMap<number, string> {
   const scheme = useTls ? "https" : "http";
   return new Map(
     replicated.state.nodes.list()
-      .filter((node) => !node.expired && node.nodeId !== nodeId)
+      .filter((node) =>
+        (includeExpired || !node.expired) && node.nodeId !== nodeId
+      )
       .map((node) => [node.nodeId, `${scheme}://${node.address}`]),
   );
 }

@@ -9,7 +9,10 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import type { RouterPlace } from "../../metadata/consensus/other_routers.ts";
 import { type Finding, listed } from "../../monitor/problems/finding.ts";
 import { problemKinds } from "../../monitor/problems/kinds.ts";
-import { mergedReport } from "../../monitor/problems/merged_report.ts";
+import {
+  beginMsOf,
+  mergedReport,
+} from "../../monitor/problems/merged_report.ts";
 import type { ProblemList } from "../../monitor/problems/problem_list.ts";
 import type { Dial } from "../../net/rpc/dial.ts";
 import { shownIds, storedIds } from "../../plan/shown_ids.ts";
@@ -17,6 +20,7 @@ import { askRouters } from "../ask_routers.ts";
 import { askSidecars, type SidecarQuestion } from "../ask_sidecars.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
 import { activityTimeoutMs } from "../limits.ts";
+import { undecidedMsMax } from "../../monitor/limits.ts";
 
 const { getActivity } = dataPlaneService.methods;
 
@@ -50,7 +54,10 @@ export class ClusterProblems {
     });
     const stored = storedIds(state.pipelines, query.pipelineId);
     const [routers, sidecars] = await Promise.all([
-      askRouters(this.#node, question(query.pipelineId), signal),
+      // On a busy machine, a router that works can lose its lease for a moment.
+      askRouters(this.#node, question(query.pipelineId), signal, {
+        includeExpired: true,
+      }),
       askSidecars(state.sidecars.list(), question(stored.pipelineId)),
     ]);
     const news = [
@@ -61,7 +68,8 @@ export class ClusterProblems {
     ];
     const known = mergedReport(news.filter((each) => "open" in each));
     const silent = news.filter((each) => "kind" in each);
-    return mergedReport([known, { open: this.#unknown(silent, known) }]);
+    const open = this.#unknown(silent, known);
+    return mergedReport([known, { open, undecidedMs: undecidedMsOf(open) }]);
   };
 
   /** Leaves out each silence that an open problem already names. */
@@ -95,6 +103,12 @@ export class ClusterProblems {
       });
     return { ...report, open: shown(report.open), ended: shown(report.ended) };
   }
+}
+
+/** A check waits to see whether a new silence lasts. */
+function undecidedMsOf(silences: ProblemReport["open"]): number {
+  const ageMs = systemClock.nowMs() - Math.max(...silences.map(beginMsOf));
+  return Math.max(0, Math.floor(undecidedMsMax - Math.max(0, ageMs)));
 }
 
 const leaderless: Finding = {

@@ -20,7 +20,7 @@ export interface ProcessParts {
   readonly flow: Pick<Flow, "usedRuns" | "counters" | "entriesOfSource">;
   readonly pulls: Pick<PullTroubles, "troubles">;
   readonly guard: Pick<Guard, "expiries" | "callsWithoutRole">;
-  readonly process: Pick<ProcessMetrics, "loopLagMs">;
+  readonly process: Pick<ProcessMetrics, "usualLagMs">;
 }
 
 export function processFinders(parts: ProcessParts): Finder[] {
@@ -84,7 +84,7 @@ function* certificates({ guard, clock }: ProcessParts): Iterable<Finding> {
 }
 
 function* overload({ process }: ProcessParts): Iterable<Finding> {
-  if (process.loopLagMs <= overloadedLagMs) return;
+  if (process.usualLagMs <= overloadedLagMs) return;
   yield {
     kind: "overloaded",
     text: "The process has more work than it can do",

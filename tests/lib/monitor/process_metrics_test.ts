@@ -20,6 +20,7 @@ Deno.test("ProcessMetrics reports memory, and the longest delay of the last minu
     probe!();
   }
   assertEquals([lag(), lag()], [0.7, 0.7]);
+  assertEquals(metrics.usualLagMs, 30);
   for (let probes = 0; probes < 60_000 / loopLagProbeMs; probes++) {
     nowMs += loopLagProbeMs;
     probe!();

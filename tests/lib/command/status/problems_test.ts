@@ -50,8 +50,10 @@ Deno.test("a sidecar that does not answer is a problem", async () => {
     sidecarId: "silent",
     sidecarEndpoint: `http://127.0.0.1:${listener.addr.port}`,
   });
+  const { open, undecidedMs } = await admin.problems();
+  assertEquals(undecidedMs > 0, true);
   assertEquals(
-    (await admin.problems()).open.map(({ kind, subject }) => [kind, subject]),
+    open.map(({ kind, subject }) => [kind, subject]),
     [["no_news", "sidecar silent"]],
   );
 });

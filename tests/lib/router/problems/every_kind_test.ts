@@ -149,7 +149,7 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
   certificate: ({ is, time }) =>
     is.expiries = [{ use: "server", atMs: time.nowMs() + 86_400_000 }],
   calls_without_role: ({ is }) => is.goesOn = () => is.callsWithoutRole++,
-  overloaded: ({ is }) => is.loopLagMs = 500,
+  overloaded: ({ is }) => is.usualLagMs = 500,
 };
 
 const rules = Deno.readTextFileSync(
