@@ -21,6 +21,7 @@ import { isGuarded, type Standing } from "./proof.ts";
 import { type ProofSides, RowProofs } from "./row_proofs.ts";
 import { type News, SchemaRounds, type SchemaSides } from "./schema_rounds.ts";
 import { SourceWatch, type WatchSides, writtenAfter } from "./source_watch.ts";
+import { shellWord } from "../base/option_words.ts";
 
 export interface CutoverParts
   extends SchemaSides, WatchSides, Omit<ProofSides, "move"> {
@@ -87,7 +88,9 @@ class Cutover {
     if (seal) {
       if (yield* this.#resume(seal)) return { phase: "switched" };
     } else if (!isEnabled) {
-      throw this.#refusal(`it is disabled. Run: conveyor enable ${pipelineId}`);
+      throw this.#refusal(
+        `it is disabled. Run: conveyor enable ${shellWord(pipelineId)}`,
+      );
     }
     if (prepare && !check) {
       const comparison = yield* schema.mend(true), { changes } = schema;
@@ -112,7 +115,9 @@ class Cutover {
     const { pipelineId, check, prepare } = this.#request;
     if (check) {
       throw this.#refusal(
-        `its switch was interrupted. Run: conveyor cutover ${pipelineId}`,
+        `its switch was interrupted. Run: conveyor cutover ${
+          shellWord(pipelineId)
+        }`,
       );
     }
     if (!prepare) {

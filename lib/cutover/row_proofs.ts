@@ -22,6 +22,7 @@ import {
   writtenTables,
 } from "./proof.ts";
 import type { News, Refusal } from "./schema_rounds.ts";
+import { shellWord } from "../base/option_words.ts";
 
 /** Says whether the target may have a guard. */
 export interface GuardNote {
@@ -110,8 +111,9 @@ export class RowProofs {
   /** The stored proof. Throws if there is none, or if it is void. */
   async required(): Promise<Standing> {
     const { move, gap } = this.#sides, text = await move.note(name);
-    const wayOut =
-      `While the application runs, run: conveyor cutover ${this.#pipelineId} --prepare --verify before`;
+    const wayOut = `While the application runs, run: conveyor cutover ${
+      shellWord(this.#pipelineId)
+    } --prepare --verify before`;
     if (!text) throw this.#refusal(`its rows have no proof. ${wayOut}`);
     const proof: Proof = JSON.parse(text), guardNow = await move.guarded();
     const reason = gap
@@ -173,7 +175,9 @@ export class RowProofs {
   wrongRows(tables: readonly string[]): ConveyorError {
     return this.#refusal(
       `the target has wrong rows in ${listed(tables)}. ` +
-        `To mend them, run: conveyor verify ${this.#pipelineId} --repair`,
+        `To mend them, run: conveyor verify ${
+          shellWord(this.#pipelineId)
+        } --repair`,
     );
   }
 

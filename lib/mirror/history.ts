@@ -12,6 +12,7 @@ import {
   mirrorRememberMs,
 } from "./limits.ts";
 import { mirrorStop, tableLabel } from "./stops.ts";
+import { shellWord } from "../base/option_words.ts";
 
 /** The name of the history in the memory of its stage. */
 export const historyName = "history";
@@ -119,7 +120,7 @@ export class History {
     throw mirrorStop(
       `The mirror stops at table ${
         tableLabel(source)
-      }. ${what}. Run: conveyor recopy ${pipelineId}`,
+      }. ${what}. Run: conveyor recopy ${shellWord(pipelineId)}`,
     );
   }
 

@@ -11,6 +11,7 @@ import {
 } from "../connector/option.ts";
 import { hasRouterBelow } from "../connector/sink/router_level.ts";
 import { mirrorBatchBytes, mirrorBatchRecords } from "./limits.ts";
+import { shellWord } from "../base/option_words.ts";
 
 export const mirrorFields: Record<"mirror" | "replace_rows", Field<boolean>> = {
   mirror: optional(
@@ -55,7 +56,9 @@ export function isMirror(options: unknown): boolean {
 
 /** What to do at a gap on the way to a mirror. */
 export function recopyWayOut(pipelineId: string): string {
-  return `To copy the tables again, run: conveyor recopy ${pipelineId}`;
+  return `To copy the tables again, run: conveyor recopy ${
+    shellWord(pipelineId)
+  }`;
 }
 
 /**

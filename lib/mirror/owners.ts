@@ -3,6 +3,7 @@ import type { SourceTables, TableName } from "../connector/contract.ts";
 import type { MirrorSession } from "./session.ts";
 import { mirrorStop, tableLabel } from "./stops.ts";
 import type { MirrorTarget, TableCopy } from "./target.ts";
+import { shellWord } from "../base/option_words.ts";
 
 /** The checks of `apply`. Returns warnings. */
 export async function checkMirror(
@@ -35,7 +36,9 @@ export async function checkMirror(
   }
   if (source?.hasRun && taken.size > 0 && isNew) {
     warnings.push(
-      `The target has none of the tables, and the source does not repeat a copy that it has made. Run: conveyor recopy ${session.stage.pipelineId}`,
+      `The target has none of the tables, and the source does not repeat a copy that it has made. Run: conveyor recopy ${
+        shellWord(session.stage.pipelineId)
+      }`,
     );
   }
   return warnings;

@@ -1,6 +1,7 @@
 /** The errors with which a mirror stops. Each names the way out. */
 import { Code, ConveyorError } from "../base/errors.ts";
 import type { TableName } from "../connector/contract.ts";
+import { shellWord } from "../base/option_words.ts";
 
 /** The way out if a record can never pass. A request to copy again would wait behind it. */
 export const startOver =
@@ -65,7 +66,7 @@ export function cascadeWait(
 /** Names the table only if a shell needs no quotes for it. */
 export function recopyCommand(pipelineId: string, table: TableName): string {
   const name = `${table.schema}.${table.name}`;
-  return `conveyor recopy ${pipelineId}${
+  return `conveyor recopy ${shellWord(pipelineId)}${
     /^[\w.]+$/.test(name) ? ` ${name}` : ""
   }`;
 }

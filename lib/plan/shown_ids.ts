@@ -19,6 +19,7 @@ import {
   sourceIdsOf,
   writerSuffix,
 } from "../records/pipeline/buffer_stages.ts";
+import { shellWord } from "../base/option_words.ts";
 
 /** A stored pipeline or stage. */
 export type Identified = Pick<PipelineConfig, "id" | "shownId" | "was">;
@@ -106,17 +107,18 @@ export class Ids {
       /(?<=\b[Pp]ipeline )"[^"]+"/g,
       (id) => id === quote(this.#from) ? quote(this.pipelineId) : id,
     ).replace(
-      /(?<=\bconveyor (?:gaps accept|offsets reset|recopy|verify|cutover|status|enable|delete) )[^\s"]*[^\s".,;]/g,
-      (word) =>
-        word.startsWith(`${this.#from}/`)
-          ? hostedName(
-            this.pipelineId,
-            this.stage(word.slice(this.#from.length + 1)),
-          )
-          : word === this.#from
-          ? this.pipelineId
-          : word,
+      /(?<=\bconveyor (?:gaps accept|offsets reset|recopy|verify|cutover|status|enable|delete) )(?:'(?:[^']|'\\'')*'|[^\s"]*[^\s".,;])/g,
+      (word) => this.#argument(word),
     );
+
+  /** For a pipeline or a source in a command, as a shell reads it. */
+  #argument(word: string): string {
+    const id = word.replace(/^'(.*)'$/, "$1").replaceAll("'\\''", "'");
+    if (id === this.#from) return shellWord(this.pipelineId);
+    if (!id.startsWith(`${this.#from}/`)) return word;
+    const stageId = this.stage(id.slice(this.#from.length + 1));
+    return shellWord(hostedName(this.pipelineId, stageId));
+  }
 }
 
 type Pair = readonly [from: string, to: string];

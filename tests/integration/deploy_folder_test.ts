@@ -88,9 +88,13 @@ Deno.test("serve applies its folder at the start and on SIGHUP, and a wrong file
     await admin.disablePipeline("a");
     await using letters = await DeadLetterClient.connect(router.url, as);
     await letters.discard({ pipelineId: "a" });
-    await router.process.line("action=letters discard discarded=0 by=operator");
+    await router.process.line(
+      "action=letters discard discarded=0 pipeline=a by=operator",
+    );
     await Array.fromAsync(letters.replay({ pipelineId: "a" }));
-    await router.process.line("letters replay settled=0 failed=0 by=operator");
+    await router.process.line(
+      "letters replay settled=0 failed=0 pipeline=a by=operator",
+    );
     await using history = await HistoryClient.connect(router.url, as);
     assertEquals(
       (await history.changes("a")).map(({ kind, author }) => [kind, author]),

@@ -11,6 +11,7 @@ import type {
 import type { Call } from "../command.ts";
 import { printable } from "../output.ts";
 import { sizeText } from "../status/lag_text.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 /** Pause between two lines of progress that differ only in their details. */
 const progressMs = 2_000;
@@ -97,7 +98,7 @@ export async function cutover(call: Call): Promise<void> {
       : [],
   ].map((text) => request.check ? comment(text) : printable(text));
   const next = [
-    pipelineId,
+    shellWord(pipelineId!),
     proven && "--verify before",
     ...["freeze", "partial", "no-owner"].filter(flags.isSet).map((name) =>
       `--${name}`
@@ -184,7 +185,9 @@ function summaryOf(id: string, next: string, result: CutoverResult): string {
   return `${
     tables > 0 || result.proof ? counts.join("") : ""
   }Pipeline "${id}" is cut over. ` +
-    `Start the application at the target, and run: conveyor delete ${id}`;
+    `Start the application at the target, and run: conveyor delete ${
+      shellWord(id)
+    }`;
 }
 
 function explained(error: unknown): unknown {

@@ -6,6 +6,7 @@ import { verifyRowsNamed } from "../../../clients/limits.ts";
 import type { Call } from "../command.ts";
 import { integerFlag } from "../integer_flag.ts";
 import { type Column, rowsOf, tableOf } from "../output.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 /** Pause between two lines of progress. */
 const progressMs = 2_000;
@@ -99,8 +100,10 @@ async function verifyAndReport(call: Call): Promise<void> {
     note(`Rows not named: ${unnamed}. Raise --limit to see them`);
   }
   const wayOut = repair
-    ? `They stayed wrong after the repair. To copy the tables again, run: conveyor recopy ${pipelineId}`
-    : `To mend them, run: conveyor verify ${pipelineId} --repair`;
+    ? `They stayed wrong after the repair. To copy the tables again, run: conveyor recopy ${
+      shellWord(pipelineId!)
+    }`
+    : `To mend them, run: conveyor verify ${shellWord(pipelineId!)} --repair`;
   if (wrong > 0) fail(new Error(`Wrong rows: ${wrong}. ${wayOut}`));
   else if (leftOut.length > 0) {
     fail(

@@ -12,6 +12,7 @@ import type { ChangePipelineOptions } from "../../../clients/pipeline_init.ts";
 import type { Call } from "../command.ts";
 import { pipelineType, saysAll } from "../../apply/pipeline_file.ts";
 import { noteEffects } from "./preview.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 export async function list(call: Call): Promise<void> {
   await using admin = await call.session.admin();
@@ -35,7 +36,9 @@ export async function remove(call: Call): Promise<void> {
     await noteEffects(call, [{ pipelineId: id }]);
     throw new ConveyorError(
       error.code,
-      `Cannot delete pipeline "${id}": it is enabled. First run "conveyor disable ${id} --drain", or add --force`,
+      `Cannot delete pipeline "${id}": it is enabled. First run "conveyor disable ${
+        shellWord(id)
+      } --drain", or add --force`,
     );
   });
   call.say(`pipeline "${id}" deleted`);

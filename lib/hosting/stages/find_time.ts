@@ -18,6 +18,7 @@ import { readerSuffix } from "../../records/pipeline/buffer_stages.ts";
 import { placedStep } from "../placement/placed_step.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 import { cursorPartitions, storedCursor } from "./start_cursors.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 export interface FoundTime {
   /** By partition. */
@@ -116,5 +117,7 @@ function bufferWarning(
 ): string | undefined {
   if (!config.buffer || !config.enabled) return undefined;
   const id = shownId(config);
-  return `The buffer drops the repeats of records that it got in the last two minutes. To deliver those too, run "conveyor disable ${id} --drain", this reset, and "conveyor enable ${id}"`;
+  return `The buffer drops the repeats of records that it got in the last two minutes. To deliver those too, run "conveyor disable ${
+    shellWord(id)
+  } --drain", this reset, and "conveyor enable ${shellWord(id)}"`;
 }

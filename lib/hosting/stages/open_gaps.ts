@@ -15,6 +15,7 @@ import {
   type GapState,
 } from "./gap_checkpoints.ts";
 import { openPart } from "./gap_list.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 export interface OpenGaps extends StageName {
   readonly gaps: StageGaps;
@@ -90,7 +91,7 @@ function ofStage(
     `${count === 1 ? "Gap" : `${count} gaps, the latest`}: ${what}`,
     wayOut,
     waits ? "The source waits" : "The source reads on",
-    `To accept the loss, run: conveyor gaps accept ${pipelineId}`,
+    `To accept the loss, run: conveyor gaps accept ${shellWord(pipelineId)}`,
   ].filter(Boolean).join(". ");
   const counts = found.map(({ partition, gaps }) => [partition, gaps.count]);
   return {

@@ -31,6 +31,7 @@ import { unfollowedIn } from "./copy_reports.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import type { ConnectorHost } from "./remote_driver.ts";
 import { remoteMethods } from "./remote_methods.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 export async function* verifyPipeline(
   plan: Plan,
@@ -74,7 +75,7 @@ function checkedPaths(
     );
   }
   if (!enabled) {
-    throw refusal(`it is disabled. Run: conveyor enable ${id}`);
+    throw refusal(`it is disabled. Run: conveyor enable ${shellWord(id)}`);
   }
   return paths.map(({ mirror, path }) => {
     const service = path.find(({ kind, selector }) =>

@@ -16,6 +16,7 @@ import {
   type Exclusions,
   exclusionsName,
 } from "./exclusions.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 /** A mirror that read on would look healthy and be wrong. Passing the gap copies all tables again. */
 export function mirrorGap(gap: ReadGap, { pipelineId }: StageName): ReadGap {
@@ -43,7 +44,7 @@ export function namedTables<Table extends TableName>(
     throw new ConveyorError(
       Code.NotFound,
       `Cannot copy ${quote(pattern)} again: the source has no such table. ` +
-        `To list its tables, run: conveyor status ${pipelineId}`,
+        `To list its tables, run: conveyor status ${shellWord(pipelineId)}`,
     );
   });
 }

@@ -20,6 +20,7 @@ import {
   planReplacement,
   planStart,
 } from "./steps.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 export class Migrator {
   readonly descriptions: Descriptions;
@@ -105,7 +106,9 @@ export class Migrator {
       { log, pipelineId } = this.#session.stage;
     if (!unchecked) return;
     log.warn(
-      `Excluded columns may still have values at the target, if an earlier version sent them. To empty them, run: conveyor recopy ${pipelineId}`,
+      `Excluded columns may still have values at the target, if an earlier version sent them. To empty them, run: conveyor recopy ${
+        shellWord(pipelineId)
+      }`,
       { table: tableLabel(table), columns: unchecked.join(", ") },
     );
   }

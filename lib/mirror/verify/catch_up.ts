@@ -5,6 +5,7 @@ import { pause } from "../../base/pause.ts";
 import type { BacklogInspector } from "../../connector/inspection.ts";
 import { verifyPollFirstMs, verifyPollMs, verifyStallMs } from "../limits.ts";
 import { type Activity, activity } from "./comparison.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 export interface Backlogs {
   readonly pipelineId: string;
@@ -47,7 +48,9 @@ export async function* catchUp(
           Code.Unavailable,
           `Cannot ${action} pipeline ${quote(pipelineId)}: ` +
             `it has waited ${stallMs / 1_000} s without progress for ` +
-            `${backlog.waitsFor}. See: conveyor status ${pipelineId}`,
+            `${backlog.waitsFor}. See: conveyor status ${
+              shellWord(pipelineId)
+            }`,
         );
       }
       yield activity(`waiting for ${backlog.waitsFor}`);

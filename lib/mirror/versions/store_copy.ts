@@ -22,6 +22,7 @@ import { removeRows } from "./row_removal.ts";
 import type { Claim, StoreTable } from "./store.ts";
 import type { StoreTarget } from "./store_driver.ts";
 import { StoreWriter } from "./store_writer.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 export class StoreCopy implements TableCopy, StoreTable {
   /** Gets the changes. While a table with a new key is built, that is not the place that readers know. */
@@ -133,7 +134,9 @@ export class StoreCopy implements TableCopy, StoreTable {
     // A copy has no source until its first use, and is found again when it is stale.
     if (!this.#next && await marks.isReplaced(this.target, !this.source)) {
       stage.log.warn(
-        `The ${this.#label} was replaced, and may lack changes. Run: conveyor verify ${stage.pipelineId} --repair`,
+        `The ${this.#label} was replaced, and may lack changes. Run: conveyor verify ${
+          shellWord(stage.pipelineId)
+        } --repair`,
       );
       noteOmission(stage.log, "replaced_target", { target: this.target });
     }

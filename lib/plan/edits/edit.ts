@@ -16,6 +16,7 @@ import type { Plan } from "../plan.ts";
 import { shownId } from "../shown_ids.ts";
 import { configOf, storedPlan } from "../stored_plan.ts";
 import { freeId, storedForm, workOf } from "./renames.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 export type EditState = Pick<State, "pipelines" | "history" | "checkpoints">;
 
@@ -119,7 +120,9 @@ function renameFault(
       field: "was",
       description: `cannot rename ${quote(was)}, because pipeline ${
         quote(id)
-      } exists too. Rename that one first, or discard it with its unread data: conveyor delete ${id} --force`,
+      } exists too. Rename that one first, or discard it with its unread data: conveyor delete ${
+        shellWord(id)
+      } --force`,
     };
   }
   if (same || former) return undefined;

@@ -28,6 +28,7 @@ import {
   sourcesIn,
 } from "./inputs.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import { shellWord } from "../../base/option_words.ts";
 
 export function sourceEffects(
   before: Plan,
@@ -303,5 +304,5 @@ function takeBackEffect(old: Source, heir: Source): Effect {
 
 function resetCommand({ plan, stage }: Source, to = "earliest"): string {
   const sourceId = hostedName(shownId(plan.config), shownId(stage.config));
-  return `conveyor offsets reset ${sourceId} --to ${to} --yes`;
+  return `conveyor offsets reset ${shellWord(sourceId)} --to ${to} --yes`;
 }

@@ -27,3 +27,12 @@ Deno.test("Ids renames the stages of a buffer, and the commands in a message", (
     'Stage "b" has table "a". conveyor offsets reset p/a, or conveyor recopy p.',
   );
 });
+
+Deno.test("an advised command quotes the id for a shell, also after a rename", () => {
+  assertEquals(
+    new Ids("Bob's orders", "all orders").text(
+      `Run: conveyor recopy 'Bob'\\''s orders'.`,
+    ),
+    "Run: conveyor recopy 'all orders'.",
+  );
+});

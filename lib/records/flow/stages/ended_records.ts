@@ -2,6 +2,7 @@
 import { log } from "../../../base/log.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { StageScope } from "./stage_scope.ts";
+import { shellWord } from "../../../base/option_words.ts";
 
 const update = ".update";
 
@@ -33,7 +34,9 @@ function warnOfUpdates(
     if (!type.endsWith(update) || types.has(type)) continue;
     warned.set(stage, types.add(type));
     (context.ports.warn ?? log.warn)(
-      `Update was dropped before a mirror, which may keep the old row. To remove such rows, run: conveyor recopy ${pipeline.id}`,
+      `Update was dropped before a mirror, which may keep the old row. To remove such rows, run: conveyor recopy ${
+        shellWord(pipeline.id)
+      }`,
       {
         pipeline: pipeline.id,
         stage: settings.id,
