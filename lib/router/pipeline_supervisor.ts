@@ -2,6 +2,7 @@
  * Keeps this node in line with the replicated state. Enabled pipelines run in their present
  * version. The flow learns of changed services, and of offsets that other nodes commit.
  */
+import { ServiceType } from "../../proto/messages/common.ts";
 import type { Pipeline } from "../../proto/messages/state.ts";
 import type { Clock } from "../base/clock.ts";
 import { Code, hasCode } from "../base/errors.ts";
@@ -19,6 +20,10 @@ import {
   warnOfDisabled,
 } from "../hosting/stages/hosted_lifecycle.ts";
 import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
+import {
+  changedRegistrations,
+  changedServiceNames,
+} from "../metadata/state/changed_services.ts";
 
 export interface PipelinesPort extends
   Pick<
@@ -26,11 +31,12 @@ export interface PipelinesPort extends
     | "setPipeline"
     | "removePipeline"
     | "giveUpPipeline"
-    | "servicesChanged"
     | "positionChanged"
     | "positionsChanged"
     | "skipRefused"
   > {
+  /** Services with these names have changed. Without names, any service may have. */
+  servicesChanged(names?: ReadonlySet<string>): void;
   /** The sources to pull, or the nodes that pull them, may have changed. */
   pullsChanged(): void;
   /** An operator has reset offsets of the source. */
@@ -51,8 +57,8 @@ export class PipelineSupervisor {
   /** Set while pipelines are being updated. */
   #taking: Promise<void> | undefined;
   #watching: Promise<void> | undefined;
-  /** Whether the flow has not yet been notified of changed services. */
-  #servicesChanged = false;
+  /** Changes of services of which the flow has not yet been notified. */
+  readonly #serviceEvents: StateEvent[] = [];
 
   constructor(
     replicated: ReplicatedState,
@@ -168,7 +174,7 @@ export class PipelineSupervisor {
       case "serviceRemoved":
       case "sidecarChanged":
       case "groupMembersChanged":
-        return this.#tellOfServices();
+        return this.#tellOfServices(event);
       case "pullOwnersChanged":
       case "partitionsAssigned":
       case "partitionsRevoked":
@@ -190,15 +196,18 @@ export class PipelineSupervisor {
     }
   }
 
-  /** Once for all changes of a turn, as each notification goes through all services. */
-  #tellOfServices(): void {
-    if (this.#servicesChanged) return;
-    this.#servicesChanged = true;
+  /** Once for all changes of a turn, as each notification goes through all replicas of a service. */
+  #tellOfServices(event: StateEvent): void {
+    this.#serviceEvents.push(event);
+    if (this.#serviceEvents.length > 1) return;
     this.#scheduler.soon(() => {
-      this.#servicesChanged = false;
+      const events = this.#serviceEvents.splice(0);
       if (this.#closing.signal.aborted) return;
-      this.#pipelines.servicesChanged();
-      this.#pipelines.pullsChanged();
+      const names = new Set(events.flatMap(changedServiceNames));
+      this.#pipelines.servicesChanged(names);
+      const hasSource = events.flatMap(changedRegistrations)
+        .some(({ identity }) => identity.serviceType === ServiceType.Source);
+      if (hasSource) this.#pipelines.pullsChanged();
     });
   }
 

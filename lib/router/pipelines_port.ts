@@ -47,8 +47,8 @@ export function pipelinesPort(
       return flow.removePipeline(pipelineId);
     },
     giveUpPipeline: (pipelineId) => flow.giveUpPipeline(pipelineId),
-    servicesChanged: () => {
-      directory.changed();
+    servicesChanged: (names) => {
+      directory.changed(names);
       flow.servicesChanged();
       pulls.servicesChanged();
     },

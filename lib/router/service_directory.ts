@@ -16,8 +16,6 @@ import type {
 import type { Random } from "../base/random.ts";
 import { routerListings } from "../metadata/state/listings.ts";
 import { groupIdsOf, type PodState } from "../metadata/state/pod_replicas.ts";
-import { sourceIdFor } from "../metadata/state/pull_shares.ts";
-import type { RegisteredService } from "../metadata/state/types.ts";
 import type { ChannelPool } from "../net/channel_pool.ts";
 import type { CallsInFlight } from "./calls_in_flight.ts";
 import { ReplicaDirectory } from "./replicas/replica_directory.ts";
@@ -49,8 +47,6 @@ export class StateDirectory implements ServiceDirectory {
   readonly #hosted: HostedPort;
   readonly #inProcess: Unregistered["inProcess"];
   readonly #addresses: Unregistered["addresses"];
-  /** Replicas of sources by their shared id. */
-  #sources: ReadonlyMap<string, RegisteredService> = new Map();
 
   constructor(
     state: PodState,
@@ -72,13 +68,15 @@ export class StateDirectory implements ServiceDirectory {
     return this.#listed.calls;
   }
 
-  /** Services have been added, removed or changed. */
-  changed(): void {
-    const all = this.#state.services.list({ includeUnhealthy: true });
-    this.#sources = new Map(
-      all.map((service) => [sourceIdFor(service), service]),
-    );
-    this.#listed.set(routerListings(this.#state));
+  /** Services with these names have been added, removed or changed. Without names, any service may have. */
+  changed(names?: ReadonlySet<string>): void {
+    // The state has no index of the services without a name.
+    if (!names || names.has("")) {
+      return this.#listed.set(routerListings(this.#state));
+    }
+    const listings = [...names]
+      .flatMap((name) => routerListings(this.#state, name));
+    this.#listed.set(listings, names);
   }
 
   pick<Kind extends ServedKind>(
@@ -115,7 +113,7 @@ export class StateDirectory implements ServiceDirectory {
 
   source(sourceId: string): RegisteredSource | undefined {
     const service = this.#state.services.get(sourceId) ??
-      this.#sources.get(sourceId);
+      this.#state.services.replicaOf(sourceId);
     if (service === undefined) return this.#listed.podSource(sourceId);
     return {
       name: service.identity.name,

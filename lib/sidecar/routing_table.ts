@@ -27,6 +27,7 @@ import {
 } from "../router/replicas/replica_directory.ts";
 import type { LocalServices } from "./local_services.ts";
 import { relayedStages, type RelayPlace, relayPlaces } from "./relays.ts";
+import { addCount } from "../base/add_count.ts";
 
 export interface RoutingTableParts {
   readonly sidecarId: string;
@@ -64,11 +65,11 @@ export class RoutingTable implements ServiceDirectory {
     const { pool } = this.#parts = parts;
     this.channels = {
       call: async (url, method, request, limits) => {
-        add(this.#calls, url, 1);
+        addCount(this.#calls, url, 1);
         try {
           return await pool.call(url, method, request, limits);
         } finally {
-          add(this.#calls, url, -1);
+          addCount(this.#calls, url, -1);
         }
       },
       incarnation: (url) => pool.incarnation(url),
@@ -189,8 +190,8 @@ export class RoutingTable implements ServiceDirectory {
     const before = urlsOf(this.#routes.get(pipelineId));
     if (routes) this.#routes.set(pipelineId, routes);
     else this.#routes.delete(pipelineId);
-    for (const url of urlsOf(routes)) add(this.#relaysTo, url, 1);
-    for (const url of before) add(this.#relaysTo, url, -1);
+    for (const url of urlsOf(routes)) addCount(this.#relaysTo, url, 1);
+    for (const url of before) addCount(this.#relaysTo, url, -1);
     if (before.some((url) => !this.#relaysTo.has(url))) {
       this.#directory.hangUp();
     }
@@ -199,11 +200,4 @@ export class RoutingTable implements ServiceDirectory {
 
 function urlsOf(routes: Routes | undefined): string[] {
   return [...routes?.relays.values() ?? []].flat().map(({ url }) => url);
-}
-
-/** Adds to a counter, and removes it at zero. */
-function add(counts: Map<string, number>, url: string, change: number): void {
-  const count = (counts.get(url) ?? 0) + change;
-  if (count > 0) counts.set(url, count);
-  else counts.delete(url);
 }

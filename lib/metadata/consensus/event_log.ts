@@ -91,8 +91,8 @@ export class EventLog<Event> {
   }
 
   #firstAfter(index: number): number {
-    const at = this.#events.findIndex((event) => event.index > index);
-    return at < 0 ? this.#events.length : at;
+    // From the end, because most watches begin at the present.
+    return this.#events.findLastIndex((event) => event.index <= index) + 1;
   }
 
   /** Resolves with the next position to read. All events skipped before it were not wanted. */

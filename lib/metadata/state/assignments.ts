@@ -27,6 +27,7 @@ import type {
   SnapshotEntries,
   StateEvent,
 } from "./types.ts";
+import { changedServiceNames } from "./changed_services.ts";
 
 /** An assignment in the replicated state. */
 export interface HeldAssignment {
@@ -131,8 +132,7 @@ export class Assignments implements Aggregate, AssignmentsView {
         const was = before && placeable(before);
         this.#changedSidecars.set(sidecar.sidecarId, was);
       }
-      const services = [...sidecar.services, ...before?.services ?? []];
-      for (const name of new Set(services.map((each) => each.serviceName))) {
+      for (const name of new Set(changedServiceNames(event))) {
         for (const { pipelineId } of pipelines.using(name)) {
           this.#marked.add(pipelineId);
         }

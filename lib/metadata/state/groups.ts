@@ -34,6 +34,7 @@ import type {
   AppliedAt,
   Outcome,
   Refused,
+  RegisteredService,
   SnapshotEntries,
   StateEvent,
 } from "./types.ts";
@@ -113,7 +114,8 @@ export class Groups implements Aggregate, GroupsView {
       handsOver: command.handsOver || (before?.handsOver ?? false),
     });
     const moved = this.#reassign(groupId, at, context);
-    const events = member ? moved : [membersOf(groupId), ...moved];
+    const service = context.services.get(serviceId)!;
+    const events = member ? moved : [membersOf(groupId, service), ...moved];
     const group = this.#table.get(groupId)!;
     return done(events, { group: shareOf(group, memberOf(group, serviceId)!) });
   }
@@ -139,7 +141,7 @@ export class Groups implements Aggregate, GroupsView {
     }];
     this.#removeMember(before, serviceId);
     return done([
-      membersOf(groupId),
+      membersOf(groupId, service),
       ...revoked,
       ...this.#reassign(groupId, at, context),
     ]);
@@ -324,8 +326,8 @@ function memberOf(
   return group?.members.find((each) => each.serviceId === serviceId);
 }
 
-function membersOf(groupId: string): StateEvent {
-  return { kind: "groupMembersChanged", groupId };
+function membersOf(groupId: string, service: RegisteredService): StateEvent {
+  return { kind: "groupMembersChanged", groupId, service };
 }
 
 function shareOf({ generation }: Readonly<Group>, member: GroupMember): {

@@ -37,9 +37,9 @@ export function nextMembers(
   });
 }
 
-export function isSameList(
-  a: readonly number[],
-  b: readonly number[],
+export function isSameList<T>(
+  a: readonly T[],
+  b: readonly T[],
 ): boolean {
   return a.length === b.length && a.every((each, i) => each === b[i]);
 }

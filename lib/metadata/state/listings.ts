@@ -9,6 +9,7 @@ import {
   unregisteredReplicas,
 } from "./pod_replicas.ts";
 import type { RegisteredService } from "./types.ts";
+import { memoized } from "../../base/memoized.ts";
 
 /** An instance of a service. */
 export interface Listing {
@@ -51,9 +52,11 @@ export function routerListings(state: PodState, name = ""): Listing[] {
     ...state.services.list({ name, includeUnhealthy: true })
       .filter(({ endpoint }) => endpoint)
       .map((service) => registeredListing(state, service)),
-    ...unregisteredReplicas(state, name).map((each) => podListing(each)),
+    ...unregisteredReplicas(state, name).map(listingForRouter),
   ];
 }
+
+const listingForRouter = memoized(podListing);
 
 /** `ownId` is the id of the sidecar that makes the calls, if a sidecar does. */
 export function podListing(replica: PodReplica, ownId?: string): Listing {

@@ -1,8 +1,10 @@
 /** Reads the services of pods from the state, and finds the services that have also registered by themselves. */
 import type { PodReplica } from "../../../proto/messages/sidecar.ts";
+import type { Sidecar } from "../../../proto/messages/state.ts";
 import { bareHost } from "../../base/address_forms.ts";
 import type { State } from "./state.ts";
 import type { RegisteredService } from "./types.ts";
+import { memoized } from "../../base/memoized.ts";
 
 export type PodState = Pick<State, "groups" | "services" | "sidecars">;
 
@@ -14,8 +16,10 @@ export const exactlyOnceCapability = "exactly_once";
  * has also registered gets the labels and groups of its registration.
  */
 export function podReplicas(state: PodState, name = ""): PodReplica[] {
+  const stated = statedReplicas(state, name);
+  if (stated.length === 0) return [];
   const registrationOf = registrationsIn(state, name);
-  return statedReplicas(state, name).map((replica) => {
+  return stated.map((replica) => {
     const service = replica.service!;
     const registered = registrationOf(replica);
     if (!registered || !service.traits) return replica;
@@ -32,9 +36,10 @@ export function podReplicas(state: PodState, name = ""): PodReplica[] {
 
 /** The services of pods that have not registered by themselves. */
 export function unregisteredReplicas(state: PodState, name = ""): PodReplica[] {
-  if (state.sidecars.size === 0) return [];
+  const stated = statedReplicas(state, name);
+  if (stated.length === 0) return [];
   const registrationOf = registrationsIn(state, name);
-  return statedReplicas(state, name).filter((each) => !registrationOf(each));
+  return stated.filter((each) => !registrationOf(each));
 }
 
 /** The group that a service has registered with, and the groups that it has joined. */
@@ -46,19 +51,21 @@ export function groupIdsOf(
 }
 
 function statedReplicas({ sidecars }: PodState, name: string): PodReplica[] {
-  return sidecars.list(name).flatMap((sidecar) =>
-    sidecar.services
-      .filter(({ serviceName }) => name === "" || serviceName === name)
-      .map((service) => ({
-        sidecarId: sidecar.sidecarId,
-        sidecarEndpoint: sidecar.endpoint,
-        service,
-        isHealthy: !sidecar.expired && !service.traits?.isUnhealthy &&
-          !sidecar.unhealthy.includes(service.serviceName),
-        isDraining: sidecar.draining,
-      }))
-  );
+  return sidecars.list(name).flatMap(replicasIn)
+    .filter(({ service }) => name === "" || service!.serviceName === name);
 }
+
+/** The state replaces the object of a sidecar at each change. */
+const replicasIn = memoized((sidecar: Readonly<Sidecar>): PodReplica[] =>
+  sidecar.services.map((service) => ({
+    sidecarId: sidecar.sidecarId,
+    sidecarEndpoint: sidecar.endpoint,
+    service,
+    isHealthy: !sidecar.expired && !service.traits?.isUnhealthy &&
+      !sidecar.unhealthy.includes(service.serviceName),
+    isDraining: sidecar.draining,
+  }))
+);
 
 /** A registration means a service of a pod if it has the same name, and names the sidecar or has the same address. */
 function registrationsIn(

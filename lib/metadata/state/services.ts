@@ -33,6 +33,7 @@ import type {
   SnapshotEntries,
   StateEvent,
 } from "./types.ts";
+import { sourceIdLabel } from "./pull_shares.ts";
 
 /** Selects services. A field that is missing or empty matches all services. */
 export interface ServiceQuery {
@@ -53,6 +54,8 @@ export interface ServicesView {
   get(serviceId: string): RegisteredService | undefined;
   /** The matching services, in order of their id. */
   list(query?: ServiceQuery): RegisteredService[];
+  /** Of the services whose label names this source, the one with the last id. */
+  replicaOf(sourceId: string): RegisteredService | undefined;
 }
 
 /** True if a service matches a query. */
@@ -79,6 +82,7 @@ export class Services implements Aggregate, ServicesView {
   readonly #table: OrderedTable<RegisteredService> = new OrderedTable();
   readonly #byName: NameIndex = new NameIndex();
   readonly #byGroup: NameIndex = new NameIndex();
+  readonly #bySource: NameIndex = new NameIndex();
 
   get size(): number {
     return this.#table.size;
@@ -94,6 +98,11 @@ export class Services implements Aggregate, ServicesView {
       if (matchesQuery(service, query)) found.push(service);
     }
     return found;
+  }
+
+  replicaOf(sourceId: string): RegisteredService | undefined {
+    const id = this.#bySource.ids(sourceId).at(-1);
+    return id === undefined ? undefined : this.#table.get(id);
   }
 
   /** All leases, in order of the services' ids. */
@@ -226,6 +235,7 @@ export class Services implements Aggregate, ServicesView {
     if (before) this.#unindex(before);
     this.#byName.add(name, serviceId);
     this.#byGroup.add(groupId, serviceId);
+    this.#bySource.add(service.metadata.labels[sourceIdLabel] ?? "", serviceId);
     this.#table.set(serviceId, service);
   }
 
@@ -238,9 +248,11 @@ export class Services implements Aggregate, ServicesView {
     ];
   }
 
-  #unindex({ identity }: RegisteredService): void {
-    this.#byName.remove(identity.name, identity.serviceId);
-    this.#byGroup.remove(identity.groupId, identity.serviceId);
+  #unindex({ identity, metadata }: RegisteredService): void {
+    const { serviceId, name, groupId } = identity;
+    this.#byName.remove(name, serviceId);
+    this.#byGroup.remove(groupId, serviceId);
+    this.#bySource.remove(metadata.labels[sourceIdLabel] ?? "", serviceId);
   }
 }
 

@@ -6,7 +6,6 @@ import {
 } from "../../../proto/messages/sidecar.ts";
 import { healthOf, isSelected, podListing } from "./listings.ts";
 import { hostedName, type StageOutline } from "./pipeline_outline.ts";
-import { podReplicas } from "./pod_replicas.ts";
 import { pullCapability, sourcesOf, sourceStages } from "./selection.ts";
 import type { State } from "./state.ts";
 
@@ -69,7 +68,7 @@ function inPods(state: State, stage: StageOutline): SourcePresence[] {
     groupId,
     labels: Object.entries(stage.labels),
   };
-  return podReplicas(state, serviceName)
+  return state.pods.named(serviceName)
     .filter(({ service }) => service!.serviceType === ServiceType.Source)
     .filter((replica) => isSelected(selector, podListing(replica)))
     .map(({ service, sidecarId, isDraining }) => {

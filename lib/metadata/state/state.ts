@@ -35,6 +35,7 @@ import type {
   StateEvent,
 } from "./types.ts";
 import type { WatermarksView } from "./watermarks.ts";
+import { PodLists } from "./pod_lists.ts";
 
 /** The result of a command. */
 export interface Applied {
@@ -53,6 +54,7 @@ export interface CommittedPosition extends PartitionHold {
 /** The state machine that consensus replicates. */
 export class State {
   #tables: Tables = new Tables();
+  #pods: PodLists = new PodLists(this.#tables);
   /** Number of commands that made this state. */
   #commands = 0;
   /** The highest level of commands that this state machine supports. */
@@ -123,6 +125,11 @@ export class State {
     return this.#tables.sidecars;
   }
 
+  /** The services in the pods of the sidecars. */
+  get pods(): Pick<PodLists, "named"> {
+    return this.#pods;
+  }
+
   /** The assignments of sidecars. */
   get assignments(): AssignmentsView {
     return this.#tables.assignments;
@@ -178,6 +185,7 @@ export class State {
     }
     this.#commands = index;
     const { events, replacedBy } = outcome;
+    this.#pods.follow(events);
     if (replacedBy) {
       const { tables, commands } = replacedBy;
       tables.nodes.dealsEvenly = this.#tables.nodes.dealsEvenly;
@@ -219,6 +227,7 @@ export class State {
 
   #replace({ tables, commands }: BuiltState): void {
     this.#tables = tables;
+    this.#pods = new PodLists(tables);
     this.#commands = commands;
   }
 }

@@ -123,7 +123,11 @@ export type StateEvent =
     readonly partitions: readonly number[];
   }
   /** A service joined or left a group, with or without partitions. */
-  | { readonly kind: "groupMembersChanged"; readonly groupId: string }
+  | {
+    readonly kind: "groupMembersChanged";
+    readonly groupId: string;
+    readonly service: RegisteredService;
+  }
   | {
     readonly kind: "partitionsRevoked" | "partitionsAssigned";
     readonly groupId: string;

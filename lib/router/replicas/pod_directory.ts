@@ -7,6 +7,7 @@ import type {
   PodDirectory,
   PodReplica,
 } from "../../../proto/messages/sidecar.ts";
+import type { Sidecar } from "../../../proto/messages/state.ts";
 import { bareHost } from "../../base/address_forms.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import { digest } from "../../connector/digest.ts";
@@ -16,7 +17,6 @@ import {
   podListing,
 } from "../../metadata/state/listings.ts";
 import {
-  podReplicas,
   type PodState,
   portOf,
   unregisteredReplicas,
@@ -25,10 +25,21 @@ import type { ServiceQuery } from "../../metadata/state/services.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { ServiceType } from "../../../proto/messages/sidecar.ts";
 import { podReplicasMax } from "../limits.ts";
+import { memoized } from "../../base/memoized.ts";
+import { isSameList } from "../../metadata/state/handing_over.ts";
+
+/** The version of a directory, and the lists from which it was made. */
+interface Made {
+  readonly lists: readonly (readonly PodReplica[])[];
+  readonly version: string;
+}
+
+/** The last directory of each sidecar. While its lists stay, a heartbeat builds and hashes nothing. */
+const lastMade = new WeakMap<Readonly<Sidecar>, Made>();
 
 /** The replicas for the pipelines that a sidecar has, or gets with the same answer. */
 export function directoryFor(
-  state: PodState & Pick<State, "assignments">,
+  state: Pick<State, "assignments" | "pods" | "sidecars">,
   sidecarId: string,
   known: DirectoryRequest,
 ): PodDirectory {
@@ -36,9 +47,17 @@ export function directoryFor(
   for (const { assignment } of state.assignments.of(sidecarId)) {
     for (const { serviceName } of assignment.stages) names.add(serviceName);
   }
-  const replicas = (names.has("") ? [""] : [...names].sort())
-    .flatMap((name) => shareOf(podReplicas(state, name), sidecarId));
-  const version = digest([JSON.stringify(replicas)]);
+  const lists = (names.has("") ? [""] : [...names].sort())
+    .map((name) => state.pods.named(name))
+    .filter(({ length }) => length > 0);
+  const sidecar = state.sidecars.get(sidecarId);
+  const last = sidecar && lastMade.get(sidecar);
+  if (last?.version === known.version && isSameList(last.lists, lists)) {
+    return { version: last.version, replicas: [] };
+  }
+  const replicas = lists.flatMap((list) => shareOf(list, sidecarId));
+  const version = digest([replicas.map(digestOf).join()]);
+  if (sidecar) lastMade.set(sidecar, { lists, version });
   return { version, replicas: version === known.version ? [] : replicas };
 }
 
@@ -51,12 +70,17 @@ function shareOf(all: readonly PodReplica[], ownId: string): PodReplica[] {
     ...needed.filter(({ sidecarId }) => sidecarId >= ownId),
     ...needed.filter(({ sidecarId }) => sidecarId < ownId),
   ];
-  const kinds = Map.groupBy(inTurn, ({ service, isHealthy }) => {
-    const { serviceName, traits } = service!;
-    return JSON.stringify([serviceName, traits, isHealthy]);
-  });
+  const kinds = Map.groupBy(inTurn, kindOf);
   return [...kinds.values()].flatMap((same) => same.slice(0, podReplicasMax));
 }
+
+const digestOf = memoized((replica: PodReplica) =>
+  digest([JSON.stringify(replica)])
+);
+
+const kindOf = memoized(({ service, isHealthy }: PodReplica) =>
+  JSON.stringify([service!.serviceName, service!.traits, isHealthy])
+);
 
 /** The services of pods in the form of the registry. Their endpoint is that of their sidecar. */
 export function listedPodServices(

@@ -32,6 +32,8 @@ import type { Role } from "../../records/replicas/statement.ts";
 import { CallsInFlight } from "../calls_in_flight.ts";
 import { throughSidecar } from "./passed_call.ts";
 import { PodSets } from "./pod_sets.ts";
+import { memoized } from "../../base/memoized.ts";
+import { addCount } from "../../base/add_count.ts";
 
 export type ReplicaChannels = Pick<
   ChannelPool,
@@ -56,6 +58,8 @@ export const roleTypes: Readonly<Record<Role, ServiceType>> = {
   sink: ServiceType.Sink,
 };
 
+const none: readonly Listing[] = [];
+
 export class ReplicaDirectory {
   readonly calls: CallsInFlight = new CallsInFlight();
   readonly #channels: ReplicaChannels;
@@ -64,10 +68,12 @@ export class ReplicaDirectory {
   readonly #selected: WeakMap<ServiceSelection, Selected> = new WeakMap();
   /** Stages that call one instance share it, and so its limits. */
   readonly #replicas: Map<string, { [role in Role]?: Replica }> = new Map();
-  #listed: readonly Listing[] = [];
-  #byName: ReadonlyMap<string, readonly Listing[]> = new Map();
-  /** Instances that have left the list with calls in flight. */
-  readonly #leaving: Set<Listing> = new Set();
+  /** A change replaces the list of its name, and so outdates the selections from that list. */
+  readonly #byName: Map<string, readonly Listing[]> = new Map();
+  /** All lists in one, made when a stage needs it. */
+  #all: readonly Listing[] | undefined;
+  /** Number of instances that need the connection, by URL. One that has left counts until its calls end. */
+  readonly #users: Map<string, number> = new Map();
   /** Since when no call has reached an instance, by id. */
   readonly #unreachedMs: Map<string, number> = new Map();
   /** The instances whose keys have moved, although they are listed as healthy. */
@@ -78,21 +84,25 @@ export class ReplicaDirectory {
     this.#random = random;
   }
 
-  /** Replaces all instances. */
-  set(listings: readonly Listing[]): void {
+  /** Replaces all instances, or only those that have one of `names`. */
+  set(listings: readonly Listing[], names?: ReadonlySet<string>): void {
     const keys = new Set(listings.map(keyOf));
-    for (const key of this.#replicas.keys()) {
-      if (!keys.has(key)) this.#replicas.delete(key);
-    }
     const ids = new Set(listings.map(({ id }) => id));
-    for (const before of this.#listed) {
-      if (!ids.has(before.id)) this.#finishCalls(before);
+    for (const listing of listings) this.#countUser(listing, 1);
+    for (const name of names ?? this.#byName.keys()) {
+      for (const before of this.#byName.get(name) ?? none) {
+        this.#countUser(before, -1);
+        if (!keys.has(keyOf(before))) this.#replicas.delete(keyOf(before));
+        if (ids.has(before.id)) continue;
+        this.#unreachedMs.delete(before.id);
+        this.#finishCalls(before);
+      }
+      this.#byName.delete(name);
     }
-    for (const id of this.#unreachedMs.keys()) {
-      if (!ids.has(id)) this.#unreachedMs.delete(id);
+    for (const [name, named] of Map.groupBy(listings, ({ name }) => name)) {
+      this.#byName.set(name, named);
     }
-    this.#listed = listings;
-    this.#byName = Map.groupBy(listings, ({ name }) => name);
+    this.#all = undefined;
     this.hangUp();
   }
 
@@ -105,20 +115,20 @@ export class ReplicaDirectory {
     );
     if (ids.symmetricDifference(this.#givenUp).size === 0) return false;
     this.#givenUp = ids;
-    this.set([...this.#listed]);
+    this.set(this.named(""));
     return true;
   }
 
-  /** Closes the connections that no instance needs. A healthy old sidecar may still settle records that were relayed to it. */
+  /** Closes the connections that no instance needs. */
   hangUp(): void {
-    const needed = [...this.#listed, ...this.#leaving]
-      .filter((each) => isCallable(each) || each.isHealthy);
-    this.#channels.keepOnly(new Set(needed.map(({ url }) => url)));
+    this.#channels.keepOnly(this.#users);
   }
 
   /** The instances with this name. An empty name matches all. */
   named(name: string): readonly Listing[] {
-    return name === "" ? this.#listed : this.#byName.get(name) ?? [];
+    if (name !== "") return this.#byName.get(name) ?? none;
+    return this.#all ??= [...this.#byName.keys()].sort()
+      .flatMap((each) => this.#byName.get(each)!);
   }
 
   pick<Kind extends ServedKind>(request: InstanceRequest<Kind>): Picked<Kind> {
@@ -182,20 +192,27 @@ export class ReplicaDirectory {
   #finishCalls(listing: Listing): void {
     const { id, isHealthy, pod } = listing;
     if (this.calls.of(id) === 0 || !isHealthy && !pod) return;
-    this.#leaving.add(listing);
+    this.#countUser(listing, 1);
     void this.calls.none(id, new AbortController().signal).then(() => {
-      this.#leaving.delete(listing);
+      this.#countUser(listing, -1);
       this.hangUp();
     });
+  }
+
+  /** A healthy old sidecar takes no calls, but may still settle records that were relayed to it. */
+  #countUser(listing: Listing, change: number): void {
+    if (isCallable(listing) || listing.isHealthy) {
+      addCount(this.#users, listing.url, change);
+    }
   }
 
   #find(stage: ServedStage): Selected {
     const { kind, selector } = stage;
     const known = this.#selected.get(selector);
-    if (known?.from === this.#listed) return known;
+    const named = this.named(selector.serviceName);
+    if (known?.from === named) return known;
     // A relay calls no service.
     const role = kind as Role;
-    const named = this.named(selector.serviceName);
     const fitting = ofType(named, roleTypes[role])
       .filter((each) => isSelected(selector, each) && isCallable(each));
     const working = fitting.filter(takesCalls);
@@ -212,7 +229,7 @@ export class ReplicaDirectory {
     near?.set(own.map(replicaOf));
     const message = fitting.length === 0 && whyNone(role, selector, named);
     const absence = message ? { code: "UNAVAILABLE", message } : undefined;
-    const selected = { all, near, absence, healthy, from: this.#listed };
+    const selected = { all, near, absence, healthy, from: named };
     this.#selected.set(selector, selected);
     return selected;
   }
@@ -237,7 +254,7 @@ export class ReplicaDirectory {
           this.#unreachedMs.delete(id);
           return answer;
         } catch (error) {
-          this.#noteFailure(id, error);
+          this.#noteFailure(listing, error);
           throw error;
         } finally {
           this.calls.end(id, limits.records);
@@ -246,9 +263,11 @@ export class ReplicaDirectory {
     });
   }
 
-  #noteFailure(id: string, error: unknown): void {
+  #noteFailure({ id, name }: Listing, error: unknown): void {
     if (!(error instanceof UnansweredError)) this.#unreachedMs.delete(id);
     else if (error.reason === "unsent" && !this.#unreachedMs.has(id)) {
+      // Nothing would remove the note of an instance that has left.
+      if (!this.named(name).some((each) => each.id === id)) return;
       this.#unreachedMs.set(id, systemClock.monotonicMs());
     }
   }
@@ -266,9 +285,9 @@ export class ReplicaDirectory {
 }
 
 /** An instance that is listed again with the same data keeps the count of its calls. */
-function keyOf({ id, url, weight, stated }: Listing): string {
-  return JSON.stringify([id, url, weight, stated]);
-}
+const keyOf = memoized(({ id, url, weight, stated }: Listing): string =>
+  JSON.stringify([id, url, weight, stated])
+);
 
 function isOwn({ pod }: Listing): boolean {
   return pod?.reach === "own";

@@ -21,7 +21,8 @@ const replicas = podReplicas(
 function podWith(labels: Record<string, string> = {}, sidecarId = "pod-1") {
   const broken = new Set<string>(), pool = new UnpluggedPool();
   const kept: string[][] = [];
-  pool.keepOnly = (urls) => void kept.push([...urls]);
+  pool.keepOnly = (urls) =>
+    void kept.push(Iterator.from(urls.keys()).toArray());
   const stated = replicas.filter((each) => each.sidecarId === sidecarId).map((
     { service },
   ) => service!);
