@@ -52,6 +52,19 @@ class Serialized {
   }
 }
 
+const keptEncodings = new WeakMap<object, Uint8Array>();
+
+/** Encodes a part of many messages, which then copy its bytes. The part must not change afterwards. */
+export function keepEncoded<T extends object>(
+  codec: Codec<T>,
+  part: MessageInit<T> & object,
+): Uint8Array {
+  // A copy, because a view would keep the writer's whole block.
+  const bytes = codec.encode(part).slice();
+  keptEncodings.set(part, bytes);
+  return bytes;
+}
+
 /** The codecs of the schema's types. It interprets the types that have no generated code. */
 export class Codecs {
   readonly #generated: ReadonlyMap<string, MessageCodec>;
@@ -137,6 +150,8 @@ class TypeCodec implements MessageCodec {
   }
 
   #writeFields(writer: WireWriter, message: Message): void {
+    const kept = keptEncodings.get(message);
+    if (kept) return void writer.raw(kept);
     requireMessage(message, this.#type.name);
     const { fields, oneofs } = this.#planned();
     for (const oneof of oneofs) checkOneof(oneof, message);

@@ -31,12 +31,11 @@ export interface PipelinesPort extends
     | "setPipeline"
     | "removePipeline"
     | "giveUpPipeline"
+    | "servicesChanged"
     | "positionChanged"
     | "positionsChanged"
     | "skipRefused"
   > {
-  /** Services with these names have changed. Without names, any service may have. */
-  servicesChanged(names?: ReadonlySet<string>): void;
   /** The sources to pull, or the nodes that pull them, may have changed. */
   pullsChanged(): void;
   /** An operator has reset offsets of the source. */

@@ -49,7 +49,7 @@ export function pipelinesPort(
     giveUpPipeline: (pipelineId) => flow.giveUpPipeline(pipelineId),
     servicesChanged: (names) => {
       directory.changed(names);
-      flow.servicesChanged();
+      flow.servicesChanged(names);
       pulls.servicesChanged();
     },
     positionChanged: (...partition) => flow.positionChanged(...partition),

@@ -4,6 +4,22 @@ import type { Mutant } from "./mutant.ts";
 const lanes = "lib/records/flow/stages/lanes";
 
 export const replicaMutants: readonly Mutant[] = [{
+  name: "sidecars get the pods from before a snapshot",
+  job: "lib/router/service_views",
+  edits: [{
+    file: "lib/metadata/state/state.ts",
+    from: "this.#pods = new PodLists(tables);",
+    to: "",
+  }],
+}, {
+  name: "stages are placed at a sidecar that has left",
+  job: "lib/router/service_views",
+  edits: [{
+    file: "lib/metadata/state/sidecars.ts",
+    from: "sidecarId);\n      this.#hosts.delete(serviceName);",
+    to: "sidecarId);",
+  }],
+}, {
   name: "a passed call hides that its sink has restarted",
   job: "lib/sidecar/passed_calls",
   edits: [{

@@ -13,8 +13,17 @@ export interface AppliedEvent<Event> {
   readonly event: Event;
 }
 
+/** The events for which `of` returns `key`. Watchers that share `of` cost nothing while other keys have events. */
+export interface Topic<Event> {
+  readonly of: (event: Event) => string | undefined;
+  readonly key: string;
+}
+
+const everything: Topic<unknown> = { of: () => "", key: "" };
+
 interface Waiter<Event> {
   readonly at: number;
+  readonly topic: Topic<Event>;
   readonly wanted: (event: Event) => boolean;
   readonly resolve: (at: number) => void;
 }
@@ -26,7 +35,11 @@ export class EventLog<Event> {
   #dropped = 0;
   /** Events at or before this index are not available. */
   #droppedIndex: number;
-  readonly #waiting: Set<Waiter<Event>> = new Set();
+  /** By the two parts of their topic. */
+  readonly #waiting: Map<
+    Topic<Event>["of"],
+    Map<string | undefined, Set<Waiter<Event>>>
+  > = new Map();
   #closed: Error | undefined;
 
   /** Starts an empty log. The state already contains all events up to `index`. */
@@ -45,8 +58,12 @@ export class EventLog<Event> {
       this.#dropped += cut;
       this.#events = this.#events.slice(cut);
     }
-    for (const waiter of this.#waiting) {
-      if (events.some(waiter.wanted)) this.#wake(waiter, from);
+    for (const [keyOf, byKey] of this.#waiting) {
+      for (const event of events) {
+        for (const waiter of byKey.get(keyOf(event)) ?? []) {
+          if (waiter.wanted(event)) this.#wake(waiter, from);
+        }
+      }
     }
   }
 
@@ -66,7 +83,7 @@ export class EventLog<Event> {
   }
 
   /**
-   * Yields the `wanted` events after `index`, and later ones until `signal` aborts. Other events do
+   * Yields the `wanted` events of `topic` after `index`, and later ones until `signal` aborts. Other events do
    * not wake the watcher. Throws Aborted if some of the events are no longer kept. The watcher must
    * then read the state again and watch from there.
    */
@@ -74,6 +91,7 @@ export class EventLog<Event> {
     index: number,
     signal: AbortSignal,
     wanted: (event: Event) => boolean = () => true,
+    topic: Topic<Event> = everything,
   ): AsyncGenerator<AppliedEvent<Event>, void, void> {
     if (index < this.#droppedIndex) throw behind(index);
     let at = this.#dropped + this.#firstAfter(index);
@@ -82,10 +100,12 @@ export class EventLog<Event> {
       if (at < this.#dropped) throw behind(index);
       const next = this.#events[at - this.#dropped];
       if (next === undefined) {
-        at = await this.#change(at, wanted, signal);
+        at = await this.#change(at, topic, wanted, signal);
       } else {
         at++;
-        if (wanted(next.event)) yield next;
+        if (topic.of(next.event) === topic.key && wanted(next.event)) {
+          yield next;
+        }
       }
     }
   }
@@ -98,13 +118,16 @@ export class EventLog<Event> {
   /** Resolves with the next position to read. All events skipped before it were not wanted. */
   async #change(
     at: number,
+    topic: Topic<Event>,
     wanted: (event: Event) => boolean,
     signal: AbortSignal,
   ): Promise<number> {
     const { promise, resolve } = Promise.withResolvers<number>();
-    const waiter: Waiter<Event> = { at, wanted, resolve };
+    const waiter: Waiter<Event> = { at, topic, wanted, resolve };
     const onAbort = (): void => this.#wake(waiter, at);
-    this.#waiting.add(waiter);
+    const byKey = this.#waiting.get(topic.of) ?? new Map();
+    byKey.set(topic.key, (byKey.get(topic.key) ?? new Set()).add(waiter));
+    this.#waiting.set(topic.of, byKey);
     signal.addEventListener("abort", onAbort);
     try {
       return await promise;
@@ -114,11 +137,19 @@ export class EventLog<Event> {
   }
 
   #wakeAll(): void {
-    for (const waiter of this.#waiting) this.#wake(waiter, waiter.at);
+    for (const byKey of this.#waiting.values()) {
+      for (const waiters of byKey.values()) {
+        for (const waiter of waiters) this.#wake(waiter, waiter.at);
+      }
+    }
   }
 
   #wake(waiter: Waiter<Event>, at: number): void {
-    this.#waiting.delete(waiter);
+    const { of, key } = waiter.topic;
+    const byKey = this.#waiting.get(of);
+    byKey?.get(key)?.delete(waiter);
+    if (byKey?.get(key)?.size === 0) byKey.delete(key);
+    if (byKey?.size === 0) this.#waiting.delete(of);
     waiter.resolve(at);
   }
 }

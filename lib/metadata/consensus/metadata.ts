@@ -15,7 +15,7 @@ import { type CommandLevels, firstLevels } from "./command_level.ts";
 import type { DiskState } from "./disk_watch.ts";
 import type { Driver } from "./driver.ts";
 import type { RequestIds } from "./envelope.ts";
-import type { AppliedEvent, EventLog } from "./event_log.ts";
+import type { AppliedEvent, EventLog, Topic } from "./event_log.ts";
 import { Handover, successorIn } from "./handover.ts";
 import type { Member } from "./members.ts";
 import { notLeader } from "./not_leader.ts";
@@ -223,8 +223,9 @@ export class Metadata<Event> {
     index: number,
     signal: AbortSignal,
     wanted?: (event: Event) => boolean,
+    topic?: Topic<Event>,
   ): AsyncIterable<AppliedEvent<Event>> {
-    return this.#parts.events.watch(index, signal, wanted);
+    return this.#parts.events.watch(index, signal, wanted, topic);
   }
 
   /** Transfers the lead. Resolves with true if another node leads within `ms`. */

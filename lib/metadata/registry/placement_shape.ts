@@ -10,6 +10,7 @@ import type {
   PlaceableStage,
   SidecarsWith,
 } from "./placement.ts";
+import { memoized } from "../../base/memoized.ts";
 
 const sourceType = 1;
 
@@ -30,6 +31,9 @@ export function shapeKeyOf(stages: readonly PlaceableStage[]): string {
   }
   return key;
 }
+
+/** Many shapes have the same list of hosts. */
+const setOf = memoized((hosts: readonly PlaceableSidecar[]) => new Set(hosts));
 
 /** The shared placement data. Stages are identified by their index in the pipeline. */
 export class PlacementShape {
@@ -66,7 +70,7 @@ export class PlacementShape {
     this.hosts = stages.map(({ service, stageType }) =>
       sidecarsWith(service, stageType)
     );
-    this.#hostSets = this.hosts.map((each) => new Set(each));
+    this.#hostSets = this.hosts.map(setOf);
     this.formerHosts = stages.map(({ service, stageType }) =>
       before.filter((each) =>
         each.localEndpoint(service, stageType) !== undefined

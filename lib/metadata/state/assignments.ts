@@ -164,7 +164,8 @@ export class Assignments implements Aggregate, AssignmentsView {
     pipelines: PipelinesView,
     sidecars: Sidecars,
   ): StateEvent[] {
-    const hosts = cachedLookup(sidecars);
+    const hosts: SidecarsWith = (service, stageType) =>
+      sidecars.hosting(service, stageType);
     const full = new Placement(hosts);
     const partial = new Placement(hosts, this.#changedSidecars);
     return [...this.#marked].sort().flatMap((id) => {
@@ -229,15 +230,4 @@ export class Assignments implements Aggregate, AssignmentsView {
     this.#table.delete(pairKey(sidecarId, pipelineId));
     return before;
   }
-}
-
-/** Caches the lookup of each service, because many pipelines can use the same one. */
-function cachedLookup(sidecars: Sidecars): SidecarsWith {
-  const known = new Map<string, readonly PlaceableSidecar[]>();
-  return (service, stageType) => {
-    const key = `${stageType}/${service}`;
-    let hosts = known.get(key);
-    if (!hosts) known.set(key, hosts = sidecars.hosting(service, stageType));
-    return hosts;
-  };
 }

@@ -47,6 +47,9 @@ export interface SidecarsView {
 export class Sidecars implements Aggregate, SidecarsView {
   readonly #table: OrderedTable<Readonly<Sidecar>> = new OrderedTable();
   readonly #byService: NameIndex = new NameIndex();
+  /** The results of `hosting` by service and stage type, until a sidecar with that service changes. */
+  readonly #hosts: Map<string, Map<number, readonly PlaceableSidecar[]>> =
+    new Map();
 
   get size(): number {
     return this.#table.size;
@@ -62,10 +65,16 @@ export class Sidecars implements Aggregate, SidecarsView {
   }
 
   /** The sidecars that can run a stage of this service, in order of their id. */
-  hosting(service: string, stageType: number): PlaceableSidecar[] {
-    return this.#byService.ids(service)
-      .map((id) => placeable(this.#table.get(id)!))
+  hosting(service: string, stageType: number): readonly PlaceableSidecar[] {
+    const known = this.#hosts.get(service)?.get(stageType);
+    if (known) return known;
+    const ids = this.#byService.ids(service);
+    if (ids.length === 0) return [];
+    const hosts = ids.map((id) => placeable(this.#table.get(id)!))
       .filter((each) => each.localEndpoint(service, stageType) !== undefined);
+    const byType = this.#hosts.get(service) ?? new Map();
+    this.#hosts.set(service, byType.set(stageType, hosts));
+    return hosts;
   }
 
   /** All leases, in order of the sidecars' ids. */
@@ -194,6 +203,7 @@ export class Sidecars implements Aggregate, SidecarsView {
         this.#byService.add(serviceName, sidecarId);
       }
     }
+    for (const { serviceName } of services) this.#hosts.delete(serviceName);
     this.#table.set(sidecarId, sidecar);
     const change = before ? "modified" : "added";
     return { kind: "sidecarChanged", change, sidecar, before };
@@ -212,6 +222,7 @@ export class Sidecars implements Aggregate, SidecarsView {
   #unindex({ sidecarId, services }: Readonly<Sidecar>): void {
     for (const { serviceName } of services) {
       this.#byService.remove(serviceName, sidecarId);
+      this.#hosts.delete(serviceName);
     }
   }
 }

@@ -208,12 +208,13 @@ export class SidecarCoordinatorImpl {
         assignment: this.#whole(assignment),
       };
     }
-    const isOwn = (event: StateEvent): boolean =>
-      event.kind === "assignmentChanged"
-        ? event.sidecarId === sidecarId
-        : registrationId !== "" && event.kind === "sidecarChanged" &&
-          event.sidecar.sidecarId === sidecarId;
-    for await (const { event } of metadata.watch(index, signal, isOwn)) {
+    const changes = metadata.watch(
+      index,
+      signal,
+      ({ kind }) => kind === "assignmentChanged" || registrationId !== "",
+      { of: sidecarIdOf, key: sidecarId },
+    );
+    for await (const { event } of changes) {
       if (event.kind === "sidecarChanged") {
         const held = event.change === "removed" ? undefined : event.sidecar;
         requireHeld(held, sidecarId, registrationId);
@@ -393,6 +394,11 @@ function filled<I>(
   given: NoInfer<MessageInit<I>>,
 ): I {
   return request.decode(request.encode(given));
+}
+
+function sidecarIdOf(event: StateEvent): string | undefined {
+  if (event.kind === "assignmentChanged") return event.sidecarId;
+  return event.kind === "sidecarChanged" ? event.sidecar.sidecarId : undefined;
 }
 
 const eventTypes = {

@@ -1,5 +1,9 @@
 /** Tells sidecars and operators which services the pods have. */
-import type { MessageInit } from "../../../proto/codec.ts";
+import {
+  codecOf,
+  keepEncoded,
+  type MessageInit,
+} from "../../../proto/codec.ts";
 import { HealthStatus } from "../../../proto/messages/common.ts";
 import type { RegisteredService } from "../../../proto/messages/registry.ts";
 import type {
@@ -8,6 +12,7 @@ import type {
   PodReplica,
 } from "../../../proto/messages/sidecar.ts";
 import type { Sidecar } from "../../../proto/messages/state.ts";
+import { schema } from "../../../proto/schema.ts";
 import { bareHost } from "../../base/address_forms.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import { digest } from "../../connector/digest.ts";
@@ -56,7 +61,7 @@ export function directoryFor(
     return { version: last.version, replicas: [] };
   }
   const replicas = lists.flatMap((list) => shareOf(list, sidecarId));
-  const version = digest([replicas.map(digestOf).join()]);
+  const version = digest(replicas.map(bytesOf));
   if (sidecar) lastMade.set(sidecar, { lists, version });
   return { version, replicas: version === known.version ? [] : replicas };
 }
@@ -74,8 +79,13 @@ function shareOf(all: readonly PodReplica[], ownId: string): PodReplica[] {
   return [...kinds.values()].flatMap((same) => same.slice(0, podReplicasMax));
 }
 
-const digestOf = memoized((replica: PodReplica) =>
-  digest([JSON.stringify(replica)])
+const replicaCodec = codecOf<PodReplica>(
+  schema.lookupType("conveyor.sidecar.PodReplica"),
+);
+
+/** Hundreds of sidecars get the same replica, so their answers share its bytes. */
+const bytesOf = memoized((replica: PodReplica) =>
+  keepEncoded(replicaCodec, replica)
 );
 
 const kindOf = memoized(({ service, isHealthy }: PodReplica) =>

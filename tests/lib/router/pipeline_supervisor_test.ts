@@ -15,7 +15,8 @@ import { until } from "../../fixtures/consensus/metadata_cluster.ts";
 import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
 import { register } from "../../fixtures/state/services.ts";
 import { StateCluster } from "../../fixtures/state/state_cluster.ts";
-import { configOf } from "../../fixtures/state/machine.ts";
+import { configOf, serviceNamed } from "../../fixtures/state/machine.ts";
+import { ServiceType } from "../../../proto/messages/common.ts";
 
 /** The calls that a node got, in order. */
 function recorded(): { port: PipelinesPort; told: string[] } {
@@ -129,6 +130,29 @@ Deno.test("PipelineSupervisor stops pipelines that a restored state does not hav
   await backup.restore("before");
   await until(() => told.length === 3);
   assertEquals(told, ["stops orders", "gives up orders", "services"]);
+  await supervisor.close();
+});
+
+Deno.test("PipelineSupervisor names the changed services, and looks for pulls only if one is or was a source", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1);
+  const told: string[] = [];
+  const supervisor = supervisorOf(cluster, replicated, {
+    ...recorded().port,
+    servicesChanged: (names) => void told.push(...names ?? ["all"]),
+    pullsChanged: () => void told.push("pulls"),
+  });
+  await supervisor.start();
+  assertEquals(told.splice(0), ["all", "pulls"]);
+  const toldOf = async (name: string, serviceType: ServiceType) => {
+    const service = serviceNamed("a", { identity: { name, serviceType } });
+    await replicated.change("register", { registerService: { service } });
+    await supervisor.caughtUp();
+    return told.splice(0).join();
+  };
+  assertEquals(await toldOf("shop", ServiceType.Source), "shop,pulls");
+  assertEquals(await toldOf("store", ServiceType.Sink), "store,shop,pulls");
+  assertEquals(await toldOf("store", ServiceType.Sink), "store");
   await supervisor.close();
 });
 

@@ -250,9 +250,9 @@ export class Flow implements AsyncDisposable {
     ) ?? [];
   }
 
-  /** Looks for services again after a change. */
-  servicesChanged(): void {
-    this.#pipelines.servicesChanged();
+  /** Looks for services again after a change. Without `names`, any service may have changed. */
+  servicesChanged(names?: ReadonlySet<string>): void {
+    this.#pipelines.servicesChanged(names);
     this.#flushAcks();
   }
 

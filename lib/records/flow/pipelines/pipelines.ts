@@ -22,12 +22,20 @@ export interface TakenSource {
   entriesVersion: number;
 }
 
+interface ServiceUse {
+  readonly pipelineId: string;
+  /** Empty if services of any name matter. */
+  readonly name: string;
+}
+
 export class Pipelines {
   readonly #context: FlowContext;
   /** Pipelines that accept or have records, by id. */
   readonly #versions: Map<string, PipelineVersions> = new Map();
   /** Ids of the pipelines that accept records from sources, by the service names of their source stages. */
   readonly #bySourceName: Map<string, Set<string>> = new Map();
+  /** The stages by the name that they select. Made when it is needed, and dropped when a pipeline is set. */
+  #byService: Map<string, readonly ServiceUse[]> | undefined;
   /** Counters of all versions since the process started, by pipeline id. */
   readonly #counters: Map<string, PipelineCounters> = new Map();
   /** Ids of the pipelines that accept records only from other processes. */
@@ -98,6 +106,7 @@ export class Pipelines {
     }
     this.#leaveSources(pipeline.id, versions.active);
     this.#finishing.delete(pipeline.id);
+    this.#byService = undefined;
     versions.set(pipeline);
     for (const name of sourceNames(pipeline)) {
       const ids = this.#bySourceName.get(name);
@@ -160,10 +169,11 @@ export class Pipelines {
     return this.entriesFor({ sourceId, ...unknown });
   }
 
-  /** Looks for services again after a change. */
-  servicesChanged(): void {
+  /** Looks for services again after a change. Without `names`, any service may have changed. */
+  servicesChanged(names?: ReadonlySet<string>): void {
     this.#version++;
-    for (const run of this.#all()) run.servicesChanged();
+    const runs = names ? this.#selecting(names) : this.#all();
+    for (const run of runs) run.servicesChanged();
   }
 
   /**
@@ -230,6 +240,21 @@ export class Pipelines {
     }
   }
 
+  /** All versions of the pipelines that can select a service with one of these names. */
+  #selecting(names: ReadonlySet<string>): PipelineRun[] {
+    this.#byService ??= Map.groupBy(
+      [...this.#all()].flatMap(serviceUses),
+      ({ name }) => name,
+    );
+    const ids = ["", ...names].flatMap((name) =>
+      this.#byService!.get(name) ?? []
+    )
+      .map(({ pipelineId }) => pipelineId);
+    return [...new Set(ids)].flatMap((id) =>
+      this.#versions.get(id)?.runs ?? []
+    );
+  }
+
   *#all(): Iterable<PipelineRun> {
     for (const { runs } of this.#versions.values()) yield* runs;
   }
@@ -237,4 +262,14 @@ export class Pipelines {
 
 function sourceNames({ sources }: CompiledPipeline): ReadonlySet<string> {
   return new Set(sources.map(({ selector }) => selector.serviceName));
+}
+
+/** The partitions of a group move with each of its members, whatever its name. */
+function serviceUses({ pipeline }: PipelineRun): ServiceUse[] {
+  return pipeline.stages.map(({ selector }) => selector)
+    .filter(({ hosted, address }) => !hosted && !address)
+    .map(({ serviceName, loadBalance }) => ({
+      pipelineId: pipeline.id,
+      name: loadBalance === "partition" ? "" : serviceName,
+    }));
 }

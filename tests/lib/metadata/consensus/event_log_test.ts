@@ -92,3 +92,19 @@ Deno.test("EventLog.watch() ends when its signal aborts while it waits", async (
   end.abort();
   assertEquals((await next).done, true);
 });
+
+Deno.test("EventLog.append() asks only the watchers of an event's topic, and a restart ends all", async () => {
+  const log = new EventLog<string>(0);
+  const { signal } = new AbortController();
+  const asked = new Set<string>();
+  const of = (event: string) => event[0];
+  const [first, second, other] = ["a", "a", "b"].map((key) =>
+    log.watch(0, signal, () => asked.add(key).has(key), { of, key }).next()
+  );
+  log.append(1, ["c1", "a1"]);
+  assertEquals((await first!).value?.event, "a1");
+  assertEquals((await second!).value?.event, "a1");
+  assertEquals([...asked], ["a"]);
+  log.restart(2);
+  await assertRejects(() => other!, ConveyorError, "no longer kept");
+});

@@ -40,6 +40,21 @@ Deno.test("Flow waits for a missing service, and continues as soon as it registe
   world.flow.close();
 });
 
+Deno.test("Flow wakes the pipelines that select a changed service, and no others", () => {
+  const world = new FlowWorld();
+  world.flow.servicesChanged(new Set(["archive"]));
+  world.flow.setPipeline(straight());
+  const source = world.source();
+  source.push(orders(1, 3));
+  world.time.pass(60_000);
+  world.serve("archive", writesAll);
+  world.flow.servicesChanged(new Set(["other"]));
+  assert(!world.time.runUntil(() => source.acks.length > 0, 5));
+  world.flow.servicesChanged(new Set(["archive"]));
+  assert(world.time.runUntil(() => source.acks.length === 3, 5));
+  world.flow.close();
+});
+
 Deno.test("Flow makes dead letters while a service is unavailable, if the stage is set up so", () => {
   for (const services of [[], [failsWith(Code.Unavailable)]]) {
     const world = new FlowWorld();
