@@ -137,6 +137,7 @@ export class PullSupervisor {
   /** The replicas of a sink decide whether a late write can do harm. */
   servicesChanged(): void {
     this.#tenures.wakeAll();
+    if (this.#pulls.size + this.#stopping.size > 0) this.changed();
   }
 
   /** Another router can add a doubt to the record of a share. */
