@@ -85,6 +85,8 @@ export class StagePlaces {
   readonly #parts: StagePlacesParts;
   /** The latest version of each pipeline. A disabled pipeline stays, because it finishes its records. */
   readonly #placed: Map<string, Placed> = new Map();
+  /** Has the id of each pipeline that is not known yet, or has an exclusion. A change visits only these. */
+  readonly #restricted: Set<string> = new Set();
   readonly #bySelector: WeakMap<ServiceSelection, Placed> = new WeakMap();
   readonly #closing = new AbortController();
   readonly #watching: Promise<void>;
@@ -128,6 +130,7 @@ export class StagePlaces {
       isKnown,
     };
     this.#placed.set(pipeline.id, placed);
+    this.#restricted.add(pipeline.id);
     for (const { selector } of pipeline.stages) {
       this.#bySelector.set(selector, placed);
     }
@@ -220,6 +223,7 @@ export class StagePlaces {
       stages.values().map(async (own) => {
         const { exclusion: before, isElsewhere } = own;
         own.exclusion = await this.#exclusionOf(stored, own);
+        if (own.exclusion) this.#restricted.add(pipeline.id);
         if (own.exclusion?.reason === before?.reason) {
           return own.isElsewhere !== isElsewhere;
         }
@@ -332,8 +336,9 @@ export class StagePlaces {
           each.stages.length > 0 ? [each.pipelineId] : []
         ),
     );
-    for (const [id, placed] of this.#placed) {
-      if (!placed.isRunning || placed.isKnown && !unreported.has(id)) continue;
+    for (const id of this.#restricted) {
+      const placed = this.#placed.get(id);
+      if (!placed?.isRunning || placed.isKnown && !unreported.has(id)) continue;
       for (const sourceId of this.#sourceIdsOf(placed)) barred.add(sourceId);
     }
     return barred;
@@ -358,12 +363,13 @@ export class StagePlaces {
 
   #unreported(): PipelineExclusions[] {
     const reported = this.#reported();
-    const ids = new Set([...this.#placed.keys(), ...reported.keys()]);
+    const ids = new Set([...this.#restricted, ...reported.keys()]);
     return [...ids].flatMap((pipelineId) => {
       const placed = this.#placed.get(pipelineId);
       if (placed?.isKnown === false) return [];
       const stages = [...placed?.stages.values() ?? []]
         .flatMap(({ exclusion }) => exclusion ?? []);
+      if (stages.length === 0) this.#restricted.delete(pipelineId);
       if (stages.length === 0 && !reported.has(pipelineId)) return [];
       const sourceIds = stages.length > 0 ? this.#sourceIdsOf(placed!) : [];
       const wanted = { pipelineId, stages, sourceIds };
