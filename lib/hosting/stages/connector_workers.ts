@@ -15,7 +15,8 @@ import { secretHider } from "../../base/secret_hider.ts";
 import type { Problem } from "../../base/problem.ts";
 import { Backlog, sharedCounts } from "../../connector/backlog.ts";
 import type { Spec } from "../../connector/definition.ts";
-import { Link } from "../worker/link.ts";
+import { Link, type LinkPort } from "../worker/link.ts";
+import { SharedPort } from "../worker/shared_port.ts";
 import {
   requireWorkerPermissions,
   startThread,
@@ -154,6 +155,7 @@ export class ConnectorWorker {
   readonly #tenants: Set<Tenant> = new Set();
   /** The references of the secrets that the Worker has got, by their values. A crash can name any. */
   readonly #references: Map<string, string> = new Map();
+  #stages: SharedPort | undefined;
   #hasEnded = false;
   #cancelEnd: (() => void) | undefined;
 
@@ -167,7 +169,9 @@ export class ConnectorWorker {
     const crashed = (reason: string): void => this.#crashed(reason);
     const { port1, port2: port } = new MessageChannel();
     this.#thread = startThread({ ...setup, port }, hosts, crashed);
-    this.#link = new Link<CrashCalls, WorkerCalls>(port1, { crashed });
+    this.#link = new Link<CrashCalls, WorkerCalls>(port1 as LinkPort, {
+      crashed,
+    });
   }
 
   get size(): number {
@@ -183,15 +187,14 @@ export class ConnectorWorker {
   }
 
   /** Returns the port for the link of the stage. */
-  add(tenant: Tenant): MessagePort {
-    const { port1, port2 } = new MessageChannel();
+  add(tenant: Tenant): LinkPort {
     this.#cancelEnd?.();
     this.#tenants.add(tenant);
     for (const [text, value] of tenant.secrets) {
       this.#references.set(value, text);
     }
-    this.#link.notify("addStage", port2, [port2]);
-    return port1;
+    this.#stages ??= this.#openStages();
+    return this.#stages.open();
   }
 
   remove(tenant: Tenant): void {
@@ -220,6 +223,12 @@ export class ConnectorWorker {
     );
   }
 
+  #openStages(): SharedPort {
+    const { port1, port2 } = new MessageChannel();
+    this.#link.notify("serveStages", port2, [port2]);
+    return new SharedPort(port1);
+  }
+
   #crashed(message: string): void {
     if (this.#hasEnded) return;
     const reason = secretHider(
@@ -240,6 +249,7 @@ export class ConnectorWorker {
     this.#link.close(
       new ConveyorError(Code.Unavailable, "The Worker has ended"),
     );
+    this.#stages?.close();
     this.#thread.terminate();
     this.#ended();
   }

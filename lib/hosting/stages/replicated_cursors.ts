@@ -14,11 +14,16 @@ import type { Plan } from "../../plan/plan.ts";
 import { cursorPartitions, storedCursor } from "./start_cursors.ts";
 
 export function replicatedCursors(replicated: ReplicatedState): CursorStore {
-  const current = () =>
-    withTimeout(
-      replicated.timeoutMs(cursorTimeoutMs),
+  // The cursors of one message share a read. It starts after their questions, so it sees all earlier saves.
+  let next: Promise<State> | undefined;
+  const read = (): Promise<State> => {
+    next = undefined;
+    return withTimeout(
+      cursorTimeoutMs,
       (signal) => replicated.upToDate(signal),
     );
+  };
+  const current = () => next ??= Promise.resolve().then(read);
   return {
     load: async (sourceId, partition) =>
       storedCursor(await current(), sourceId, partition),

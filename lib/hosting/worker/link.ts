@@ -35,7 +35,9 @@ export type LinkMessage =
 export interface LinkPort {
   postMessage(message: LinkMessage, moved?: Transferable[]): void;
   close?(): void;
-  onmessage: ((event: MessageEvent<LinkMessage>) => void) | null;
+  onmessage: ((event: { readonly data: LinkMessage }) => void) | null;
+  /** A port that posts a message later reports here what `postMessage` would have thrown. */
+  onunsent?: (message: LinkMessage, error: unknown) => void;
 }
 
 const neverAborted = new AbortController().signal;
@@ -55,6 +57,7 @@ export class Link<
     this.#port = port;
     this.#local = local;
     port.onmessage = ({ data }) => this.#receive(data);
+    port.onunsent = (message, error) => this.#unsent(message, error);
   }
 
   /** If the request or the answer has `bytes`, also as the only item of a list, they belong to the other side afterwards. */
@@ -102,6 +105,17 @@ export class Link<
     if (!this.#closedBy) this.#port.postMessage(message, moved);
   }
 
+  #sendError(id: number, thrown: unknown): void {
+    const { code, message, retryDelayMs, problem } = asConveyorError(thrown);
+    this.#send({ kind: "error", id, code, message, retryDelayMs, problem });
+  }
+
+  #unsent({ kind, id }: LinkMessage, error: unknown): void {
+    if (kind === "call") this.#outgoing.get(id)?.reject(error);
+    else if (kind === "answer") this.#sendError(id, error);
+    else reportError(error);
+  }
+
   #receive(message: LinkMessage): void {
     const { id } = message;
     switch (message.kind) {
@@ -139,8 +153,7 @@ export class Link<
       );
       this.#send({ kind: "answer", id, value }, movedOf(value));
     } catch (thrown) {
-      const { code, message, retryDelayMs, problem } = asConveyorError(thrown);
-      this.#send({ kind: "error", id, code, message, retryDelayMs, problem });
+      this.#sendError(id, thrown);
     } finally {
       this.#incoming.delete(id);
     }

@@ -6,6 +6,7 @@ import { systemScheduler } from "../../base/scheduler.ts";
 import { DriverHost } from "./driver_host.ts";
 import { Link, type LinkPort } from "./link.ts";
 import { loadDefinition } from "./load_driver.ts";
+import { SharedPort } from "./shared_port.ts";
 import type { CrashCalls, WorkerCalls } from "./worker_calls.ts";
 
 // The thread would end without a listener.
@@ -16,7 +17,8 @@ serve(workerData);
 
 function serve(port: LinkPort): void {
   const link = new Link<WorkerCalls, CrashCalls>(port, {
-    addStage: (port) => void new DriverHost(port),
+    serveStages: (port) =>
+      void new SharedPort(port, (stage) => new DriverHost(stage)),
     preload: ({ folder, role }) =>
       void loadDefinition(folder).then((each) => each[role]!.load()).catch(
         () => {},

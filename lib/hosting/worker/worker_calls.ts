@@ -48,8 +48,8 @@ import type { Unread } from "../../connector/input.ts";
 
 /** The methods of a Worker. */
 export interface WorkerCalls {
-  /** Answers `DriverCalls` on this port. */
-  addStage(port: MessagePort): void;
+  /** Answers `DriverCalls` on each link of this SharedPort. */
+  serveStages(port: MessagePort): void;
   /** Imports the driver of a stage that comes later. That stage reports a failure. */
   preload(driver: DriverName): void;
   ping(): true;
