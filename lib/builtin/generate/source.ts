@@ -1,8 +1,10 @@
 /** Makes records from a template at a steady rate. The cursor counts them. */
 import { systemClock } from "../../base/clock.ts";
+import { beatMs } from "../../base/limits.ts";
 import { ownEntry } from "../../base/own_entry.ts";
 import { pause } from "../../base/pause.ts";
 import { systemRandom } from "../../base/random.ts";
+import { onBeat, systemScheduler } from "../../base/scheduler.ts";
 import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
 import { pullBatchRecords } from "../../records/limits.ts";
 import type {
@@ -30,6 +32,8 @@ async function* generate(
   const keyStart = sourceKey(stage, "0/generate:");
   const fields = sharedFields({ recordType });
   let made = Number(/^generate:(\d+)$/.exec(cursor ?? "")?.[1] ?? 0);
+  // Slow sources share their wake-ups, and so their messages and commits, if that keeps their rate even.
+  const timers = (1_000 / rate) % beatMs === 0 ? onBeat() : systemScheduler;
   let dueMs = systemClock.monotonicMs();
   while (made < count && !signal.aborted) {
     // About a hundred batches a second keep the rate even.
@@ -55,7 +59,9 @@ async function* generate(
     const nowMs = systemClock.monotonicMs();
     // After backpressure the source catches up by one second at most.
     dueMs = Math.max(dueMs, nowMs - 1_000) + length * 1_000 / rate;
-    if (dueMs > nowMs && made < count) await pause(dueMs - nowMs, signal);
+    if (dueMs > nowMs && made < count) {
+      await pause(dueMs - nowMs, signal, timers);
+    }
   }
   if (made < count) return;
   if (until) yield { kind: "end" };
