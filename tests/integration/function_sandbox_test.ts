@@ -1,5 +1,10 @@
 /** Goal: a bad function costs its own records only. Method: real processes run each payload as code. */
-import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { Code, ConveyorError, UnansweredError } from "../../lib/base/errors.ts";
 import type { HostedFunction } from "../../lib/function/hosted_function.ts";
 import { hosted, resultsOf } from "../fixtures/drivers/function_calls.ts";
@@ -168,4 +173,14 @@ Deno.test("an idle function's process ends, and the next record starts another",
     }
   });
   assertEquals(await resultsOf(it, ["r"]), ["r"]);
+});
+
+Deno.test("the garbage of single records does not pile up in a function's heap", async () => {
+  await using it = hosted(
+    "export default (record) => ({ ...record, json: Deno.memoryUsage().heapUsed });",
+  );
+  const sizes: number[] = [];
+  while (sizes.length < 1_500) sizes.push(Number(await resultsOf(it, ["1"])));
+  const swing = Math.max(...sizes) - Math.min(...sizes);
+  assert(swing < 4 * 2 ** 20, `the heap swings by ${swing} bytes`);
 });

@@ -19,6 +19,8 @@ export const functionIdleWatchMs = 250;
  * alive. By itself V8 would keep 32 MiB of old requests.
  */
 export const functionGarbageBytesMax = 512 * 1024;
+/** A smaller request counts as this many bytes. Else the garbage of single records would fill the young generation. */
+export const countedRequestBytesMin = 4_096;
 /** Time between two questions of a function with `hosts` to the router, during a call. */
 export const functionAskMs = 50;
 /** A call that asks for more records gets its own again. So a large call asks later, to send at most so many. */

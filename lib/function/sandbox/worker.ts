@@ -7,6 +7,7 @@ import { ByteWriter } from "../../data/byte_writer.ts";
 import { endAnswer, type Exception } from "../../data/function_answer.ts";
 import { JsonDigits } from "../../data/json_digits.ts";
 import {
+  countedRequestBytesMin,
   functionBatchBytesMax,
   functionBatchMsMax,
   functionGarbageBytesMax,
@@ -124,7 +125,7 @@ function writeOutputs(
 function receive(limitMs: number): Uint8Array<ArrayBuffer> {
   out.length = 4;
   const message = receiveFrame(limitMs);
-  receivedBytes += message.length;
+  receivedBytes += Math.max(message.length, countedRequestBytesMin);
   return message;
 }
 
