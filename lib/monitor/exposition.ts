@@ -7,20 +7,20 @@ import type { Metric, MetricSource, Sample } from "./sample.ts";
 /** The content type of the text format. */
 export const expositionType = "text/plain; version=0.0.4; charset=utf-8";
 
+/** The samples of a stage share their labels, over many metrics and buckets. */
+type LabelTexts = Map<Sample["labels"], string>;
+
 /** All metrics of `sources` as text. Metrics with the same name are merged. */
 export function exposition(sources: readonly MetricSource[]): string {
-  const lines: string[] = [];
-  // The samples of a stage share their labels over many metrics.
-  const texts = new Map<Sample["labels"], string>();
-  for (const { name, kind, help, samples } of merged(sources)) {
-    lines.push(`# HELP ${name} ${escaped(help)}`, `# TYPE ${name} ${kind}`);
-    for (const { suffix = "", labels, value } of samples) {
-      const text = texts.get(labels) ?? labelsOf(labels);
-      texts.set(labels, text);
-      lines.push(`${name}${suffix}${text} ${numberOf(value)}`);
-    }
-  }
-  return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
+  const texts: LabelTexts = new Map();
+  return Array.from(
+    merged(sources),
+    ({ name, kind, help, samples }) =>
+      `# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${kind}\n` +
+      samples.map((sample) =>
+        `${seriesOf(name, sample, texts)} ${numberOf(sample.value)}\n`
+      ).join(""),
+  ).join("");
 }
 
 /** All values by name and labels: `name{label="value"}`. */
@@ -28,9 +28,10 @@ export function numbers(
   sources: readonly MetricSource[],
 ): ReadonlyMap<string, number> {
   const values = new Map<string, number>();
+  const texts: LabelTexts = new Map();
   for (const { name, samples } of merged(sources)) {
-    for (const { suffix = "", labels, value } of samples) {
-      values.set(name + suffix + labelsOf(labels), value);
+    for (const sample of samples) {
+      values.set(seriesOf(name, sample, texts), sample.value);
     }
   }
   return values;
@@ -52,11 +53,21 @@ function merged(sources: readonly MetricSource[]): Iterable<Metric> {
   return metrics.values();
 }
 
+function seriesOf(
+  name: string,
+  { suffix = "", labels, le }: Sample,
+  texts: LabelTexts,
+): string {
+  if (!texts.has(labels)) texts.set(labels, labelsOf(labels));
+  const shared = texts.get(labels);
+  const all = le ? `${shared}${shared && ","}le="${le}"` : shared;
+  return all ? `${name}${suffix}{${all}}` : name + suffix;
+}
+
 function labelsOf(labels: Sample["labels"]): string {
-  const parts = Object.entries(labels).map(([name, value]) =>
+  return Object.entries(labels).map(([name, value]) =>
     `${name}="${escaped(value).replaceAll('"', '\\"')}"`
-  );
-  return parts.length === 0 ? "" : `{${parts.join(",")}}`;
+  ).join();
 }
 
 function escaped(text: string): string {

@@ -11,6 +11,7 @@ import type { Sample } from "./sample.ts";
  */
 export const bucketsMs: readonly number[] = [1, 10, 100, 1_000, 10_000]
   .flatMap((ms) => [ms, 2.5 * ms, 5 * ms]).concat(300_000);
+const bounds = [...bucketsMs.map((ms) => `${ms / 1_000}`), "+Inf"];
 
 export class Histogram {
   /** Records by bucket. Empty until the first observation, as most stages may be idle. */
@@ -29,10 +30,9 @@ export class Histogram {
   /** The series of a Prometheus histogram, in seconds. */
   samples(labels: Sample["labels"] = {}): Sample[] {
     let count = 0;
-    const bounds = [...bucketsMs.map((ms) => `${ms / 1_000}`), "+Inf"];
     const buckets = bounds.map((le, bucket) => {
       count += this.counts[bucket] ?? 0;
-      return { suffix: "_bucket", labels: { ...labels, le }, value: count };
+      return { suffix: "_bucket", labels, le, value: count };
     });
     return [
       ...buckets,

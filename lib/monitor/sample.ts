@@ -21,6 +21,8 @@ export interface Sample {
   /** Follows the name of a histogram: `_bucket`, `_sum` or `_count`. */
   readonly suffix?: string;
   readonly labels: { readonly [name: string]: string };
+  /** The label with the bound of a bucket. It stands apart, so that all buckets share their `labels`. */
+  readonly le?: string;
   readonly value: number;
 }
 

@@ -385,8 +385,8 @@ function bookmarkTexts(files: Iterable<SourceFile>): string[] {
   return Array.from(files, ({ bookmark }) => bookmarkText(bookmark));
 }
 
-function wasWritten({ handle, size, bookmark }: SourceFile): boolean {
+function wasWritten({ handle, size, times }: SourceFile): boolean {
   const info = handle.statSync(), { modifiedMs, changedMs } = timesOf(info);
-  return info.size !== size || modifiedMs !== bookmark.modifiedMs ||
-    changedMs !== bookmark.changedMs;
+  return info.size !== size || modifiedMs !== times.modifiedMs ||
+    changedMs !== times.changedMs;
 }

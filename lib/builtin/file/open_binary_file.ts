@@ -93,6 +93,10 @@ class OpenBinaryFile implements SourceFile {
     return !this.isOverwritten && this.#cut !== undefined;
   }
 
+  get times(): SourceFile["times"] {
+    return this.bookmark;
+  }
+
   get isDamaged(): boolean {
     return this.bookmark.checked === 1;
   }

@@ -101,6 +101,11 @@ export class OpenFile {
     return { ...bookmark, start: this.mayBeUnread ? unreadMark : 0 };
   }
 
+  /** Those of the bookmark, which costs far more to make. */
+  get times(): FileTimes {
+    return this.#times;
+  }
+
   /** The size at the last read. */
   get size(): number {
     return this.#size ?? 0;

@@ -61,6 +61,11 @@ export function gapKey(
   return `${gapKeysOf(pipelineId)}${digest([stageId])}/${part}/`;
 }
 
+/** False for the keys of notes and types, which most stages have. */
+export function isAboutGaps(key: string): boolean {
+  return !/\/(note|type)/.test(key);
+}
+
 /** Without an entry, the checkpoint is emptied. No command deletes a checkpoint. */
 export function gapCheckpoint(
   serviceId: string,

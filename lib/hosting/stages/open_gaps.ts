@@ -13,6 +13,7 @@ import {
   gapKeysOf,
   gapKeysPrefix,
   type GapState,
+  isAboutGaps,
 } from "./gap_checkpoints.ts";
 import { openPart } from "./gap_list.ts";
 import { shellWord } from "../../base/option_words.ts";
@@ -27,6 +28,7 @@ export interface OpenGaps extends StageName {
 export function openGaps(state: GapState, pipelineId?: string): OpenGaps[] {
   const entries = state.checkpoints
     .under(pipelineId === undefined ? gapKeysPrefix : gapKeysOf(pipelineId))
+    .filter(({ serviceId }) => isAboutGaps(serviceId))
     .flatMap((checkpoint) => gapEntryIn(state, checkpoint) ?? [])
     .filter((entry) => "gaps" in entry || "accepted" in entry);
   const byStage = Map.groupBy(

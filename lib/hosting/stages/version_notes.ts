@@ -6,7 +6,12 @@ import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import type { StageMemory, StageName } from "../../connector/contract.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
-import { type GapState, noteIn, notesNamed } from "./gap_checkpoints.ts";
+import {
+  type GapState,
+  noteAt,
+  noteKey,
+  notesNamed,
+} from "./gap_checkpoints.ts";
 
 type MemoryOf = (stage: StageName) => Pick<StageMemory, "save">;
 
@@ -16,6 +21,8 @@ export class VersionNotes<Note> {
   readonly #memoryOf: MemoryOf;
   /** By `hostedName`. They are stored one at a time, so that thousands of stages do not flood the log. */
   readonly #unsaved = new Map<string, { stage: StageName; text: string }>();
+  /** A key has two digests, and the same stages are asked for again and again. */
+  readonly #keys = new WeakMap<StageName, string>();
 
   constructor(name: string, state: GapState, memoryOf: MemoryOf) {
     this.#name = name;
@@ -24,7 +31,9 @@ export class VersionNotes<Note> {
   }
 
   get(stage: StageName): Note | undefined {
-    const text = noteIn(this.#state, stage, this.#name);
+    const key = this.#keys.get(stage) ?? noteKey(stage, this.#name);
+    this.#keys.set(stage, key);
+    const text = noteAt(this.#state, key);
     return text === undefined ? undefined : this.#parsed(stage, text);
   }
 

@@ -39,6 +39,8 @@ export class Survey {
   /** The names of the processes that did not answer. */
   missing: readonly string[] = [];
   readonly #parts: SurveyParts;
+  /** The state replaces the object of a pipeline at each change. */
+  readonly #stages = new WeakMap<object, ReadonlyMap<string, boolean>>();
   #routersBefore = this.routers;
   #lastMs: number;
   #pauseMs = 0;
@@ -105,6 +107,8 @@ export class Survey {
   #stagesOf(pipelineId: string): ReadonlyMap<string, boolean> | undefined {
     const pipeline = this.#parts.state.pipelines.get(pipelineId);
     if (pipeline === undefined) return undefined;
+    const known = this.#stages.get(pipeline);
+    if (known) return known;
     const { stages } = outlineOf(pipeline);
     const targets = new Set(stages.flatMap(({ next }) => next));
     const found = new Map(stages.map(({ id }) => [id, !targets.has(id)]));
@@ -113,6 +117,7 @@ export class Survey {
       if (targets.has(id)) continue;
       found.set(id + writerSuffix, false).set(id + readerSuffix, false);
     }
+    this.#stages.set(pipeline, found);
     return found;
   }
 }
