@@ -372,6 +372,8 @@ export const letterReplayBytesMax = 32 * 1024 * 1024;
 export const letterReplayPauseMs = 20;
 /** Replays that start before other work gets its turn. */
 export const letterReplaysAtOnce = 1_000;
+/** Bytes of the replayed records that share a batch. They stay in memory until the last of them has an outcome. */
+export const replayBatchBytesMax = 64 * 1024;
 /** Longest linger of a pipeline during a replay, which has too few records in flight to fill the largest batches. */
 export const replayLingerMsMax = 1_000;
 /** How far the clock of a process that names its own dead letters may be ahead. */
@@ -474,6 +476,8 @@ export const shownKeyBytesMax = 200;
 export const freshPartitionMin = 2 ** 30;
 /** A fresh partition is forgotten this long after its producer has left. A later repeat is delivered, with its key. */
 export const freshPartitionKeptMs = 300_000;
+/** The memory that such a partition counts for under a memory limit. */
+export const freshPartitionBytes = 2 * 1024;
 /** Remembered answers of GetSourceOffset: in all, and for one source and connection. The oldest is forgotten. */
 export const offersMax = 4_096;
 export const offersOfPeerMax = 32;

@@ -12,6 +12,14 @@ export const recordMutants: readonly Mutant[] = [{
     to: "if (bytes < 0) uncommitted.push(entry);",
   }],
 }, {
+  name: "a partition keeps the session of its ended producer",
+  job: "lib/records/flow/many_partitions",
+  edits: [{
+    file: "lib/records/flow/admission/session_link.ts",
+    from: "this.#session = undefined;",
+    to: "",
+  }],
+}, {
   name: "a record that uses expired credit is rejected",
   job: "lib/records/flow/credit",
   edits: [{

@@ -4,6 +4,7 @@ import {
   bufferRecordsMax,
   creditTtlMs,
   creditWindowRecords,
+  freshPartitionBytes,
   offsetCommitMs,
   offsetCommitRecords,
   partitionsTrackedMax,
@@ -66,6 +67,8 @@ export interface ResolvedFlowOptions {
   /** Infinity without a memory limit. */
   readonly waitingBytesMax: number;
   readonly batchBytesMax: number;
+  /** Fresh partitions that are kept after their producers have left. Infinity without a memory limit. */
+  readonly leftProducersMax: number;
   readonly creditWindowRecords: number;
   readonly creditTtlMs: number;
   readonly refusedHoldMs: number;
@@ -116,6 +119,7 @@ export function resolveFlowOptions(
   );
   return {
     waitingBytesMax: memory.waitingBytes,
+    leftProducersMax: Math.ceil(memory.bufferBytes / freshPartitionBytes),
     // A batch that the bytes of a source cannot fill would wait for its linger each time.
     batchBytesMax: isShort && bytesMax < sourceBytesMax
       ? Math.ceil(bytesMax / 8)

@@ -1,5 +1,5 @@
 /** Answers other routers that ask for the producers of partitions. */
-import { SourceSession } from "./source_session.ts";
+import { SessionLink } from "./session_link.ts";
 import type { Sources } from "./sources.ts";
 
 /**
@@ -16,7 +16,7 @@ export async function heldPartitions(
   if (source === undefined) return [];
   const rivals = partitions.flatMap((partition) => {
     const rival = sources.known(source, partition)?.producer;
-    const isRival = rival instanceof SourceSession && rival.isThere &&
+    const isRival = rival instanceof SessionLink && rival.isThere &&
       rival.producerId !== producerId &&
       (rival.hasPushed || rival.producerId < producerId);
     return isRival ? [{ partition, rival }] : [];

@@ -23,7 +23,7 @@ import type { BadTexts } from "../../../../proto/bad_texts.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { BlockView } from "../block_view.ts";
 import { admit } from "./admission.ts";
-import type { FlowContext, Producer } from "../flow_context.ts";
+import type { FlowContext } from "../flow_context.ts";
 import { ResendOrder } from "./resend_order.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
 import type { Source, Sources } from "./sources.ts";
@@ -38,6 +38,7 @@ import {
   type WaitingBatch,
   WaitingBatches,
 } from "./waiting_batches.ts";
+import { SessionLink } from "./session_link.ts";
 
 /** A source that the router pulls from. It needs no credit. */
 export interface PulledSource {
@@ -81,7 +82,8 @@ export interface SessionHost {
   readonly sessionWaits: (session: SourceSession) => void;
 }
 
-export class SourceSession implements BatchSender, Producer {
+export class SourceSession implements BatchSender {
+  readonly link: SessionLink = new SessionLink(this);
   /** Name of the client. Empty if it gave none. */
   producerId = "";
   /** Address of the client's connection. */
@@ -216,7 +218,7 @@ export class SourceSession implements BatchSender, Producer {
     const isPulled = this.#pulledFrom !== undefined;
     if (!isPulled && count > 0 && sourceId) {
       this.#source = sources.get(sourceId, pipelineId);
-      if (this.#source && !this.isUnary) this.#source.pusher = this;
+      if (this.#source && !this.isUnary) this.#source.pusher = this.link;
     }
     const credit = this.#needsCredit
       ? this.#credit.spend(count, this.#source)
@@ -365,6 +367,7 @@ export class SourceSession implements BatchSender, Producer {
   close(): void {
     if (this.closed) return;
     this.closed = true;
+    this.link.close();
     this.#cancelPause?.();
     this.#credit.close();
     // Waiting batches have no answer, so their source sends them again.

@@ -188,16 +188,25 @@ export class Sources {
     } else this.#fresh.delete(window);
   }
 
-  /** Removes the fresh partitions whose producers left long ago. */
+  /** Removes the fresh partitions whose producers left long ago. If too many have left, it also removes the earliest. */
   forgetFresh(): void {
     const nowMs = this.#context.ports.clock.monotonicMs();
+    const left: PartitionWindow[] = [];
     for (const [window, usedMs] of this.#fresh) {
       if (window.producer?.isThere || !window.isIdle) {
         this.#fresh.set(window, nowMs);
       } else if (nowMs - usedMs >= freshPartitionKeptMs) {
-        this.#close(this.#byId.get(window.account.sourceId)!, window);
-      }
+        this.#forget(window);
+      } else left.push(window);
     }
+    const excess = left.length - this.#context.options.leftProducersMax;
+    if (excess <= 0) return;
+    left.sort((a, b) => this.#fresh.get(a)! - this.#fresh.get(b)!);
+    for (const window of left.slice(0, excess)) this.#forget(window);
+  }
+
+  #forget(window: PartitionWindow): void {
+    this.#close(this.#byId.get(window.account.sourceId)!, window);
   }
 
   /** Notes the record at which the source resumes. From this record on, records are new. */

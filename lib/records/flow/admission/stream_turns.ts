@@ -7,7 +7,7 @@ import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { notedPartitionsMax } from "../../limits.ts";
 import type { PartitionWindow } from "../acks/partition_window.ts";
-import { Turn, type TurnStart, type TurnStream } from "../acks/turn.ts";
+import { Turn, type TurnStart } from "../acks/turn.ts";
 import { doubts, type OfferMatch } from "./offers.ts";
 import { partitionStarts } from "./partition_starts.ts";
 import type { SourceListener } from "./source_listener.ts";
@@ -15,7 +15,7 @@ import type { SessionHost, SourceSession } from "./source_session.ts";
 import type { Source } from "./sources.ts";
 import type { WaitingBatch } from "./waiting_batches.ts";
 
-export class StreamTurns implements TurnStream {
+export class StreamTurns {
   readonly #host: SessionHost;
   readonly #session: SourceSession;
   readonly #listener: SourceListener;
@@ -40,10 +40,6 @@ export class StreamTurns implements TurnStream {
     this.#host = host;
     this.#session = session;
     this.#listener = listener;
-  }
-
-  get isClosed(): boolean {
-    return this.#session.closed;
   }
 
   get freshPartition(): number | undefined {
@@ -143,7 +139,7 @@ export class StreamTurns implements TurnStream {
       producer: `${producerId || peer}/${this.#traits.rewinds ?? 0}`,
       first,
       isOffered: this.isOffered(window),
-      isNew: isNew && window.turn?.stream !== this,
+      isNew: isNew && window.turn?.stream !== this.#session.link,
       hasKeys: view.hasAllKeys,
       mayBeOffered: this.#mayBeOffered,
       replays: this.#traits.replays ?? false,
@@ -169,7 +165,7 @@ export class StreamTurns implements TurnStream {
   #begin(start: TurnStart): void {
     const { turns } = this.#host;
     const { window, hasKeys } = start, previous = window.turn;
-    const turn = window.turn = new Turn(this, start, previous);
+    const turn = window.turn = new Turn(this.#session.link, start, previous);
     window.turnMark = this.#mark;
     if (window.isFresh) {
       if (!hasKeys) turns.warn(turn, doubts.keyless(window.partition));

@@ -137,8 +137,8 @@ export class WaitingBatches {
     const { context, sources, pipelineId } = this.#host;
     const session = this.#session;
     const { ids } = batch.view;
-    const windows = sources.windowsFor(ids, pipelineId, session) ?? [];
-    const { rivals, taken } = claim(windows, session);
+    const windows = sources.windowsFor(ids, pipelineId, session.link) ?? [];
+    const { rivals, taken } = claim(windows, session.link);
     const { producers } = context.ports;
     for (const window of taken) {
       sources.setFresh(
@@ -167,7 +167,7 @@ export class WaitingBatches {
     this.#isAsking = false;
     const there = new Set([...rivals].filter(({ isThere }) => isThere));
     for (const window of held) {
-      if (window.producer !== this.#session) continue;
+      if (window.producer !== this.#session.link) continue;
       window.producer = new DistantProducer(window, producers!);
       there.add(window.producer);
     }

@@ -8,6 +8,11 @@ import { straight } from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { writesAll } from "../../../fixtures/flow/world_services.ts";
 import { order, orders } from "../../../fixtures/flow/world_source.ts";
+import { trimHeap } from "../../../../lib/cli/heap_trim.ts";
+import { boundsWithin } from "../../../../lib/base/memory_bounds.ts";
+import { Sources } from "../../../../lib/records/flow/admission/sources.ts";
+import type { FlowContext } from "../../../../lib/records/flow/flow_context.ts";
+import { resolveFlowOptions } from "../../../../lib/records/flow/flow_options.ts";
 
 Deno.test("Flow tracks 10,000 partitions separately", () => {
   const world = new FlowWorld();
@@ -176,4 +181,67 @@ Deno.test("Flow delivers two producers that draw the same fresh partition, and f
   // These records have no keys.
   assertEquals(world.warnings.length, 1);
   world.flow.close();
+});
+
+/** Pushes the first record of a partition, and ends. Returns the outcome, and a weak reference to the session. */
+function visit(
+  world: FlowWorld,
+  partition: number,
+): readonly [string, WeakRef<object>] {
+  const source = world.source();
+  source.session.producerId = `script ${partition}`;
+  source.session.turns!.declare({
+    replays: false,
+    resumed: false,
+    rewinds: 0,
+    findsNumbers: true,
+    freshPartition: partition >= freshPartitionMin ? partition : undefined,
+  });
+  source.push([order(1, { partition })]);
+  world.time.pass(2_000);
+  source.session.close();
+  return [source.outcomes().join(), new WeakRef(source.session)];
+}
+
+Deno.test("Flow frees the session of an ended producer, and still finds its repeats", async () => {
+  const world = new FlowWorld();
+  world.serve("archive", writesAll);
+  world.flow.setPipeline(straight());
+  const partitions = [0, freshPartitionMin];
+  const sessions = partitions.map((each) => visit(world, each)[1]);
+  for (const each of partitions) {
+    assertEquals(visit(world, each + 1)[0], "Accepted");
+  }
+  world.time.pass(10_000);
+  await new Promise((resolve) => setTimeout(resolve));
+  trimHeap();
+  assertEquals(sessions.map((each) => each.deref() === undefined), [
+    true,
+    true,
+  ]);
+  for (const each of partitions) {
+    assertEquals(visit(world, each)[0], "Duplicate");
+  }
+  assertEquals(world.sequencesOf("archive").flat().length, 4);
+  world.flow.close();
+});
+
+Deno.test("Sources forgets the producers that left first, if the memory limit has no room for all", () => {
+  let nowMs = 0;
+  const options = resolveFlowOptions({}, boundsWithin(256 * 2 ** 20));
+  const ports = {
+    clock: { monotonicMs: () => nowMs },
+    offsets: { committed: () => undefined },
+  };
+  const sources = new Sources({ options, ports } as unknown as FlowContext);
+  const source = sources.get("orders", "")!;
+  const use = (n: number) =>
+    sources.setFresh(sources.window(source, freshPartitionMin + n)!, true);
+  for (; nowMs < 12_290; nowMs++) use(nowMs);
+  use(0);
+  sources.forgetFresh();
+  const kept = [0, 1, 2, 3].filter((n) =>
+    sources.known(source, freshPartitionMin + n)
+  );
+  assertEquals([kept, sources.partitions], [[0, 3], 12_288]);
 });
