@@ -25,6 +25,7 @@ import { relayTimeoutMs, sidecarReplaysMax } from "./limits.ts";
 import {
   isUntransformed,
   type PlacedState,
+  type ReplayPlace,
   replayPlace,
 } from "./replay_place.ts";
 
@@ -58,25 +59,26 @@ export class LetterReplays implements ReplayPort, AsyncDisposable {
   }
 
   /**
-   * Like `Flow.replay`. Rejects with FailedPrecondition if neither this router nor a sidecar
-   * reaches the services, or if a transformed record would start at the source.
+   * Like `Flow.replayFirst`. An outcome rejects with FailedPrecondition if neither this router nor a
+   * sidecar reaches the services, or if a transformed record would start at the source.
    */
-  async replay(wanted: Replay): Promise<ReplayOutcome> {
+  replayFirst(wanted: readonly Replay[]): Promise<ReplayOutcome>[] {
     const { state, flow } = this.#parts;
-    const replay = wanted.stageId === undefined
-      ? fromSource(state, wanted)
-      : wanted;
-    const place = replayPlace(state, replay.pipelineId, replay.stageId);
-    switch (place.kind) {
-      case "router":
-        return await flow.replay(replay);
-      case "sidecar":
-        return await this.#handOver(replay, place);
-      case "nowhere":
-        throw refusal(Code.FailedPrecondition, place.reason);
-      default:
-        return place satisfies never;
+    const here: Replay[] = [];
+    for (const each of wanted) {
+      const { replay, place } = placed(state, each, here.at(-1));
+      if (place.kind === "router") {
+        here.push(replay);
+        continue;
+      }
+      if (here.length > 0) break;
+      if (place.kind === "nowhere") {
+        return [Promise.reject(refusal(Code.FailedPrecondition, place.reason))];
+      }
+      const hasRoom = this.#inFlight < sidecarReplaysMax;
+      return hasRoom ? [this.#handOver(replay, place)] : [];
     }
+    return flow.replayFirst(here);
   }
 
   /** Cancels the replays in flight; their dead letters stay. Idempotent. */
@@ -98,9 +100,6 @@ export class LetterReplays implements ReplayPort, AsyncDisposable {
     },
   ): Promise<ReplayOutcome> {
     const { nodeId } = this.#parts;
-    if (this.#inFlight >= sidecarReplaysMax) {
-      throw refusal(Code.ResourceExhausted, "the sidecars have enough to do");
-    }
     const request = requestOf(replay, stageId, `router ${nodeId}`);
     this.#inFlight++;
     try {
@@ -150,18 +149,28 @@ export class LetterReplays implements ReplayPort, AsyncDisposable {
   }
 }
 
-/** Refuses a record that would be transformed twice. The flow refuses one whose pipeline is gone. */
-function fromSource(state: PlacedState, replay: Replay): Replay {
-  const { pipelineId, lineage } = replay;
-  if (!state.pipelines.get(pipelineId)) return replay;
-  if (isUntransformed(state, pipelineId, lineage)) {
-    return { ...replay, lineage: sourceLineage };
+/** Finds the place of a replay. `here` is another one, whose place is this router. */
+function placed(
+  state: PlacedState,
+  wanted: Replay,
+  here: Replay | undefined,
+): { readonly replay: Replay; readonly place: ReplayPlace } {
+  const { pipelineId, stageId, lineage } = wanted;
+  // The flow refuses a record whose pipeline is gone.
+  const isFromSource = stageId === undefined && state.pipelines.get(pipelineId);
+  if (isFromSource && !isUntransformed(state, pipelineId, lineage)) {
+    const reason =
+      "it has the output of a transform but not the source's record, so a replay from the " +
+      "source would transform it twice; replay it at its stage, without --from-source";
+    return { replay: wanted, place: { kind: "nowhere", reason } };
   }
-  throw refusal(
-    Code.FailedPrecondition,
-    "it has the output of a transform but not the source's record, so a replay from the " +
-      "source would transform it twice; replay it at its stage, without --from-source",
-  );
+  const isHere = here?.pipelineId === pipelineId && here.stageId === stageId;
+  return {
+    replay: isFromSource ? { ...wanted, lineage: sourceLineage } : wanted,
+    place: isHere
+      ? { kind: "router" }
+      : replayPlace(state, pipelineId, stageId),
+  };
 }
 
 /** The bytes of the record are copied, so fields that this version does not know are kept. */

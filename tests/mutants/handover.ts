@@ -145,8 +145,8 @@ const bugs: readonly [name: string, file: string, from: string, to: string][] =
     [
       "repairs behind newer records",
       "lib/records/flow/admission/repairer.ts",
-      "isFirst: true",
-      "isFirst: false",
+      "run.enterFirst(stage.settings.index, buffer)",
+      'run.enterAt(stage.settings.index, buffer, "all")',
     ],
     [
       "sends a reread to all sinks",

@@ -11,7 +11,7 @@ import {
   type ReplayResult,
   ReplayStatus,
 } from "../../../proto/messages/dead_letters.ts";
-import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import { isUnrouted } from "../../base/released_texts.ts";
@@ -30,6 +30,7 @@ import type { KvDeadLetters } from "./kv_dead_letters.ts";
 import type { KeptLetter, LetterFilter } from "./letter.ts";
 import type { IndexedLetter } from "./letter_index.ts";
 import { portions } from "./letter_reader.ts";
+import { memoryBounds } from "../../base/memory_limit.ts";
 
 /** The store of the dead letters. */
 export type ReplayedLetters = Pick<
@@ -38,7 +39,7 @@ export type ReplayedLetters = Pick<
 >;
 
 /** The flow that replays them. */
-export type ReplayPort = Pick<Flow, "replay">;
+export type ReplayPort = Pick<Flow, "replayFirst">;
 
 export interface LetterReplayParts {
   readonly letters: ReplayedLetters;
@@ -54,9 +55,17 @@ type MendedLetter = KeptLetter & Pick<Replay, "goal">;
 type Result = MessageInit<ReplayResult>;
 
 /** A held dead letter, and its bytes in the store. */
-interface Read {
-  readonly letter: KeptLetter;
+interface Held {
+  readonly id: string;
   readonly bytes: number;
+}
+
+/** A held dead letter that has not started. */
+interface Read {
+  readonly held: Held;
+  readonly replay: Replay;
+  /** Equal for the dead letters that share one replay from the source. */
+  readonly digest: string | undefined;
 }
 
 /** One call for a replay. */
@@ -64,13 +73,19 @@ export class LetterReplay {
   readonly #parts: LetterReplayParts;
   readonly #fromSource: boolean;
   readonly #signal: AbortSignal;
+  /** The flow gives one sender at most half of its buffer. */
+  readonly #bytesMax = Math.min(
+    letterReplayBytesMax,
+    memoryBounds().bufferBytes / 2,
+  );
   /** The replays from the source, by a digest of pipeline and record. */
   readonly #sent: Map<string, Promise<ReplayOutcome>> = new Map();
+  /** The dead letters that the next write deletes. */
+  readonly #settled: Map<Held, Result> = new Map();
   #results: Result[] = [];
   #failed: { readonly reason: unknown } | undefined;
   #inFlight = 0;
   #bytes = 0;
-  #waitingForRoom = 0;
   #wake: (() => void) | undefined;
 
   constructor(
@@ -90,15 +105,15 @@ export class LetterReplay {
     // replay.
     const { lastId } = letters;
     const missing = new Set(filter.ids);
-    const wave: Read[] = [];
+    const wave: Read[][] = [];
     try {
       for await (const slice of letters.slices(filter)) {
         for (const { id } of slice) missing.delete(id);
         for (const some of portions(slice.filter(({ id }) => id <= lastId))) {
           if (this.#isOver) break;
-          await this.#readInto(wave, some);
+          wave.push(await this.#read(some));
           if (!this.#fills(1)) continue;
-          await this.#begin(wave.splice(0));
+          await this.#begin(wave);
           while (this.#fills(0.5)) yield* await this.#next();
         }
       }
@@ -121,61 +136,161 @@ export class LetterReplay {
   /** True if the held dead letters take this share of their limit. */
   #fills(share: number): boolean {
     return this.#inFlight >= share * letterReplaysMax ||
-      this.#bytes >= share * letterReplayBytesMax;
+      this.#bytes >= share * this.#bytesMax;
   }
 
   /** Holds and reads dead letters. An unreadable letter gets its result at once. */
-  async #readInto(wave: Read[], some: readonly IndexedLetter[]): Promise<void> {
+  async #read(some: readonly IndexedLetter[]): Promise<Read[]> {
     const { letters } = this.#parts;
-    const read = await Promise.all(some.map(async ({ id, bytes }) => {
+    const read = await Promise.all(some.map(async (held) => {
+      const { id } = held;
       if (!letters.hold(id)) {
         this.#results.push(refused(id, "it is in use by another call"));
         return [];
       }
       try {
         const letter = await letters.get(id);
-        if (letter) return [{ letter, bytes }];
+        if (letter) return [{ held, letter }];
         this.#results.push({ deadLetterId: id, status: ReplayStatus.NotFound });
       } catch (reason) {
-        if (reason instanceof ConveyorError) {
-          this.#results.push(refused(id, reason.message, reason.code));
-        } else this.#failed ??= { reason };
+        this.#refuse(id, reason);
       }
       letters.release(id);
       return [];
     }));
-    for (const each of read.flat()) {
-      wave.push(each);
-      this.#inFlight++;
-      this.#bytes += each.bytes;
+    // Reads end in any order, and `mend` learns from earlier dead letters.
+    return read.flat().flatMap(({ held, letter }) => {
+      try {
+        return [this.#prepare(held, letter)];
+      } catch (reason) {
+        this.#refuse(held.id, reason);
+        letters.release(held.id);
+        return [];
+      }
+    });
+  }
+
+  #prepare(held: Held, letter: KeptLetter): Read {
+    const replay = replayOf(
+      this.#parts.mend?.(letter) ?? letter,
+      this.#fromSource,
+    );
+    const digest = this.#fromSource && replay.lineage === sourceLineage
+      ? createHash("sha256").update(`${replay.pipelineId}\0`)
+        .update(replay.record).digest("base64")
+      : undefined;
+    this.#inFlight++;
+    this.#bytes += held.bytes;
+    return { held, replay, digest };
+  }
+
+  /**
+   * Starts the dead letters in order, and without reads in between, so that the stages get large batches. It empties
+   * `wave` on the way, because the flow has its own copy of each record.
+   */
+  async #begin(wave: Read[][]): Promise<void> {
+    const { scheduler } = this.#parts;
+    let started = 0;
+    for (const some of wave.splice(0)) {
+      if (started >= letterReplaysAtOnce) {
+        started = 0;
+        await new Promise<void>((resolve) => scheduler.soon(resolve));
+      }
+      started += some.length;
+      while (some.length > 0 && !this.#isOver) {
+        try {
+          const count = this.#startFirst(some);
+          if (count > 0) some.splice(0, count);
+          else await pause(letterReplayPauseMs, this.#signal, scheduler);
+        } catch (reason) {
+          this.#failed ??= { reason };
+        }
+      }
+      for (const { held } of some) this.#release(held);
     }
   }
 
-  /** Starts the dead letters in order, and without reads in between, so that the stages get large batches. */
-  async #begin(wave: readonly Read[]): Promise<void> {
-    const { letters, scheduler } = this.#parts;
-    for (const [at, { letter, bytes }] of wave.entries()) {
-      if (at > 0 && at % letterReplaysAtOnce === 0) {
-        await new Promise<void>((resolve) => scheduler.soon(resolve));
-        while (this.#waitingForRoom > 0 && !this.#isOver) {
-          await pause(letterReplayPauseMs, this.#signal, scheduler);
-        }
-      }
-      const ended = (): void => {
-        this.#inFlight--;
-        this.#bytes -= bytes;
-        this.#wake?.();
-      };
-      if (this.#isOver) {
-        letters.release(letter.id);
-        ended();
-        continue;
-      }
-      this.#send(letter).then(
-        (result) => this.#results.push(result),
-        (reason) => this.#failed ??= { reason },
-      ).finally(ended);
+  /** Starts the first dead letters, or lets them join a replay of the same source record. Returns their number. */
+  #startFirst(some: readonly Read[]): number {
+    const unsent = some.filter(({ digest }, at) =>
+      digest === undefined || !this.#sent.has(digest) &&
+        some.findIndex((each) => each.digest === digest) === at
+    );
+    const outcomes = this.#parts.flow.replayFirst(
+      unsent.map(({ replay }) => replay),
+    );
+    let count = 0;
+    for (const { held, digest } of some) {
+      const shared = digest === undefined ? undefined : this.#sent.get(digest);
+      const outcome = shared ?? outcomes.shift();
+      if (outcome === undefined) break;
+      if (digest !== undefined) this.#sent.set(digest, outcome);
+      this.#follow(held, outcome, shared !== undefined);
+      count++;
     }
+    for (const oldest of this.#sent.keys()) {
+      if (this.#sent.size <= replayedSourcesMax) break;
+      this.#sent.delete(oldest);
+    }
+    return count;
+  }
+
+  #follow(
+    held: Held,
+    sending: Promise<ReplayOutcome>,
+    isShared: boolean,
+  ): void {
+    sending.then((outcome) => {
+      const result = resultOf(held.id, outcome);
+      // If a shared replay failed, it has stored a dead letter for each part that failed.
+      if (outcome.kind === "settled" || isShared && outcome.kind === "failed") {
+        if (this.#settled.size === 0) {
+          queueMicrotask(() => this.#deleteSettled());
+        }
+        this.#settled.set(held, result);
+        if (this.#settled.size === letterReplaysAtOnce) {
+          void this.#deleteSettled();
+        }
+      } else {
+        this.#results.push(result);
+        this.#release(held);
+      }
+    }, (reason) => {
+      this.#refuse(held.id, reason);
+      this.#release(held);
+    });
+  }
+
+  async #deleteSettled(): Promise<void> {
+    if (this.#settled.size === 0) return;
+    const letters = [...this.#settled.keys()];
+    const results = [...this.#settled.values()];
+    this.#settled.clear();
+    try {
+      await this.#parts.letters.settle(...letters.map(({ id }) => id));
+      this.#results.push(...results);
+    } catch (reason) {
+      this.#failed ??= { reason };
+    }
+    for (const held of letters) this.#end(held);
+  }
+
+  /** An unexpected error ends the call. */
+  #refuse(id: string, reason: unknown): void {
+    if (reason instanceof ConveyorError) {
+      this.#results.push(refused(id, reason.message, reason.code));
+    } else this.#failed ??= { reason };
+  }
+
+  #release(held: Held): void {
+    this.#parts.letters.release(held.id);
+    this.#end(held);
+  }
+
+  #end({ bytes }: Held): void {
+    this.#inFlight--;
+    this.#bytes -= bytes;
+    this.#wake?.();
   }
 
   /** The results since the last call. Waits for at least one. */
@@ -184,62 +299,6 @@ export class LetterReplay {
       await new Promise<void>((resolve) => this.#wake = resolve);
     }
     return this.#results.splice(0);
-  }
-
-  async #send(letter: KeptLetter): Promise<Result> {
-    const { letters, mend } = this.#parts, { id } = letter;
-    let settled = false;
-    try {
-      const { sending, isShared } = this.#start(
-        replayOf(mend?.(letter) ?? letter, this.#fromSource),
-      );
-      const outcome = await sending;
-      // If a shared replay failed, it has stored a dead letter for each part that failed.
-      settled = outcome.kind === "settled" ||
-        isShared && outcome.kind === "failed";
-      if (settled) await letters.settle(id);
-      return resultOf(id, outcome);
-    } catch (error) {
-      if (settled || !(error instanceof ConveyorError)) throw error;
-      return refused(id, error.message, error.code);
-    } finally {
-      if (!settled) letters.release(id);
-    }
-  }
-
-  /** Starts a replay, or joins a running replay of the same source record. */
-  #start(
-    replay: Replay,
-  ): { readonly sending: Promise<ReplayOutcome>; readonly isShared: boolean } {
-    if (!this.#fromSource || replay.lineage !== sourceLineage) {
-      return { sending: this.#replay(replay), isShared: false };
-    }
-    const digest = createHash("sha256").update(`${replay.pipelineId}\0`)
-      .update(replay.record).digest("base64");
-    const shared = this.#sent.get(digest);
-    if (shared) return { sending: shared, isShared: true };
-    if (this.#sent.size === replayedSourcesMax) {
-      this.#sent.delete(this.#sent.keys().next().value!);
-    }
-    const sending = this.#replay(replay);
-    this.#sent.set(digest, sending);
-    return { sending, isShared: false };
-  }
-
-  /** Starts the replay as soon as there is room for the record. */
-  async #replay(replay: Replay): Promise<ReplayOutcome> {
-    const { flow, scheduler } = this.#parts;
-    for (;;) {
-      try {
-        return await flow.replay(replay);
-      } catch (error) {
-        const full = hasCode(error, Code.ResourceExhausted);
-        if (!full || this.#signal.aborted) throw error;
-        this.#waitingForRoom++;
-        await pause(letterReplayPauseMs, this.#signal, scheduler);
-        this.#waitingForRoom--;
-      }
-    }
   }
 }
 

@@ -109,9 +109,9 @@ export interface ReplayHistory {
   /** In ms since the epoch. */
   readonly firstFailureMs: number;
   /** As in `FailedRecord`. */
-  readonly sourceRecord?: Uint8Array;
+  readonly sourceRecord?: Uint8Array | undefined;
   /** As in `Replay`. */
-  readonly goal?: Goal;
+  readonly goal?: Goal | undefined;
   /** Why the replay failed. Undefined if it has not failed. */
   failure: Failure | undefined;
   /** Dead letters that other sidecars made of the record and did not store. */

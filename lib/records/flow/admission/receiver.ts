@@ -95,8 +95,7 @@ export class Receiver {
     }
     this.#accounts.set(key, account);
     this.#entry.enter({
-      run,
-      stage: stage.index,
+      send: (buffer) => run.enterAt(stage.index, buffer, "all"),
       view,
       bytes: end - start,
       account,

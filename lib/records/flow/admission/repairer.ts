@@ -69,14 +69,12 @@ export class Repairer {
     fence.records += count;
     return new Promise((resolve) =>
       new StageEntry(context, { fence, repair: { stages: [] } }).enter({
-        run,
-        stage: stage.settings.index,
         view,
         bytes: bytes.length,
         account: new SourceAccount(""),
         lineage: Float64Array.from(kept.values(), ({ lineage }) => lineage),
         // The queue can have newer records of these keys, which the watch has not seen yet.
-        isFirst: true,
+        send: (buffer) => run.enterFirst(stage.settings.index, buffer),
         done: (batch) => {
           const isDone = batch?.outcomes.includes(Outcome.Rejected) === false;
           fence.recordsEnded(count);

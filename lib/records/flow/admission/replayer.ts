@@ -1,12 +1,16 @@
 /**
  * Replays dead letters, at the stage where they failed or from the start of their pipeline. A dead letter that fails
  * again keeps its id and history.
+ *
+ * A batch takes several kB, so dead letters share one, whatever their stages. Take the dead letters a, b, c and d, of
+ * which c names a deleted stage. The first call starts a and b as one batch, the second refuses c, and the third
+ * starts d. If the sink of a is down, b still gets its outcome.
  */
 import { readerSuffix } from "../../pipeline/buffer_stages.ts";
 import type { Goal } from "../../pipeline/replay_routes.ts";
 import { SourceAccount } from "../acks/budget.ts";
-import { type InboundBatch, Outcome } from "../acks/inbound_batch.ts";
-import type { Failure } from "../failure.ts";
+import { Outcome } from "../acks/inbound_batch.ts";
+import { type Failure, stopping } from "../failure.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import type { DeadLetter } from "../../../../proto/messages/dead_letters.ts";
 import { WireError } from "../../../../proto/wire.ts";
@@ -14,11 +18,15 @@ import type { FlowContext, ReplayHistory } from "../flow_context.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
 import type { StageEntry } from "./stage_entry.ts";
+import type { RecordView } from "../../../../proto/record_view.ts";
+import { WireWriter } from "../../../../proto/wire_writer.ts";
+import { replayBatchBytesMax } from "../../limits.ts";
+import type { RecordBuffer } from "../record_buffer.ts";
 
 /** A dead letter to replay. */
 export interface Replay {
   readonly letterId: string;
-  /** The serialized Record. The flow owns these bytes. */
+  /** The serialized Record. */
   readonly record: Uint8Array;
   /** As in `FailedRecord`. It stays with the dead letter if the record fails again. */
   readonly sourceRecord?: Uint8Array;
@@ -46,6 +54,25 @@ export type ReplayOutcome =
   }
   | { readonly kind: "given_up" };
 
+/** Where a record enters its pipeline. */
+interface Start {
+  readonly run: PipelineRun;
+  readonly stage: number;
+  /** True if the record is an output of this transform, so it must not be transformed again. */
+  readonly hasPassed: boolean;
+}
+
+/** A replay without its record, which is in the batch. */
+interface Running extends Start, ReplayHistory {
+  slot: number;
+  /** Undefined once the replay has its outcome. */
+  resolve: ((outcome: ReplayOutcome) => void) | undefined;
+}
+
+/** The field RecordBatch.records, and the size of its tag and length. */
+const recordTag = 0x12;
+const framingBytesMax = 6;
+
 export class Replayer {
   readonly #context: FlowContext;
   readonly #pipelines: Pipelines;
@@ -64,67 +91,154 @@ export class Replayer {
 
   /**
    * Replays a dead letter and resolves with the outcome. Rejects with NotFound if the pipeline or stage no longer
-   * exists, and with ResourceExhausted if there is no room. The dead letter is then unchanged.
+   * exists, with ResourceExhausted if there is no room, and with Unavailable while the flow drains. The dead letter is
+   * then unchanged.
    */
   replay(replay: Replay): Promise<ReplayOutcome> {
-    const context = this.#context;
+    return this.replayFirst([replay])[0] ?? Promise.reject(full());
+  }
+
+  /** As `replay`, for the first dead letters. Returns their outcomes, or none if the first one has no room. */
+  replayFirst(replays: readonly Replay[]): Promise<ReplayOutcome>[] {
+    const { messageBytesMax = Infinity } = this.#context.ports;
+    // A source stage finds a record that is too large only if that comes alone.
+    const bytesMax = Math.min(replayBatchBytesMax, messageBytesMax);
+    const running: Running[] = [];
+    const outcomes: Promise<ReplayOutcome>[] = [];
+    let bytes = 0;
+    for (const replay of replays) {
+      const start = this.#startOf(replay);
+      if (start instanceof ConveyorError) {
+        if (running.length === 0) return [Promise.reject(start)];
+        break;
+      }
+      const total = bytes + replay.record.length;
+      if (running.length > 0 && total > bytesMax) break;
+      if (!this.#hasRoom(running.length + 1, total)) break;
+      bytes = total;
+      const { promise, resolve } = Promise.withResolvers<ReplayOutcome>();
+      running.push(runningOf(replay, start, resolve));
+      outcomes.push(promise);
+    }
+    if (running.length > 0) {
+      this.#enter(running, replays.slice(0, running.length), bytes);
+    }
+    return outcomes;
+  }
+
+  /** Only a single record may exceed the room of an empty account. */
+  #hasRoom(records: number, bytes: number): boolean {
+    if (records === 1) return this.#entry.hasRoom(this.#account, 1, bytes);
+    const { budget } = this.#context;
+    return records <= budget.recordRoom(this.#account) &&
+      bytes <= budget.byteRoom(this.#account);
+  }
+
+  /** Returns an error if the dead letter cannot be replayed. */
+  #startOf(replay: Replay): Start | ConveyorError {
+    const { views, isDraining } = this.#context;
+    if (isDraining) return stopping("replay dead letter");
     const run = this.#pipelines.get(replay.pipelineId);
     if (run === undefined) return gone(replay);
-    const bytes = replay.record.length;
-    const view = context.views.records.take();
+    const view = views.records.take();
     try {
       view.reset(replay.record).addRecord();
     } catch (error) {
-      return malformed(error);
+      if (error instanceof WireError) return malformed(error);
+      throw error;
     }
     const stage = replay.stageId === undefined
-      ? startOf(run, view.ids.firstSourceId)
+      ? sourceStageOf(run, view.ids.firstSourceId)
       : stageOf(run, replay.stageId);
-    if (stage !== undefined && run.pipeline.stages[stage]!.stopsAtFailure) {
-      context.views.records.give(view);
-      return beforeMirror(run.pipeline.stages[stage]!.id);
+    views.records.give(view);
+    if (stage === undefined) return gone(replay);
+    const { id, kind, stopsAtFailure } = run.pipeline.stages[stage]!;
+    if (stopsAtFailure) return beforeMirror(id);
+    const hasPassed = replay.isUnrouted === true && kind === "transform";
+    return { run, stage, hasPassed };
+  }
+
+  #enter(
+    running: readonly Running[],
+    replays: readonly Replay[],
+    bytes: number,
+  ): void {
+    this.#entry.enter({
+      view: this.#batchOf(replays, bytes),
+      bytes,
+      account: this.#account,
+      lineage: Float64Array.from(replays, ({ lineage }) => lineage),
+      send: (buffer) => this.#send(running, buffer),
+      acked: ({ fresh, freshCount, outcomes }) => {
+        for (const place of fresh.subarray(0, freshCount)) {
+          this.#end(running[place]!, outcomes[place]!);
+        }
+      },
+      done: () => running.forEach((each) => this.#end(each, Outcome.Rejected)),
+    });
+  }
+
+  #batchOf(replays: readonly Replay[], bytes: number): RecordView {
+    const writer = new WireWriter(bytes + replays.length * framingBytesMax);
+    for (const { record } of replays) writer.uint32(recordTag).bytes(record);
+    return this.#context.views.records.take().reset(writer.finish()).addBatch();
+  }
+
+  /** Sends the records in order. Neighbours with the same start go together. */
+  #send(running: readonly Running[], buffer: RecordBuffer): void {
+    for (const [place, each] of running.entries()) {
+      each.slot = buffer.slots[place]!;
+      this.#context.replays.set(each.slot, each);
+      each.run.replays++;
     }
-    if (stage === undefined || !this.#entry.hasRoom(this.#account, 1, bytes)) {
-      context.views.records.give(view);
-      return stage === undefined ? gone(replay) : full();
+    const places = Uint32Array.from(running.keys());
+    let from = 0;
+    for (const [place, { run, stage, hasPassed }] of running.entries()) {
+      const next = running[place + 1];
+      const isSame = next?.run === run && next.stage === stage &&
+        next.hasPassed === hasPassed;
+      if (isSame) continue;
+      run.enterAt(stage, buffer, places.subarray(from, place + 1), hasPassed);
+      from = place + 1;
     }
-    const history: ReplayHistory = {
-      ...replay,
-      failure: undefined,
-      handedBack: [],
-    };
-    let slot = 0;
-    return new Promise((resolve) =>
-      this.#entry.enter({
-        run,
-        stage,
-        view,
-        bytes,
-        account: this.#account,
-        lineage: replay.lineage,
-        // The record is an output of the transform, so it must not be transformed again.
-        hasPassed: replay.isUnrouted === true &&
-          run.pipeline.stages[stage]!.kind === "transform",
-        opened: ([first]) => {
-          slot = first!;
-          context.replays.set(slot, history);
-          run.replays++;
-        },
-        done: (batch) => {
-          context.replays.delete(slot);
-          run.replays--;
-          resolve(outcomeOf(batch, history));
-        },
-      })
-    );
+  }
+
+  #end(running: Running, outcome: Outcome): void {
+    const { resolve, slot, run } = running;
+    if (resolve === undefined) return;
+    running.resolve = undefined;
+    this.#context.replays.delete(slot);
+    run.replays--;
+    resolve(outcomeOf(outcome, running));
   }
 }
 
+function runningOf(
+  { letterId, attempts, firstFailureMs, sourceRecord, goal }: Replay,
+  { run, stage, hasPassed }: Start,
+  resolve: Running["resolve"],
+): Running {
+  return {
+    letterId,
+    attempts,
+    firstFailureMs,
+    sourceRecord,
+    goal,
+    failure: undefined,
+    handedBack: [],
+    run,
+    stage,
+    hasPassed,
+    slot: 0,
+    resolve,
+  };
+}
+
 function outcomeOf(
-  batch: InboundBatch | undefined,
+  outcome: Outcome,
   { failure, handedBack }: ReplayHistory,
 ): ReplayOutcome {
-  if (batch?.outcomes[0] !== Outcome.Accepted) return { kind: "given_up" };
+  if (outcome !== Outcome.Accepted) return { kind: "given_up" };
   if (failure === undefined) return { kind: "settled" };
   return {
     kind: "failed",
@@ -134,7 +248,7 @@ function outcomeOf(
 }
 
 /** Index of the source stage that takes the records of this source. The first one if none does. */
-function startOf(run: PipelineRun, sourceId: string): number | undefined {
+function sourceStageOf(run: PipelineRun, sourceId: string): number | undefined {
   const { sources, stages } = run.pipeline;
   const [entry] = run.entriesOf(sourceId);
   const own = entry === undefined ? sources[0] : stages[entry];
@@ -155,46 +269,37 @@ function stageOf(
   )?.index;
 }
 
-function gone({ pipelineId, stageId }: Replay): Promise<never> {
+function gone({ pipelineId, stageId }: Replay): ConveyorError {
   const what = stageId === undefined
     ? `pipeline ${quote(pipelineId)}`
     : `stage ${quote(stageId)} of pipeline ${quote(pipelineId)}`;
-  return Promise.reject(
-    new ConveyorError(
-      Code.NotFound,
-      `Cannot replay dead letter: no ${what} is enabled`,
-    ),
+  return new ConveyorError(
+    Code.NotFound,
+    `Cannot replay dead letter: no ${what} is enabled`,
   );
 }
 
 /** The mirror would stop at the record for good, or would take it for a new change. */
-function beforeMirror(stageId: string): Promise<never> {
-  return Promise.reject(
-    new ConveyorError(
-      Code.FailedPrecondition,
-      `Cannot replay dead letter: the record would reach a mirror from stage ${
-        quote(stageId)
-      }, and a mirror takes only the changes of its source, in order. Discard the dead letter, and run "conveyor recopy" if the mirror lacks its row`,
-    ),
+function beforeMirror(stageId: string): ConveyorError {
+  return new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot replay dead letter: the record would reach a mirror from stage ${
+      quote(stageId)
+    }, and a mirror takes only the changes of its source, in order. Discard the dead letter, and run "conveyor recopy" if the mirror lacks its row`,
   );
 }
 
-function full(): Promise<never> {
-  return Promise.reject(
-    new ConveyorError(
-      Code.ResourceExhausted,
-      "Cannot replay dead letter: the limit for records in flight is reached",
-    ),
+function full(): ConveyorError {
+  return new ConveyorError(
+    Code.ResourceExhausted,
+    "Cannot replay dead letter: the limit for records in flight is reached",
   );
 }
 
-function malformed(error: unknown): Promise<never> {
-  if (!(error instanceof WireError)) return Promise.reject(error);
-  return Promise.reject(
-    new ConveyorError(
-      Code.DataLoss,
-      `Cannot replay dead letter: ${error.message}`,
-      { cause: error },
-    ),
+function malformed(error: WireError): ConveyorError {
+  return new ConveyorError(
+    Code.DataLoss,
+    `Cannot replay dead letter: ${error.message}`,
+    { cause: error },
   );
 }

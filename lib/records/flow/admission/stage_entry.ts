@@ -1,18 +1,16 @@
 /**
  * Accepts records that enter a pipeline at a stage and not from a source. These are replayed dead letters, repairs,
- * and records from other sidecars. They have no offsets. Their sender gets one answer for the whole batch.
+ * and records from other sidecars. They have no offsets.
  */
 import type { SourceAccount } from "../acks/budget.ts";
 import { type BatchSender, InboundBatch } from "../acks/inbound_batch.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import type { FlowContext } from "../flow_context.ts";
-import type { PipelineRun } from "../pipelines/pipeline_run.ts";
+import type { RecordBuffer } from "../record_buffer.ts";
 import type { Traceparents } from "../tracing/tracer.ts";
 
 /** A batch of records that enters at a stage. */
 export interface Entry {
-  readonly run: PipelineRun;
-  readonly stage: number;
   /** The records. The flow releases the view. */
   readonly view: RecordView;
   readonly bytes: number;
@@ -20,14 +18,12 @@ export interface Entry {
   readonly account: SourceAccount;
   /** The lineages of the records, as in a RecordBuffer. */
   readonly lineage: number | Float64Array;
-  /** True if the records have passed the stage, and only need to be routed. */
-  readonly hasPassed?: boolean;
-  /** True if the records go before all that wait at the stage. */
-  readonly isFirst?: boolean;
   /** The records that another sidecar has sampled. Undefined if they are sampled here. */
   readonly traceparents?: Traceparents;
-  /** Called with the slots of the records before they move. */
-  readonly opened?: (slots: Uint32Array) => void;
+  /** Sends each record to its stage. */
+  readonly send: (buffer: RecordBuffer) => void;
+  /** Called when the records in `batch.fresh` have got their outcomes. Must not throw. */
+  readonly acked?: (batch: InboundBatch) => void;
   /** Called once, when all outcomes are known, or without a batch if the flow closes first. Must not throw. */
   readonly done: (batch: InboundBatch | undefined) => void;
 }
@@ -62,7 +58,7 @@ export class StageEntry implements BatchSender {
   enter(entry: Entry): void {
     const context = this.#context;
     const { budget, tracker } = context;
-    const { run, stage, view, bytes, account, lineage } = entry;
+    const { view, bytes, account, lineage } = entry;
     const { count } = view;
     const batch = new InboundBatch(this, view, context, lineage);
     tracker.register(batch);
@@ -77,11 +73,9 @@ export class StageEntry implements BatchSender {
     }
     budget.addRecords(account, count);
     batch.countBytes(account, bytes);
-    entry.opened?.(slots);
     context.tracer?.accepted(batch, slots, entry.traceparents);
     const buffer = batch.bufferOf(slots);
-    if (entry.isFirst) run.enterFirst(stage, buffer);
-    else run.enterAt(stage, buffer, entry.hasPassed);
+    entry.send(buffer);
     buffer.release();
     context.flushAcks();
   }
@@ -99,6 +93,7 @@ export class StageEntry implements BatchSender {
     const { account, done } = entry;
     this.#context.budget.removeRecords(account, batch.freshCount);
     this.#context.tracer?.acked(batch);
+    entry.acked?.(batch);
     if (batch.open > 0) return;
     this.#open.delete(batch);
     done(batch);

@@ -289,12 +289,14 @@ export class Flow implements AsyncDisposable {
     return this.#sources.numbers(name, partition, producerId);
   }
 
-  /** Replays a dead letter and resolves with the outcome. Rejects with Unavailable while the flow drains. */
+  /** As `Replayer.replay`. */
   replay(replay: Replay): Promise<ReplayOutcome> {
-    if (this.#context.isDraining) {
-      return Promise.reject(stopping("replay dead letter"));
-    }
     return this.#replayer.replay(replay);
+  }
+
+  /** As `Replayer.replayFirst`. */
+  replayFirst(replays: readonly Replay[]): Promise<ReplayOutcome>[] {
+    return this.#replayer.replayFirst(replays);
   }
 
   /**

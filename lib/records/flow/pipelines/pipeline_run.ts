@@ -156,14 +156,21 @@ export class PipelineRun implements PipelineScope {
     });
   }
 
-  /** Accepts all records of a buffer at any stage. Each record has a branch for it already. */
-  enterAt(stage: number, buffer: RecordBuffer, hasPassed = false): void {
+  /** Accepts records at any stage. Each record has a branch for it already. */
+  enterAt(
+    stage: number,
+    buffer: RecordBuffer,
+    records: Records,
+    hasPassed = false,
+  ): void {
     const run = this.stages[stage]!;
-    if (run.settings.kind === "source") return this.enter(stage, buffer, "all");
-    this.#branches += buffer.view.count;
-    if (hasPassed) return this.forward(stage, buffer, "all");
-    if (run.settings.kind === "sink") this.#tap(stage, buffer, "all");
-    run.add(buffer, "all");
+    if (run.settings.kind === "source") {
+      return this.enter(stage, buffer, records);
+    }
+    this.#branches += buffer.countOf(records);
+    if (hasPassed) return this.forward(stage, buffer, records);
+    if (run.settings.kind === "sink") this.#tap(stage, buffer, records);
+    run.add(buffer, records);
   }
 
   /** As `enterAt`, but before all records that wait at the stage. */

@@ -15,11 +15,12 @@ class Growing {
   readonly parts: LetterReplayParts = {
     scheduler: systemScheduler,
     flow: {
-      replay: ({ letterId }) => {
-        this.sent.push(letterId);
-        this.ids.push(`${letterId}b`);
-        return Promise.resolve({ kind: "settled" });
-      },
+      replayFirst: (replays) =>
+        replays.map(({ letterId }) => {
+          this.sent.push(letterId);
+          this.ids.push(`${letterId}b`);
+          return Promise.resolve({ kind: "settled" });
+        }),
     },
     letters: {
       lastId: "a",
@@ -45,4 +46,41 @@ Deno.test("LetterReplay does not replay dead letters that it creates itself", as
   const { signal } = new AbortController();
   await Array.fromAsync(new LetterReplay(parts, false, signal).run({}));
   assertEquals([sent, ids], [["a"], ["a", "ab"]]);
+});
+
+Deno.test("LetterReplay keeps the order while it waits for room, and sends a shared source record once", async () => {
+  const records = [1, 1, 2, 3, 2, 4, 5, 1];
+  const ids = records.map((_, at) => `${at}`);
+  const rooms = [1, 0, 2, 0, 2];
+  const sent: number[] = [];
+  const deleted: string[] = [];
+  const parts: LetterReplayParts = {
+    scheduler: systemScheduler,
+    flow: {
+      replayFirst: (replays) =>
+        replays.slice(0, rooms.shift()).map(({ record }) => {
+          sent.push(record[0]!);
+          return Promise.resolve({ kind: "settled" });
+        }),
+    },
+    letters: {
+      lastId: ids.at(-1)!,
+      hold: () => true,
+      release: () => {},
+      settle: (...some) => Promise.resolve(void deleted.push(...some)),
+      get: (id) => {
+        const record: Uint8Array = Uint8Array.of(records[Number(id)]!);
+        return Promise.resolve({ id, record, lineage: 0 } as KeptLetter);
+      },
+      async *slices() {
+        yield ids.map((id) => ({ id, bytes: 1 } as IndexedLetter));
+      },
+    },
+  };
+  const { signal } = new AbortController();
+  const results = await Array.fromAsync(
+    new LetterReplay(parts, true, signal).run({}),
+  );
+  assertEquals([sent, deleted], [[1, 2, 3, 4, 5], ids]);
+  assertEquals(results.map(({ deadLetterId }) => deadLetterId), ids);
 });
