@@ -205,8 +205,9 @@ export class PullSupervisor {
   }
 
   isReading(source: LocalSource): boolean {
-    return this.#pulls.values().some((pull) =>
-      pull.target.local?.source === source && pull.isReading
+    const keys = this.#keys.get(source.sourceId) ?? [];
+    return keys.map((key) => this.#pulls.get(key)).some((pull) =>
+      pull?.target.local?.source === source && pull.isReading
     );
   }
 
