@@ -102,6 +102,10 @@ export const diffLineCharsMax = 200;
 export const diffCellsMax = 4_000_000;
 /** Stages of the pipelines that `apply` sends at once. The router checks all of them at the same time. */
 export const applyWaveStagesMax = 64;
+/** Pipelines that `apply` sends at once, until it knows how fast the router is. */
+export const applyFirstWavePipelines = 4;
+/** After a wave that has taken longer, `apply` sends fewer pipelines at once. */
+export const applySlowWaveMs = 1_000;
 /** Attempts of `serve` to store a pipeline that another router changes at the same time. */
 export const serveAttempts = 3;
 /** Lines of the diff of one sink in a failed case. Further lines are only counted. */

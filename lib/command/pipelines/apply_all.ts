@@ -1,10 +1,12 @@
 /** Sends the pipelines of `apply` in waves, and reports each one in the order of the files. */
+import { applySlowWaveMs } from "../../../clients/limits.ts";
 import type { Applied } from "../../../clients/pipeline_init.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient } from "../../apply/admin_client.ts";
 import { applied, plansOnce } from "../../apply/applied.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { requireFreeId } from "../../apply/rename_order.ts";
+import { systemClock } from "../../base/clock.ts";
 import {
   asConveyorError,
   Code,
@@ -12,7 +14,7 @@ import {
   hasCode,
 } from "../../base/errors.ts";
 import type { Call } from "../command.ts";
-import { waveSizes } from "./apply_waves.ts";
+import { pacedWaves, waveSizes } from "./apply_waves.ts";
 
 interface Result {
   readonly config: PipelineConfig;
@@ -49,7 +51,11 @@ export async function applyAll(
     }
   }
 
-  for (const wave of await wavesOf(admin, pipelines)) {
+  const waves = await wavesOf(admin, pipelines);
+  // A wave can take twice as long as the one before it, and must end well within --timeout-ms.
+  const { timeoutMs = Infinity } = call.session.patient;
+  const slowMs = Math.min(applySlowWaveMs, timeoutMs / 4);
+  for (const wave of pacedWaves(waves, slowMs, systemClock)) {
     const sent: Promise<Result>[] = [];
     for (const pipeline of wave) sent.push(send(pipeline, [...sent]));
     let unavailable: ConveyorError | undefined;

@@ -9,8 +9,12 @@
  *   e: was: old                  wave 3, because a rename goes alone
  */
 import { resolve } from "node:path";
-import { applyWaveStagesMax } from "../../../clients/limits.ts";
+import {
+  applyFirstWavePipelines,
+  applyWaveStagesMax,
+} from "../../../clients/limits.ts";
 import { StageType } from "../../../proto/messages/router.ts";
+import type { Clock } from "../../base/clock.ts";
 import { hasReference } from "../../connector/references/secret_references.ts";
 import {
   functionCount,
@@ -52,6 +56,29 @@ export function waveSizes(
     else waves.push([each]);
   }
   return waves.map(({ length }) => length);
+}
+
+/**
+ * Splits waves further while they take `slowMs` or more. The checks of a wave share the router's time, and none
+ * may reach its timeout because of the others. The caller must finish a part before it takes the next.
+ */
+export function* pacedWaves<Item>(
+  waves: readonly (readonly Item[])[],
+  slowMs: number,
+  clock: Pick<Clock, "monotonicMs">,
+): Generator<readonly Item[]> {
+  let size = applyFirstWavePipelines;
+  for (const wave of waves) {
+    const left = [...wave];
+    while (left.length > 0) {
+      const part = left.splice(0, size);
+      const startMs = clock.monotonicMs();
+      yield part;
+      size = clock.monotonicMs() - startMs < slowMs
+        ? Math.max(size, 2 * part.length)
+        : Math.ceil(part.length / 2);
+    }
+  }
 }
 
 function footprintOf(plan: Plan, before: Plan | undefined): Footprint {

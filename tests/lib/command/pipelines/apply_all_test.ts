@@ -25,7 +25,7 @@ async function started({ isWatched = false, isOld = false } = {}) {
   };
   const say = (line: string) => lines.push(line);
   const call = {
-    session: {},
+    session: { patient: {} },
     isWatched,
     say,
     note: say,

@@ -1,5 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { waveSizes } from "../../../../lib/command/pipelines/apply_waves.ts";
+import {
+  pacedWaves,
+  waveSizes,
+} from "../../../../lib/command/pipelines/apply_waves.ts";
 import { defaultBounds } from "../../../../lib/hosting/stages/hosted_bounds.ts";
 import type { Plan } from "../../../../lib/plan/plan.ts";
 import { linePlan, on } from "../../../fixtures/state/stored_plans.ts";
@@ -65,4 +68,18 @@ Deno.test("waveSizes() sends a rename alone, and an address that only the router
 Deno.test("waveSizes() sends pipelines alone once one can exceed a bound", () => {
   const bounds = { ...defaultBounds, hostedStagesMax: 9 };
   assertEquals(waveSizes(many(5), [free("0"), free("x")], bounds), [3, 1, 1]);
+});
+
+Deno.test("pacedWaves() sends more to a fast router and less to a slow one, and never joins two waves", () => {
+  const partsAt = (pipelineMs: number): string => {
+    let nowMs = 0;
+    const waves = [[..."abcdefghijklm"], [..."no"]];
+    const parts = pacedWaves(waves, 1_000, { monotonicMs: () => nowMs });
+    return Array.from(parts, (part) => {
+      nowMs += part.length * pipelineMs;
+      return part.join("");
+    }).join(" ");
+  };
+  assertEquals(partsAt(10), "abcd efghijkl m no");
+  assertEquals(partsAt(1_000), "abcd ef g h i j k l m n o");
 });
