@@ -51,7 +51,7 @@ export interface PendingCommands {
 export interface AssignmentsView {
   readonly size: number;
   /** The assignments of a sidecar, in order of the pipelines' ids. */
-  of(sidecarId: string): HeldAssignment[];
+  of(sidecarId: string): readonly HeldAssignment[];
   /** The assignments of a pipeline. */
   ofPipeline(pipelineId: string): readonly HeldAssignment[];
   /** The commands that a sidecar has not received yet. */
@@ -66,6 +66,8 @@ export class Assignments implements Aggregate, AssignmentsView {
    * the table.
    */
   readonly #byPipeline: Map<string, Map<string, HeldAssignment>> = new Map();
+  /** The results of `of` until they change, because each heartbeat needs them. */
+  readonly #bySidecar: Map<string, readonly HeldAssignment[]> = new Map();
   /** Pipelines to place before the command ends. */
   readonly #marked: Set<string> = new Set();
   /** The marked pipelines that changed themselves. For the others, only sidecars changed. */
@@ -78,13 +80,16 @@ export class Assignments implements Aggregate, AssignmentsView {
     return this.#table.size;
   }
 
-  of(sidecarId: string): HeldAssignment[] {
+  of(sidecarId: string): readonly HeldAssignment[] {
+    const known = this.#bySidecar.get(sidecarId);
+    if (known) return known;
     const prefix = pairPrefix(sidecarId);
     const found: HeldAssignment[] = [];
     for (const [key, held] of this.#table.entriesFrom(prefix)) {
       if (!key.startsWith(prefix)) break;
       found.push(held);
     }
+    if (found.length > 0) this.#bySidecar.set(sidecarId, found);
     return found;
   }
 
@@ -213,6 +218,7 @@ export class Assignments implements Aggregate, AssignmentsView {
   /** Returns the previous assignment. */
   #put(held: HeldAssignment): HeldAssignment | undefined {
     const { sidecarId, assignment: { pipelineId } } = held;
+    this.#bySidecar.delete(sidecarId);
     this.#table.set(pairKey(sidecarId, pipelineId), held);
     let sidecars = this.#byPipeline.get(pipelineId);
     if (!sidecars) this.#byPipeline.set(pipelineId, sidecars = new Map());
@@ -227,6 +233,7 @@ export class Assignments implements Aggregate, AssignmentsView {
     const before = sidecars.get(sidecarId)!;
     sidecars.delete(sidecarId);
     if (sidecars.size === 0) this.#byPipeline.delete(pipelineId);
+    this.#bySidecar.delete(sidecarId);
     this.#table.delete(pairKey(sidecarId, pipelineId));
     return before;
   }

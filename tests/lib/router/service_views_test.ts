@@ -145,6 +145,11 @@ Deno.test("the views of services equal those that are built anew, also after a s
       assertStrictEquals(state.services.replicaOf(id), last, where);
     }
     for (const [at, { sidecarId }] of state.sidecars.list().entries()) {
+      assertEquals(
+        state.assignments.of(sidecarId),
+        fresh.assignments.of(sidecarId),
+        where,
+      );
       const serviceNames = names.slice(at, at + 1);
       const { version = "" } = inSidecars.get(sidecarId) ?? {};
       const directory = directoryFor(state, sidecarId, {
