@@ -17,6 +17,11 @@ export function rssMaxOf(pid: number): number {
   return memoryOf(pid, "VmHWM");
 }
 
+/** The same without the pages of Deno's program, which the kernel can drop. */
+export function ownPeakOf(pid: number): number {
+  return rssMaxOf(pid) - memoryOf(pid, "RssFile");
+}
+
 function memoryOf(pid: number, name: string): number {
   const status = Deno.readTextFileSync(`/proc/${pid}/status`);
   const [, kilobytes] = new RegExp(`${name}:\\s+(\\d+)`).exec(status)!;

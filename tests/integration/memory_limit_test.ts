@@ -9,6 +9,7 @@ import { SourceClient } from "../../clients/mod.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { until } from "../fixtures/time/until.ts";
+import { ownPeakOf } from "../bench/process_usage.ts";
 
 const mib = 2 ** 20, limitMib = 256;
 const bodyOf = (name: string) => Buffer.from(name.padEnd(1_000_000));
@@ -108,11 +109,7 @@ Deno.test("a router with a memory limit refuses senders before a dead sink, and 
 
   const said = router.process.lines.filter((it) => /memory limit/.test(it));
   assertEquals(said.length, 1);
-  // The peak counts the pages of Deno's program too, which the kernel can drop.
-  const status = await Deno.readTextFile(`/proc/${router.process.pid}/status`);
-  const mibOf = (name: string) =>
-    Number(new RegExp(`${name}:\\s*(\\d+)`).exec(status)![1]) / 1_024;
-  const peakMib = mibOf("VmHWM") - mibOf("RssFile");
+  const peakMib = ownPeakOf(router.process.pid) / mib;
   assert(peakMib < limitMib, `${peakMib} MiB`);
 });
 
