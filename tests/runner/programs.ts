@@ -19,6 +19,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       topics: run("tests/bench/topics_bench.ts"),
       flow: run("tests/bench/flow_bench.ts"),
       function: run("tests/bench/function_bench.ts"),
+      growth: run("tests/bench/growth_bench.ts"),
       import: run("tests/bench/import_bench.ts"),
       jobs: run("tests/bench/jobs_bench.ts"),
       "language-model": run("tests/bench/language_model_bench.ts"),
