@@ -7,6 +7,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import {
   beatMs,
+  cheapTrimBytes,
   frugalSwingBytes,
   heapLookMs,
   heapSlackBytes,
@@ -31,7 +32,8 @@ export interface Trim extends Pick<HeapSize, "heapTotal"> {
 }
 
 export function needsTrim(heap: HeapSize, last: Trim, nowMs: number): boolean {
-  return nowMs - last.atMs >= heapTrimMs &&
+  const pauseMs = heapTrimMs * Math.max(1, heap.heapUsed / cheapTrimBytes);
+  return nowMs - last.atMs >= pauseMs &&
     heap.heapTotal - last.heapTotal >= heapSlackBytes &&
     heap.heapUsed <= heapTrimBytesMax;
 }

@@ -17,6 +17,8 @@ Deno.test("needsTrim() wants a small heap that has grown, and no recent trim", (
     );
   assertEquals(needs(70, 45, heapTrimMs), true);
   assertEquals(needs(70, 45, heapTrimMs - 1), false);
+  assertEquals(needs(170, 96, heapTrimMs), false);
+  assertEquals(needs(170, 96, 2 * heapTrimMs), true);
   assertEquals(needs(60, 45, heapTrimMs), false);
   assertEquals(needs(900, 600, heapTrimMs), false);
 });
