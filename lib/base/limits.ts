@@ -40,6 +40,8 @@ export const heapLookMs = 1_000;
 export const heapTrimMs = 60_000;
 /** A heap that uses more waits longer in proportion, so that its trims take no larger share of the time. */
 export const cheapTrimBytes = 48 * 1024 * 1024;
+/** After this many connections have closed, the next trim does not wait for that time. */
+export const heapTrimConnections = 1_000;
 /** A heap that has grown by this much since its last trim is trimmed again. */
 export const heapSlackBytes = 12 * 1024 * 1024;
 /** A server that has grown by this much returns the free memory of glibc. */

@@ -12,6 +12,7 @@ import {
   heapLookMs,
   heapSlackBytes,
   heapTrimBytesMax,
+  heapTrimConnections,
   heapTrimMs,
   onceFrugalBytes,
   onceUntrimmedBytes,
@@ -20,6 +21,7 @@ import {
 import { memoryBounds } from "../base/memory_limit.ts";
 import { onBeat } from "../base/scheduler.ts";
 import { openMallocTrim } from "./malloc_trim.ts";
+import { closedConnections } from "../base/closed_connections.ts";
 
 export interface HeapSize {
   readonly heapTotal: number;
@@ -29,11 +31,20 @@ export interface HeapSize {
 /** The heap after its last trim, or at the start. */
 export interface Trim extends Pick<HeapSize, "heapTotal"> {
   readonly atMs: number;
+  /** The count of closed connections at that time. */
+  readonly closed: number;
 }
 
-export function needsTrim(heap: HeapSize, last: Trim, nowMs: number): boolean {
+export function needsTrim(
+  heap: HeapSize,
+  last: Trim,
+  nowMs: number,
+  closed: number,
+): boolean {
   const pauseMs = heapTrimMs * Math.max(1, heap.heapUsed / cheapTrimBytes);
-  return nowMs - last.atMs >= pauseMs &&
+  const isDue = nowMs - last.atMs >= pauseMs ||
+    closed - last.closed >= heapTrimConnections;
+  return isDue &&
     heap.heapTotal - last.heapTotal >= heapSlackBytes &&
     heap.heapUsed <= heapTrimBytesMax;
 }
@@ -85,7 +96,10 @@ function trimWhenGrown(
     const tightRss = Math.min(limitRss, frugalRss + swing);
     // V8 knows nothing of the limit, and lets 64 MiB of dead buffers collect.
     const isTight = memory.rss >= Math.max(tightRss, leastRss + heapSlackBytes);
-    if (isTight || needsTrim(memory, last, performance.now())) {
+    if (
+      isTight ||
+      needsTrim(memory, last, performance.now(), closedConnections.count)
+    ) {
       trimHeap();
       last = heapNow();
       const left = Deno.memoryUsage();
@@ -115,5 +129,9 @@ export function trimHeap(): void {
 }
 
 function heapNow(): Trim {
-  return { heapTotal: Deno.memoryUsage().heapTotal, atMs: performance.now() };
+  return {
+    heapTotal: Deno.memoryUsage().heapTotal,
+    atMs: performance.now(),
+    closed: closedConnections.count,
+  };
 }

@@ -16,6 +16,7 @@ import type { ReceivedHeaders, SentHeaders } from "./protocol/header_fields.ts";
 import type { StreamState } from "./protocol/stream_state.ts";
 import { Session, type SessionOptions } from "./session.ts";
 import { Stream } from "./stream.ts";
+import { closedConnections } from "../../base/closed_connections.ts";
 
 /** The options that grpc-js passes. With TLS, they also contain those of node:tls. */
 export interface ServerOptions extends SessionOptions {
@@ -92,7 +93,10 @@ class ServerSession extends Session {
     this.#server = server;
     this.held = held;
     sessions.add(this);
-    this.once("close", () => sessions.delete(this));
+    this.once("close", () => {
+      sessions.delete(this);
+      closedConnections.count++;
+    });
   }
 
   override onRequest(
