@@ -19,7 +19,7 @@ export function replicatedCursors(replicated: ReplicatedState): CursorStore {
   const read = (): Promise<State> => {
     next = undefined;
     return withTimeout(
-      cursorTimeoutMs,
+      replicated.timeoutMs(cursorTimeoutMs),
       (signal) => replicated.upToDate(signal),
     );
   };

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { advanceCursor } from "../../../../lib/connector/cursor/cursor_store.ts";
+import { cursorTimeoutMs } from "../../../../lib/connector/limits.ts";
 import { replicatedCursors } from "../../../../lib/hosting/stages/replicated_cursors.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
@@ -28,4 +29,16 @@ Deno.test("cursors that advance together share a read, and a later question gets
   assertEquals(await Promise.all(advanced), [true, true, false]);
   const loaded = await Promise.all(ids.map((id) => store.load(id, 0)));
   assertEquals(loaded.map((it) => it?.cursor), ["a", "b", "old"]);
+});
+
+Deno.test("the read of a cursor has the timeout that the disks need", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1);
+  const extended: number[] = [];
+  replicated.timeoutMs = (usualMs) => {
+    extended.push(usualMs);
+    return usualMs;
+  };
+  await replicatedCursors(replicated).load("a", 0);
+  assertEquals(extended, [cursorTimeoutMs]);
 });
