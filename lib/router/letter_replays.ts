@@ -129,18 +129,21 @@ export class LetterReplays implements ReplayPort, AsyncDisposable {
     { letterId, pipelineId, lineage, record, sourceRecord }: Replay,
     left: readonly DeadLetter[],
   ): Promise<ReplayOutcome> {
-    const [first] = left;
+    const [first, ...others] = left;
     if (first === undefined) return { kind: "settled" };
     const { state, letters } = this.#parts;
-    const bounds = letterBoundsOf(state, pipelineId);
+    const { recordsMax, ageMsMax } = letterBoundsOf(state, pipelineId);
+    // All parts stay here, also if the pipeline has a sink for dead letters.
+    const bounds = { sinkService: "", recordsMax, ageMsMax };
     const source = lineage === sourceLineage ? record : sourceRecord;
-    const kept = left.map((letter, at) => ({
+    const replacement = {
       // The first one takes the place of the original, so it must not lose the source's record.
-      ...at === 0 && letter.lineage !== sourceLineage && source &&
-        { sourceRecord: source },
-      ...letterOf(letter),
+      ...first.lineage !== sourceLineage && source && { sourceRecord: source },
+      ...letterOf(first),
       replayOf: letterId,
-    }));
+    };
+    // The original is replaced last, so it stays whole if another part finds no room.
+    const kept = [...others.map(letterOf), replacement];
     for (let count = 0; count < kept.length;) {
       count += await letters.put(kept.slice(count), bounds);
     }
