@@ -141,7 +141,7 @@ Deno.test("architecture every file has a layer, and imports nothing from above",
 });
 
 Deno.test("architecture the picture in the manual has the layers in their order", () => {
-  const pictured = readText("docs/reference/source-tree.md").matchAll(
+  const pictured = readText("docs/contributors/source-tree.md").matchAll(
     /^│ (\S+)/gm,
   );
   const folders = layers.map((layer) => /^\w+\/(\w+\/)?/.exec(layer)![0]);
