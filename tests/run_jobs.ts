@@ -1,13 +1,11 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /** The program of `.ci/run`. */
-import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { gateOf } from "./runner/gate.ts";
 import { git } from "./runner/git.ts";
-import { listPath, readJobs, withCost } from "./runner/job_list.ts";
+import { listPath, readJobs } from "./runner/job_list.ts";
 import { printStatus, runSlice } from "./runner/long_run.ts";
 import { inQueueOrder, runQueue } from "./runner/queue.ts";
-import type { Result } from "./runner/report.ts";
+import { gateOf, type Selection } from "./runner/selection.ts";
 import { type Runnable, withCommands } from "./runner/test_files.ts";
 
 const usage = `Usage:
@@ -18,8 +16,8 @@ const usage = `Usage:
   .ci/run benches             all benches, which need an idle machine
 Flags:
   --seed N                    the seed of random tests (default: 1, and new seeds for long)
-  --record                    write the cost of each job that passes into the list
 Flags of all and long:
+  --part K/N                  only the K-th of N parts of about equal time, each for its own machine
   --minutes N                 start only jobs that end within this time
   --since COMMIT              after a mend: passes on this commit and on later ones count too
   --status                    run nothing, and show the last pass of each job`;
@@ -36,7 +34,7 @@ function readArgs() {
       options: {
         help: { type: "boolean" },
         minutes: { type: "string" },
-        record: { type: "boolean" },
+        part: { type: "string" },
         seed: { type: "string" },
         since: { type: "string" },
         status: { type: "boolean" },
@@ -51,6 +49,13 @@ function wholeNumber(flag: string, text?: string): number | undefined {
   if (text === undefined) return undefined;
   if (/^\d+$/.test(text)) return Number(text);
   return refuse(`--${flag} must be a whole number, not "${text}"`);
+}
+
+function partIn(text = "1/1"): Omit<Selection, "run"> {
+  const [, part = 0, partCount = 0] =
+    /^(\d+)\/(\d\d?)$/.exec(text)?.map(Number) ?? [];
+  if (part >= 1 && part <= partCount) return { part, partCount };
+  return refuse(`--part must be K/N with 1 <= K <= N <= 99, not "${text}"`);
 }
 
 function chosenJobs(names: readonly string[]): Runnable[] {
@@ -87,28 +92,25 @@ async function main(): Promise<number> {
   }
   const seed = wholeNumber("seed", flags.seed);
   const minutes = wholeNumber("minutes", flags.minutes);
-  const list = resolve(listPath);
-  const onResult = (result: Result): void => {
-    if (!flags.record || !result.passed) return;
-    const text = withCost(Deno.readTextFileSync(list), result.name, result);
-    Deno.writeTextFileSync(list, text);
-  };
   const run = names.find((name) => name === "all" || name === "long");
   if (run || flags.status) {
-    const scope = { run: run ?? "long", commits: commitsSince(flags.since) };
+    const scope = {
+      run: run ?? "long",
+      ...partIn(flags.part),
+      commits: commitsSince(flags.since),
+    };
     if (flags.status) return printStatus(scope);
     if (names.length > 1) refuse(`"${run}" takes no names of jobs`);
     return await runSlice(scope, {
       minutes: minutes ?? Infinity,
       seed: run === "all" ? seed ?? 1 : seed,
-      onResult,
     });
   }
-  for (const flag of ["minutes", "since"]) {
+  for (const flag of ["minutes", "part", "since"]) {
     if (flag in flags) refuse(`--${flag} needs "all" or "long"`);
   }
   const jobs = inQueueOrder(chosenJobs(names));
-  return await runQueue(jobs, { seedOf: () => seed ?? 1, onResult });
+  return await runQueue(jobs, { seedOf: () => seed ?? 1 });
 }
 
 Deno.exit(await main());

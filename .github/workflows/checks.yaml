@@ -10,27 +10,10 @@ permissions:
   contents: read
 
 jobs:
-  gate:
-    runs-on: ubuntu-latest
-    # The scripts of .ci/ install Debian's packages, as root.
-    container:
-      image: node:24-bookworm
-      options: --init --sysctl net.ipv6.conf.all.disable_ipv6=0
-    # The gate takes half an hour, after the servers are installed.
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          # Tests run the earlier releases.
-          fetch-depth: 0
-          persist-credentials: false
-      - run: git config --global safe.directory '*'
-      - uses: actions/setup-go@v6
-        with:
-          go-version: stable
-          cache: false
-      - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run
+  all:
+    uses: ./.github/workflows/parts.yaml
+    with:
+      run: all
 
   other-systems:
     strategy:

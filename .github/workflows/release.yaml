@@ -1,4 +1,4 @@
-# A tag such as v0.1.0 makes a release. Nothing is uploaded until the checks and all trials have passed.
+# A tag such as v0.1.0 makes a release. Nothing is uploaded until all tests and trials have passed.
 # npm comes first, because its upload may need a person. GitHub's release comes last, so it exists only if
 # all parts do.
 name: release
@@ -20,6 +20,9 @@ env:
 jobs:
   checks:
     uses: ./.github/workflows/checks.yaml
+
+  long:
+    uses: ./.github/workflows/long.yaml
 
   trials:
     strategy:
@@ -51,7 +54,7 @@ jobs:
           if-no-files-found: error
 
   npm:
-    needs: [checks, trials]
+    needs: [checks, long, trials]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:

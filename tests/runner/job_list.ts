@@ -1,19 +1,15 @@
-/** Reads and updates `tests/jobs.txt`, whose first lines explain its columns. */
+/** Reads `tests/jobs.txt`, whose first lines explain its columns. */
 
 export const listPath = "tests/jobs.txt";
 
 const tiers = ["quick", "gate", "turn", "long"] as const;
 export type Tier = typeof tiers[number];
 
-export interface Cost {
-  readonly cpuSeconds: number;
-  readonly seconds: number;
-}
-
-export interface Job extends Cost {
+export interface Job {
   readonly name: string;
   readonly tier: Tier;
   readonly lanes: number;
+  readonly seconds: number;
   /** Names of scripts in `.ci/servers`. */
   readonly servers: readonly string[];
   /** A line for bash. Undefined if the job runs the test files below its name. */
@@ -21,7 +17,7 @@ export interface Job extends Cost {
 }
 
 const jobLine =
-  /^(\w+) +([1-9]) +(\d+) +(\d+) +([\w/+.-]+)(?: \[([\w ]+)\])?(?:: (.+))?$/;
+  /^(\w+) +([1-9]) +(\d+) +([\w/+.-]+)(?: \[([\w ]+)\])?(?:: (.+))?$/;
 
 export function readJobs(): Job[] {
   return parseJobs(Deno.readTextFileSync(listPath));
@@ -30,35 +26,23 @@ export function readJobs(): Job[] {
 export function parseJobs(text: string): Job[] {
   return text.split("\n").flatMap((line, at) => {
     if (/^(#|$)/.test(line)) return [];
-    const [, word, lanes, cpu, seconds, name, servers, command] =
+    const [, word, lanes, seconds, name, servers, command] =
       jobLine.exec(line) ?? [];
     const tier = tiers.find((it) => it === word);
     if (tier === undefined) {
       throw new Error(
         `Line ${at + 1} of ${listPath} must be "${
           tiers.join("|")
-        } LANES CPU SECONDS NAME [SERVERS]: COMMAND", not "${line}"`,
+        } LANES SECONDS NAME [SERVERS]: COMMAND", not "${line}"`,
       );
     }
     return {
       name: name!,
       tier,
       lanes: Number(lanes),
-      cpuSeconds: Number(cpu),
       seconds: Number(seconds),
       servers: servers?.split(" ") ?? [],
       command,
     };
   });
-}
-
-/** The text of the list, with a new cost for one job. */
-export function withCost(text: string, name: string, cost: Cost): string {
-  const columns = [cost.cpuSeconds, cost.seconds]
-    .map((value) => `${Math.ceil(value)}`.padStart(4)).join("");
-  return text.split("\n").map((line) =>
-    jobLine.exec(line)?.[5] === name
-      ? line.replace(/^(\w+ +\d) +\d+ +\d+/, (_, start) => start + columns)
-      : line
-  ).join("\n");
 }

@@ -4,9 +4,9 @@ import { builtins } from "../../lib/builtin/connectors.ts";
 import { lastRelease } from "../fixtures/releases/released_source.ts";
 import { mutants } from "../mutants/mutants.ts";
 import { jobOfFeature } from "./features.ts";
-import { gateOf, turnsOf } from "./gate.ts";
 import { type Job, parseJobs, readJobs } from "./job_list.ts";
 import { neededServers } from "./needed_servers.ts";
+import { gateOf, turnsOf } from "./selection.ts";
 import {
   allTestFiles,
   jobOfFile,
@@ -88,8 +88,7 @@ Deno.test("each gate has each feature, the checks of the whole tree, and the new
   }
 });
 
-Deno.test("each job that takes turns is in exactly one of eight turns", () => {
-  assertEquals(gates.length, 8);
+Deno.test("each job that takes turns is in exactly one turn", () => {
   const turning = (jobs: readonly Job[]) =>
     namesOf(jobs.filter(({ tier }) => tier === "turn")).sort();
   assertEquals(turning(gates.flat()), turning(jobs));
@@ -97,7 +96,7 @@ Deno.test("each job that takes turns is in exactly one of eight turns", () => {
 
 Deno.test("a wrong line of the list is refused with its number", () => {
   assertThrows(
-    () => parseJobs("# jobs\nsoon 1 1 1 sums"),
+    () => parseJobs("# jobs\nsoon 1 1 sums"),
     Error,
     "Line 2 of tests/jobs.txt",
   );

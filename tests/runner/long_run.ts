@@ -11,9 +11,8 @@
 import { randomInt } from "node:crypto";
 import { rmSync } from "node:fs";
 import { homedir } from "node:os";
-import { queueSeconds } from "./gate.ts";
 import { git } from "./git.ts";
-import { type Job, readJobs, type Tier } from "./job_list.ts";
+import { type Job, readJobs } from "./job_list.ts";
 import {
   appendEntry,
   dueJobs,
@@ -23,7 +22,8 @@ import {
   statusLine,
 } from "./journal.ts";
 import { inQueueOrder, runQueue } from "./queue.ts";
-import { isSkipped, type Result } from "./report.ts";
+import { isSkipped } from "./report.ts";
+import { jobsOf, queueSeconds, type Selection } from "./selection.ts";
 import { withCommands } from "./test_files.ts";
 
 const folder = `${
@@ -31,14 +31,7 @@ const folder = `${
 }/conveyor-long-run`;
 const journal = `${folder}/journal.jsonl`;
 
-/** The job `quick` runs the jobs of that tier. */
-const tiersOf: Record<Scope["run"], readonly Tier[]> = {
-  all: ["gate", "turn"],
-  long: ["gate", "turn", "long"],
-};
-
-export interface Scope {
-  readonly run: "all" | "long";
+export interface Scope extends Selection {
   /** The commits whose passes count. The first is the last commit. */
   readonly commits: readonly string[];
 }
@@ -47,13 +40,12 @@ export interface Slice {
   readonly minutes: number;
   /** Without it, each job gets a new seed. */
   readonly seed: number | undefined;
-  readonly onResult: (result: Result) => void;
 }
 
 /** Returns the exit code. */
 export async function runSlice(
   scope: Scope,
-  { minutes, seed, onResult }: Slice,
+  { minutes, seed }: Slice,
 ): Promise<number> {
   const logs = `${folder}/logs`;
   await Deno.mkdir(logs, { recursive: true });
@@ -80,13 +72,14 @@ export async function runSlice(
       if (isSkipped(result)) return;
       const { output: _, ...rest } = result;
       appendEntry(journal, { ...rest, commit, time: new Date().toISOString() });
-      onResult(result);
     },
   });
   printRest(jobs, scope);
   if (code !== 0) {
+    const { run, part, partCount } = scope;
+    const words = partCount > 1 ? `${run} --part ${part}/${partCount}` : run;
     console.log(
-      `To go on after a mend: .ci/run ${scope.run} --since ${
+      `To go on after a mend: .ci/run ${words} --since ${
         short(scope.commits.at(-1)!)
       }`,
     );
@@ -100,10 +93,6 @@ export function printStatus(scope: Scope): number {
   for (const job of jobs) console.log(statusLine(entries, job));
   printRest(jobs, scope);
   return jobs.some((job) => openFailure(entries, job)) ? 1 : 0;
-}
-
-function jobsOf<J extends Job>({ run }: Scope, jobs: readonly J[]): J[] {
-  return jobs.filter(({ tier }) => tiersOf[run].includes(tier));
 }
 
 function printRest(jobs: readonly Job[], { commits }: Scope): void {

@@ -21,7 +21,7 @@ const PATH = [dirname(Deno.execPath()), Deno.env.get("PATH")].join(delimiter);
 export interface QueueOptions {
   /** The value of the variable `SEED` for a job. */
   readonly seedOf: (job: Runnable) => number;
-  /** A job starts only if its measured time ends within this time. Installs do not count. */
+  /** A job starts only if its listed time ends within this time. Installs do not count. */
   readonly secondsMax?: number;
   /** The folder that keeps the output of each job. @default none */
   readonly logs?: string;

@@ -6,13 +6,14 @@ import { stripVTControlCharacters } from "node:util";
 import { thisSystem } from "../../lib/base/platform.ts";
 import type { System } from "../../lib/base/systems.ts";
 import { findProgram } from "../connectors/servers/server_program.ts";
-import type { Cost } from "./job_list.ts";
 import { jobSecondsMax } from "./limits.ts";
 
 /** This variable names a folder that all jobs of a run share, until the run ends. */
 export const runFolderVariable = "CONVEYOR_TEST_RUN";
 
-export interface Outcome extends Cost {
+export interface Outcome {
+  readonly seconds: number;
+  readonly cpuSeconds: number;
   readonly passed: boolean;
   /** Standard output and standard error, without colours. */
   readonly output: string;

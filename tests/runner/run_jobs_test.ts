@@ -16,7 +16,7 @@ class Repository implements Disposable {
     const lines = Object.entries(jobs).map((
       [name, [seconds, command, tier = "gate"]],
     ) =>
-      `${tier} 3 1 ${seconds} ${name}: cd ${this.path}; echo ${name} $SEED >>ran; ${command}`
+      `${tier} 3 ${seconds} ${name}: cd ${this.path}; echo ${name} $SEED >>ran; ${command}`
     );
     Deno.mkdirSync(`${this.path}/tests`);
     this.write("tests/jobs.txt", lines.join("\n"));
@@ -160,7 +160,23 @@ Deno.test("all runs each turn, shows a failure at once, and goes on after a kill
   assertMatch(repo.read("ran"), /^(\w+ 1\n)+$/);
 });
 
-Deno.test("the gate ends with each error and the totals, and records the cost of a pass", async () => {
+Deno.test("a part runs only its own jobs, and so does the command that goes on after a mend", async () => {
+  using repo = new Repository({
+    big: [5, "true", "long"],
+    broken: [3, "[ -e mended ]", "turn"],
+    small: [2, "true"],
+  });
+  const [, line] = /after a mend: \.ci\/run (.*)/.exec(
+    await repo.run("long --part 1/2", 1),
+  )!;
+  repo.write("mended");
+  assertStringIncludes(await repo.run(line!), "2 of 2 jobs");
+  assertEquals(repo.ran, "broken small broken");
+  await repo.run("long --part 2/2");
+  assertEquals(repo.ran, "broken small broken big");
+});
+
+Deno.test("the gate ends with each error and the totals", async () => {
   using repo = new Repository({
     sums: [500, "deno test sums.js"],
     other: [500, "true"],
@@ -170,10 +186,9 @@ Deno.test("the gate ends with each error and the totals, and records the cost of
     'Deno.test("adds", () => {}); Deno.test("rounds", () => { throw new Error("Got 3"); });',
   );
   assertMatch(
-    await repo.run("--record", 1),
+    await repo.run("", 1),
     /Failed: sums\n.*rounds.*Got 3.*\n2 passed, 1 failed\n$/s,
   );
-  assertMatch(repo.read("tests/jobs.txt"), / 500 sums:.* \d\d? other:/s);
 });
 
 const skippedTest = 'Deno.test.ignore("needs a server", () => {});';
@@ -220,6 +235,9 @@ Deno.test("a wrong argument is refused", async () => {
       ],
       ["--minute", "--minute'"],
       ["all --since never", '"never"'],
+      ["all --part 0/2", '"0/2"'],
+      ["all --part 3/2", '"3/2"'],
+      ["--part 1/2", '"all"'],
       ["--since HEAD", '"all"'],
     ] as const
   ) {

@@ -1,6 +1,6 @@
 /**
  * Goal: a function with `every` loses no record. Method: a real router polls a paged API. With the argument
- * `long`, the router is killed 55 times.
+ * `long`, the router is killed 60 times.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { asRecords } from "../../../lib/data/block_records.ts";
@@ -129,7 +129,7 @@ stages:
     batch: { max_records: 10 }
     connector: { http: { url: "${sink.url}", format: json } }
 edges: [in -> out]`);
-  for (let round = Deno.args.includes("long") ? 55 : 1; round > 0; round--) {
+  for (let round = Deno.args.includes("long") ? 60 : 1; round > 0; round--) {
     const killAt = total + 1 + Math.floor(Math.random() * 100);
     total += 100;
     await until(() => arrived.has(killAt));

@@ -1,0 +1,40 @@
+# Other workflows call this one. It cuts a run into parts, and gives each part its own machine.
+name: parts
+
+on:
+  workflow_call:
+    inputs:
+      run:
+        description: all or long
+        type: string
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  part:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6, 7, 8]
+    runs-on: ubuntu-latest
+    # The scripts of .ci/ install Debian's packages, as root.
+    container:
+      image: node:24-bookworm
+      options: --init --sysctl net.ipv6.conf.all.disable_ipv6=0
+    # A part of the long run takes about half an hour, after the servers are installed.
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # Tests run the earlier releases.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --global safe.directory '*'
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run ${{ inputs.run }} --part ${{ matrix.part }}/${{ strategy.job-total }}
