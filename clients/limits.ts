@@ -95,6 +95,9 @@ export const lettersSampled = 1_000;
 /** Different warnings in the JSON of `once`. Further ones go only to standard error. */
 export const runWarningsMax = 100;
 
+/** A printed chain of edges continues on a new line at this length. */
+export const chainCharsMax = 76;
+
 /** Equal lines around a change in `apply --diff`, and the length of a line. A longer one is cut. */
 export const diffContextLines = 3;
 export const diffLineCharsMax = 200;

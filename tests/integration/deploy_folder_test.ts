@@ -148,6 +148,10 @@ Deno.test("apply --prune removes nothing without consent, with --diff, or after 
   const { stdout } = await prune("--diff", "--yes");
   assertStringIncludes(stdout, 'pipeline "c" would be created\n+id: c\n');
   assertStringIncludes(stdout, "\n+    function: export default (\n");
+  assertStringIncludes(stdout, "\n+  - from_stage: in\n");
+  const short = await prune("--diff", "--short");
+  assertStringIncludes(short.stdout, "\n+  - in -> say -> out\n");
+  assertStringIncludes((await prune("--short")).stderr, "it needs --diff");
   assertEquals((await prune("--yes")).code, 64);
   assertEquals(await ids(), "a,b");
 

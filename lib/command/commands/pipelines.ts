@@ -42,6 +42,10 @@ export const pipelineCommands: readonly Command[] = [
         name: "diff",
         help: "only show what would change, and its effects on data",
       },
+      {
+        name: "short",
+        help: "with --diff: show stages and edges in their short forms",
+      },
       { name: "prune", help: "remove all pipelines that are not in the files" },
       { name: "yes", help: "prune without asking" },
     ],

@@ -1,5 +1,7 @@
 /** `apply`: creates or updates the pipelines in files and folders. */
 import process from "node:process";
+import { stringify } from "yaml";
+import { shortPipeline } from "../../../clients/forms/short_pipeline.ts";
 import { notAccepted } from "../../base/errors.ts";
 import { denoVersion } from "../../base/platform.ts";
 import { hasDeno, runInDeno } from "../../cli/deno_launcher.ts";
@@ -25,6 +27,9 @@ export async function apply(call: Call): Promise<void> {
   );
   if (flags.isSet("yes") && !isPrune) {
     throw notAccepted("--yes", "it needs --prune");
+  }
+  if (flags.isSet("short") && !isDiff) {
+    throw notAccepted("--short", "it needs --diff");
   }
   // Only Deno can load a function. Standard input can be read once, so the files are not read here.
   if (isDry && denoVersion === undefined && hasDeno()) {
@@ -63,13 +68,14 @@ async function showDiff(
   configs: readonly PipelineConfig[],
 ): Promise<void> {
   const changed: PipelineConfig[] = [], renamed = new Set<string>();
+  const write = call.flags.isSet("short") ? shortText : textOf;
   const present = async (id: string | undefined) =>
     id && !renamed.has(id) ? (await admin.getPipeline(id))?.config : undefined;
   for (const config of configs) {
     const stored = await present(config.id) ?? await present(config.was);
     if (stored && stored.id !== config.id) renamed.add(stored.id);
-    const before = stored ? escaped(textOf(stored)) : "";
-    const lines = lineDiff(before, escaped(textOf(withKeysOf(stored, config))));
+    const before = stored ? escaped(write(stored)) : "";
+    const lines = lineDiff(before, escaped(write(withKeysOf(stored, config))));
     const outcome = lines.length === 0
       ? "unchanged"
       : `would be ${stored ? "updated" : "created"}`;
@@ -77,4 +83,8 @@ async function showDiff(
     if (lines.length > 0 && !renamed.has(config.id)) changed.push(config);
   }
   await noteEffects(call, changed.map((config) => ({ config })));
+}
+
+function shortText(config: PipelineConfig): string {
+  return stringify(shortPipeline(config), { lineWidth: 0 });
 }
