@@ -32,3 +32,7 @@ export function isUnrouted(message: string): boolean {
 
 /** Ends the way out of a stored gap, or a warning in the answer to `apply`. */
 export const routerCommand: RegExp = /conveyor (recopy|offsets reset) [^"]+$/;
+
+/** A failed call in a status or a dead letter: its code if any, its method, and the reason. */
+export const failedCall: RegExp =
+  /^(?:([A-Z_]+): )?Cannot call "\/[^"]+\/(\w+)": (.+)$/s;

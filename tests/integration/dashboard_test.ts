@@ -2,8 +2,9 @@
  * Goal: an operator sees in a browser what flows, what waits and why, and can replay dead letters. Method: chromium
  * opens a follower of three routers that may read no file of the package. Records go to the other two.
  */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { AdminClient, SourceClient, UnavailablePolicy } from "@conveyor/grpc";
+import { Code, ConveyorError, serveSink } from "@conveyor/grpc/connector";
 import type { Page } from "playwright-core";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
@@ -161,6 +162,48 @@ testOrSkip(
       await shows(page, "h1", "Log in");
       assertEquals([await page.locator("pre").count(), faults], [0, []]);
     }),
+);
+
+testOrSkip(
+  browserMissing,
+  "The dashboard shows a service at an address, its own words, and the short form",
+  async () => {
+    let isFull = true;
+    await using sink = await serveSink(() => {
+      if (isFull) throw new ConveyorError(Code.Unavailable, "The disk is full");
+    }, { address: "127.0.0.1:0" });
+    await using cluster = await RouterCluster.start(1, { deno }, [
+      "--http-addr",
+      "127.0.0.1:0",
+    ]);
+    const file = (id: string) => `
+      id: ${id}
+      enabled: true
+      stages: [{ id: in, source: ${id} }, { id: out, sink: { url: "${sink.url}" } }]
+      edges: [in -> out]`;
+    await cluster.apply(file("numbers"));
+    await using browser = await launchBrowser();
+    const url = await cluster.nodes[0]!.dashboard();
+    const { page, faults } = await openPage(browser, `${url}#view=services`);
+    await shows(page, "tr", `out–sink${sink.url}idle`);
+    await cluster.apply(file("other"));
+    await shows(page, "tr", 'stage "out" of pipeline "numbers" and 1 more');
+
+    await using source = await SourceClient.connect(cluster.urls, "numbers");
+    const pushed = source.push(numbers(2));
+    await shows(page, "tr", "in trouble The disk is full");
+    await page.goto(`${url}#view=pipeline&pipeline=numbers&stage=out`);
+    await shows(page, ".stage .problem", /^The disk is full/);
+    await shows(page, "pre.file", /source: numbers.*- in -> out/s);
+    const long = await fetch(`${url}api/file?pipeline=numbers&version=1`);
+    assertStringIncludes((await long.json()).text, "from_stage: in");
+
+    isFull = false;
+    await pushed;
+    await page.keyboard.press("3");
+    await shows(page, "tr", /(flowing|idle) Needed by/);
+    assertEquals(faults, []);
+  },
 );
 
 function openTowns(page: Page): Promise<unknown> {

@@ -1,5 +1,6 @@
 /** Writes a kept version of a pipeline as its file. References to secrets stay references. */
 import { stringify } from "yaml";
+import { shortPipeline } from "../../../clients/forms/short_pipeline.ts";
 import { writeForm } from "../../../clients/forms/write_form.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
@@ -29,7 +30,7 @@ export function pipelineText(state: State, query: Query): PipelineText {
   const config = present?.version === version
     ? configOf(present)
     : storedConfig(bytes)!;
-  const lines = configText(shownConfig(config))
+  const lines = configText(shownConfig(config), query.text("form") === "short")
     .split("\n").map((line) =>
       line.length > fileLineCharsMax
         ? `${line.slice(0, fileLineCharsMax)}…`
@@ -38,6 +39,9 @@ export function pipelineText(state: State, query: Query): PipelineText {
   return { text: lines.join("\n") };
 }
 
-export function configText(config: PipelineConfig): string {
-  return stringify(writeForm(pipelineType, config), { lineWidth: 0 });
+export function configText(config: PipelineConfig, isShort = false): string {
+  const form = isShort
+    ? shortPipeline(config)
+    : writeForm(pipelineType, config);
+  return stringify(form, { lineWidth: 0 });
 }

@@ -351,7 +351,7 @@ export interface ServiceRow {
   readonly leaseMs: number;
   /** Time of the last heartbeat, if known. */
   readonly heardAtMs: number | undefined;
-  /** The sums of the stages that select the service by name, for all its instances. */
+  /** The sums of the stages that use the service, for all its instances. */
   readonly calls?:
     | { readonly rate: number; readonly errors: number }
     | undefined;

@@ -2,9 +2,9 @@
  * Makes the frame that a browser has asked for. It reads the state of this router without asking a majority, so the
  * dashboard also works while the cluster has no leader.
  */
-import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
+import { HealthStatus } from "../../../proto/messages/common.ts";
 import type { ListedProblem } from "../../../proto/messages/router.ts";
-import type { Pipeline, Sidecar } from "../../../proto/messages/state.ts";
+import type { Sidecar } from "../../../proto/messages/state.ts";
 import { hostInUrl } from "../../base/address_forms.ts";
 import { systemClock } from "../../base/clock.ts";
 import { ConveyorError, invalidArgument } from "../../base/errors.ts";
@@ -16,15 +16,21 @@ import {
 import type { State } from "../../metadata/state/state.ts";
 import type { RegisteredService } from "../../metadata/state/types.ts";
 import { cursorsInWords } from "../../hosting/stages/replicated_cursors.ts";
-import { type Selected, selectedBy } from "../../plan/selected_services.ts";
-import { configOf } from "../../plan/stored_plan.ts";
 import { bannerOf } from "./banner.ts";
 import type { LatestProblems } from "./latest_problems.ts";
 import { reasonsMax, rowsMax, surveyMs } from "./limits.ts";
 import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
 import { type Heartbeats, type Places, routerName } from "./places.ts";
 import type { Query } from "./query.ts";
+import {
+  serviceKey,
+  serviceTraffic,
+  serviceTypeText,
+  type ServiceUse,
+  serviceUses,
+} from "./service_uses.ts";
 import type { Survey } from "./survey.ts";
+import type { StageTraffic } from "./traffic.ts";
 import type {
   Frame,
   LettersView,
@@ -113,15 +119,8 @@ function lettersView({ letters }: Survey, query: Query): LettersView {
   return { kind: "letters", groups: firstRows(groups) };
 }
 
-/** The state replaces the object of a pipeline at each change. */
-const selections = new WeakMap<Readonly<Pipeline>, readonly Selected[]>();
-
-function selectionsOf(pipeline: Readonly<Pipeline>): readonly Selected[] {
-  const found = selections.get(pipeline) ??
-    (pipeline.enabled ? selectedBy(configOf(pipeline)) : []);
-  selections.set(pipeline, found);
-  return found;
-}
+/** Services in these states are listed last. */
+const calm = new Set(["healthy", "flowing", "waiting", "idle"]);
 
 function servicesView(
   { services, sidecars, pipelines }: State,
@@ -129,13 +128,10 @@ function servicesView(
   heartbeats: Heartbeats,
   query: Query,
 ): ServicesView {
-  const rankOf = ({ health }: ServiceRow) => health === "healthy" ? 1 : 0;
-  const keyOf = ({ type, name }: Pick<ServiceRow, "type" | "name">) =>
-    `${type} ${name}`;
-  const users = Map.groupBy(
-    pipelines.list().flatMap(selectionsOf),
-    ({ type, name }) => keyOf({ type: typeText(type), name }),
-  );
+  const rankOf = ({ health }: ServiceRow) => calm.has(health) ? 1 : 0;
+  const keyOf = ({ type, name }: ServiceRow) => serviceKey(type, name);
+  const uses = serviceUses(pipelines);
+  const stages = serviceTraffic(pipelines, survey.traffic);
   const registered = services.list({ includeUnhealthy: true })
     .map((service) => serviceRow(service, heartbeats));
   const known = new Set(registered.map(keyOf));
@@ -144,49 +140,74 @@ function servicesView(
       services.map(({ serviceName }) => serviceName)
     ),
   );
-  const missing = [...users]
-    .filter(([key, [first]]) => !known.has(key) && !inPods.has(first!.name))
-    .map(([, selected]) => missingRow(selected));
-  const calls = new Map(
-    [...users].map(([key, selected]) => [key, callsOf(selected, survey)]),
-  );
-  const found = [...missing, ...registered, ...sidecars.list().map(sidecarRow)]
-    .map((row) => ({ ...row, calls: calls.get(keyOf(row)) }))
-    .filter(({ id, name }) => query.finds(id, name))
+  const missing: ServiceRow[] = [];
+  const addressed: ServiceRow[] = [];
+  for (const [key, all] of uses) {
+    const { name, address } = all[0]!;
+    const active = stages.get(key) ?? [];
+    if (address) {
+      addressed.push(unregisteredRow(all, active, stateOf(active, survey)));
+    } else if (!known.has(key) && !inPods.has(name)) {
+      missing.push(unregisteredRow(all, active, { health: "missing" }));
+    }
+  }
+  const withCalls = registered.map((row) => {
+    const key = keyOf(row);
+    return uses.has(key) ? { ...row, calls: callsOf(stages.get(key)) } : row;
+  });
+  const found = missing.concat(
+    withCalls,
+    sidecars.list().map(sidecarRow),
+    addressed,
+  )
+    .filter(({ id, name, address }) => query.finds(id, name, address))
     .sort((a, b) => rankOf(a) - rankOf(b));
   return { kind: "services", services: firstRows(found) };
 }
 
-function callsOf(
-  selected: readonly Selected[],
-  { traffic }: Survey,
-): ServiceRow["calls"] {
-  const stages = selected.flatMap(({ pipelineId, stageId }) =>
-    traffic.pipelines.get(pipelineId)?.stages.get(stageId) ?? []
-  );
+function callsOf(stages: readonly StageTraffic[] = []): ServiceRow["calls"] {
   return {
     rate: stages.reduce((sum, { figures }) => sum + figures.rate, 0),
     errors: stages.reduce((sum, { errors }) => sum + errors, 0),
   };
 }
 
-function missingRow([first, ...others]: readonly Selected[]): ServiceRow {
-  const { name, type, place } = first!;
-  const more = others.length > 0 ? ` and ${others.length} more` : "";
+interface ServiceState {
+  readonly health: string;
+  readonly trouble?: string;
+}
+
+/** A service at an address sends no heartbeats, so it has the state of its stages. */
+function stateOf(
+  stages: readonly StageTraffic[],
+  survey: Survey,
+): ServiceState {
+  const [trouble] = stages.flatMap(({ troubles }) => [...troubles.keys()]);
+  if (trouble) return { health: "in trouble", trouble };
+  const figures = stages.map(({ figures }) => figures);
+  if (figures.some(({ rate }) => rate > 0)) return { health: "flowing" };
+  if (figures.some(({ waiting }) => waiting > 0)) return { health: "waiting" };
+  return { health: survey.missing.length > 0 ? "unknown" : "idle" };
+}
+
+function unregisteredRow(
+  uses: readonly ServiceUse[],
+  stages: readonly StageTraffic[],
+  { health, trouble }: ServiceState,
+): ServiceRow {
+  const { name, type, address, place } = uses[0]!;
+  const more = uses.length > 1 ? ` and ${uses.length - 1} more` : "";
   return {
     id: "",
     name,
-    type: typeText(type),
-    address: "",
-    health: "missing",
-    message: `Needed by ${place}${more}`,
+    type,
+    address,
+    health,
+    message: trouble ?? `Needed by ${place}${more}`,
     leaseMs: 0,
     heardAtMs: undefined,
+    calls: callsOf(stages),
   };
-}
-
-function typeText(type: ServiceType): string {
-  return ServiceType[type]?.toLowerCase() ?? "";
 }
 
 function serviceRow(
@@ -197,7 +218,7 @@ function serviceRow(
   return {
     id: identity.serviceId,
     name: identity.name,
-    type: typeText(identity.serviceType),
+    type: serviceTypeText(identity.serviceType),
     address: endpoint ? `${hostInUrl(endpoint.host)}:${endpoint.port}` : "",
     health: healthText(service, health.status),
     message: health.message,

@@ -2,7 +2,14 @@
 import type { Frame, ProblemRow, Rows } from "../types.ts";
 import { live, narrowScreen } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
-import { count, dayAndTime, duration, plural, some } from "./format.ts";
+import {
+  causeFirst,
+  count,
+  dayAndTime,
+  duration,
+  plural,
+  some,
+} from "./format.ts";
 import { badge, leftOut, link, severityTones, type Tone } from "./widgets.ts";
 
 export function banner(frame: Frame): Element {
@@ -82,7 +89,7 @@ function problem(row: ProblemRow, nowMs: number): Element {
       text,
     ),
     h("small.dim", {}, facts.join(" · ")),
-    detail && h("p.detail", {}, detail),
+    detail && h("p.detail", {}, causeFirst(detail)),
     isOpen && advice &&
       h("p.dim", {}, h("b", {}, "Next step: "), withCommands(advice)),
   );

@@ -6,7 +6,7 @@ import type {
   SourceView,
 } from "../types.ts";
 import { type Child, h } from "./dom.ts";
-import { ago, count, duration, rate, size } from "./format.ts";
+import { ago, causeFirst, count, duration, rate, size } from "./format.ts";
 import {
   badge,
   empty,
@@ -20,6 +20,9 @@ import {
 
 const tones: Readonly<Record<string, Tone>> = {
   healthy: "good",
+  flowing: "good",
+  idle: "calm",
+  "in trouble": "bad",
   missing: "bad",
   unhealthy: "bad",
   "lease expired": "bad",
@@ -33,7 +36,7 @@ export function servicesView({ services }: ServicesView, nowMs: number): Child {
       searchField("find", "Find a service"),
     ),
     services.total === 0
-      ? empty("No registered service was found.")
+      ? empty("No service was found.")
       : table(services.rows, [
         ["Service", (row) => h("b", {}, row.name)],
         ["Instance", (row) => row.id || "–"],
@@ -43,7 +46,10 @@ export function servicesView({ services }: ServicesView, nowMs: number): Child {
           "Health",
           (
             { health, message },
-          ) => [badge(tones[health] ?? "warn", health), ` ${message}`],
+          ) => [
+            badge(tones[health] ?? "warn", health),
+            ` ${causeFirst(message)}`,
+          ],
         ],
         ["Rate", ({ calls }) => calls ? rate(calls.rate) : "–", "number"],
         ["Errors", ({ calls }) => calls ? count(calls.errors) : "–", "number"],

@@ -1,4 +1,5 @@
-/** Writes numbers and times for people. */
+/** Writes numbers, times and errors for people. */
+import { failedCall } from "../../../base/released_texts.ts";
 import type { Amount } from "../types.ts";
 
 const compact = new Intl.NumberFormat("en", {
@@ -51,6 +52,23 @@ export function duration(ms: number | null): string {
   if (ms === null) return "–";
   const [unit, size] = units.find(([, size]) => ms >= size) ?? ["ms", 1];
   return `${Number((ms / size).toPrecision(2))} ${unit}`;
+}
+
+/** The next bucket of the histograms ends at 300 s, so an estimate above this bound says little. */
+export const latencyMsMax = 50_000;
+
+/** A duration that was estimated from a histogram. */
+export function latency(ms: number | null): string {
+  return ms !== null && ms > latencyMsMax
+    ? `over ${duration(latencyMsMax)}`
+    : duration(ms);
+}
+
+/** Moves the code and the method of a failed call behind the words of the service. */
+export function causeFirst(error: string): string {
+  const [, code, method, cause] = failedCall.exec(error) ?? [];
+  if (cause === undefined) return error;
+  return `${cause} (${code ? `${code} in` : "in"} ${method})`;
 }
 
 export function ago(atMs: number | undefined, nowMs: number): string {

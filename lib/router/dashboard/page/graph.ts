@@ -7,7 +7,15 @@ import type {
   StageRow,
 } from "../types.ts";
 import { h, svg } from "./dom.ts";
-import { duration, lag, plural, rate, rough } from "./format.ts";
+import {
+  causeFirst,
+  duration,
+  lag,
+  latency,
+  plural,
+  rate,
+  rough,
+} from "./format.ts";
 import { hrefOf } from "./route.ts";
 import { severityTones } from "./widgets.ts";
 
@@ -134,7 +142,8 @@ function stageBox(
 ): Element {
   const { id, type, worker, troubles: [trouble], deadLetters } = stage;
   const isLimit = stage.limits.length > 0;
-  const problem = trouble?.reason.replace(/^[A-Z_]+: /, "") ??
+  const reason = trouble && causeFirst(trouble.reason);
+  const problem = reason?.replace(/^[A-Z_]+: /, "") ??
     (isSlow && !isLimit
       ? "Causes the wait"
       : deadLetters > 0
@@ -167,7 +176,7 @@ function stageBox(
         // Latency counts only finished records, so it looks good while a stage is stuck.
         stage.oldestMs >= lateMs
           ? figure(duration(stage.oldestMs), "oldest")
-          : figure(duration(stage.p99Ms), "p99"),
+          : figure(latency(stage.p99Ms), "p99"),
       ],
     ),
     problem

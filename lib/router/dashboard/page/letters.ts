@@ -8,7 +8,7 @@ import type {
 } from "../types.ts";
 import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
-import { ago, count, plural } from "./format.ts";
+import { ago, causeFirst, count, plural } from "./format.ts";
 import { act, listing, refresh } from "./letter_listing.ts";
 import { type Route, searchOf } from "./route.ts";
 import {
@@ -101,7 +101,7 @@ function records(page: LetterPage, nowMs: number): Child {
               {},
               link(
                 { view: "letters", pipeline, stage, code, reason, find },
-                reason,
+                causeFirst(reason),
               ),
               h("small.dim", {}, ` ${code}`),
             ),
@@ -190,7 +190,7 @@ function letterRow(letter: Letter, nowMs: number): Element {
       "div.bar",
       {},
       h("b", {}, `${pipeline} / ${stage}`),
-      h("p", {}, letter.reason),
+      h("p", {}, causeFirst(letter.reason)),
       h("span.dim.end", {}, history.join(" · ")),
       h(
         "span.actions",

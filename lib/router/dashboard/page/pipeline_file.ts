@@ -27,7 +27,7 @@ export function followFile(): void {
   }`;
   if (file?.key === key) return;
   const into: typeof file = file = { key };
-  void call<PipelineText>("file", route)
+  void call<PipelineText>("file", { ...route, form: "short" })
     .then(({ text }) => into.text = text, ({ message }) => into.error = message)
     .then(changed);
 }

@@ -10,7 +10,16 @@ import type {
 } from "../types.ts";
 import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
-import { ago, count, duration, lag, plural, rate, size } from "./format.ts";
+import {
+  ago,
+  count,
+  duration,
+  lag,
+  latency,
+  plural,
+  rate,
+  size,
+} from "./format.ts";
 import { graph, isCause, lateMs } from "./graph.ts";
 import { passingRecords } from "./passing_records.ts";
 import { pauseButton, pauseWarnings } from "./pause.ts";
@@ -37,8 +46,8 @@ const figureColumns: readonly Column<
   ["Waiting", (row) => count(row.waiting), "number"],
   ["Lag", ({ lags }) => lag(lags) || (lags.length > 0 ? "0" : "–"), "number"],
   ["Oldest", (row) => duration(row.oldestMs || null), "number"],
-  ["Median", (row) => duration(row.p50Ms), "number"],
-  ["p99", (row) => duration(row.p99Ms), "number"],
+  ["Median", (row) => latency(row.p50Ms), "number"],
+  ["p99", (row) => latency(row.p99Ms), "number"],
 ];
 
 export function overview(

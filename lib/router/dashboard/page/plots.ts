@@ -2,7 +2,14 @@
 import type { Point, Trend } from "../types.ts";
 import { changed } from "./connection.ts";
 import { h, svg } from "./dom.ts";
-import { count, duration, rate, timeOfDay } from "./format.ts";
+import {
+  count,
+  duration,
+  latency,
+  latencyMsMax,
+  rate,
+  timeOfDay,
+} from "./format.ts";
 
 /** A plot covers the first of these times that has room for all points. */
 const spansMs = [1, 2, 3, 5, 10, 15, 20, 30, 45, 60].map((minutes) =>
@@ -42,7 +49,7 @@ export function plots(trend: Trend, nowMs: number, isCall = false): Element {
     {
       title: isCall ? "Duration of calls" : "Arrival to settlement",
       field: "p99Ms",
-      format: duration,
+      format: latency,
     },
   ];
   return h("div.plots", {}, all.map((each) => plot(each, timeline)));
@@ -65,7 +72,8 @@ function plot({ title, field, format }: Plot, timeline: Timeline): Element {
   const peak = Math.max(...points.map((point) => point[field] ?? 0));
   const value = selected[field];
   const isLatency = field === "p99Ms";
-  const { line, area } = pathsOf(timeline, field, peak);
+  const top = isLatency ? Math.min(peak, latencyMsMax) : peak;
+  const { line, area } = pathsOf(timeline, field, top);
   const drawing = svg(
     "svg",
     {
@@ -82,7 +90,7 @@ function plot({ title, field, format }: Plot, timeline: Timeline): Element {
     svg("path.area", { d: area }),
     svg("path.line", { d: line }),
     isLatency &&
-      svg("path.line.median", { d: pathsOf(timeline, "p50Ms", peak).line }),
+      svg("path.line.median", { d: pathsOf(timeline, "p50Ms", top).line }),
     pointer !== undefined &&
       svg("path.cursor", { d: `M${xOf(selected)} 0V100` }),
   );
@@ -100,7 +108,7 @@ function plot({ title, field, format }: Plot, timeline: Timeline): Element {
       {},
       h("strong", {}, value === null ? "–" : format(value)),
       isLatency && value !== null &&
-        h("small.dim", {}, ` p99 · median ${duration(selected.p50Ms)}`),
+        h("small.dim", {}, ` p99 · median ${latency(selected.p50Ms)}`),
     ),
     drawing,
     h("div.axis.dim", {}, axis.map((text) => h("span", {}, text))),
@@ -115,7 +123,7 @@ function pointAt(position: number | undefined): void {
 function pathsOf(
   { points, xOf }: Timeline,
   field: keyof Point,
-  peak: number,
+  top: number,
 ): { line: string; area: string } {
   const runs: (readonly [x: number, y: number])[][] = [];
   let lastMs = -Infinity;
@@ -123,7 +131,8 @@ function pathsOf(
     const value = point[field];
     if (value !== null) {
       if (point.atMs - lastMs > gapMs) runs.push([]);
-      runs.at(-1)!.push([xOf(point), 100 - 94 * value / (peak || 1)]);
+      const share = Math.min(1, value / (top || 1));
+      runs.at(-1)!.push([xOf(point), 100 - 94 * share]);
     }
     lastMs = value === null ? -Infinity : point.atMs;
   }

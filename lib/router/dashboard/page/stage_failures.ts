@@ -2,7 +2,7 @@
 import type { ErrorRow, Frame, StageFailures, StuckRow } from "../types.ts";
 import { call, changed, live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
-import { ago, duration, plural } from "./format.ts";
+import { ago, causeFirst, duration, plural } from "./format.ts";
 import { leftOut, notice } from "./widgets.ts";
 
 let selected: {
@@ -74,7 +74,10 @@ function stuckRecord(
       h("h2", {}, "Stuck on this record"),
       h("span.dim.end", {}, facts.join(" · ")),
     ),
-    notice(reason ? "bad" : "warn", reason || "Its call has no answer yet."),
+    notice(
+      reason ? "bad" : "warn",
+      causeFirst(reason) || "Its call has no answer yet.",
+    ),
     attempts === 0 &&
       h(
         "p.dim",
@@ -103,6 +106,6 @@ function recentError(
     "div",
     {},
     h("small.dim", {}, facts.filter(Boolean).join(" · ")),
-    h("p", {}, reason),
+    h("p", {}, causeFirst(reason)),
   );
 }
