@@ -1,4 +1,4 @@
-/** The programs of the two pages of the library, each in a folder outside the checkout. library_test.ts runs the first. */
+/** The programs of the two pages of the library, each in a folder outside the checkout. library_test.ts and readme_test.ts run the others. */
 import { assertEquals, assertLessOrEqual } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
 import {
@@ -7,15 +7,18 @@ import {
   serveTransform,
 } from "@conveyor/grpc/connector";
 import { checkout } from "../../lib/pack/package_files.ts";
+import { blockUnder } from "../fixtures/manual/manual_blocks.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
 
-const [, table, load, sum, shout, clients] = blocksOf(
-  "docs/tasks/library.md",
-  "ts",
-);
+const page = "docs/tasks/library.md";
+const table = await blockUnder(page, "Copy data", "ts");
+const load = await blockUnder(page, "Your own data and code", "ts");
+const sum = await blockUnder(page, "Run once", "ts");
+const shout = await blockUnder(page, "A router", "ts");
+const clients = await blockUnder(page, "Clients", "ts");
 const [router] = blocksOf("docs/reference/library.md", "ts");
 
 /** V8 grows both generations at moments that depend on the load of the machine, and their garbage would move the peak. */
@@ -32,10 +35,10 @@ Deno.test("copy() loads a table twice, and its error counts a refused row", () =
   inFolder(async (folder) => {
     Deno.writeTextFileSync(`${folder}/orders.csv`, "id,zip\n1,10115\n");
     for (const _ of [1, 2]) {
-      assertEquals(await outputOf(folder, table!), "1 []\n");
+      assertEquals(await outputOf(folder, table), "1 []\n");
     }
     Deno.writeTextFileSync(`${folder}/orders.csv`, "id,zip\n1,10115\n2,a,b\n");
-    assertEquals(await outputOf(folder, table!), "1 refused\n");
+    assertEquals(await outputOf(folder, table), "1 refused\n");
     const database = new DatabaseSync(`${folder}/shop.db`);
     const rows = database.prepare("select * from orders").all();
     database.close();
@@ -44,7 +47,7 @@ Deno.test("copy() loads a table twice, and its error counts a refused row", () =
 
 Deno.test("an iterable reaches a callback and a file", () =>
   inFolder(async (folder) => {
-    assertEquals(await outputOf(folder, sum!), "14 true 0\n");
+    assertEquals(await outputOf(folder, sum), "14 true 0\n");
     assertEquals(
       Deno.readTextFileSync(`${folder}/orders.jsonl`),
       '{"id":1,"total":9}\n{"id":2,"total":5}\n',
@@ -56,7 +59,7 @@ Deno.test("a million objects pass two closures into SQLite in 350 MiB", () =>
     // Deno's own memory for compiling the modules must not count.
     await outputOf(
       folder,
-      load!.replace("1_000_000", "1").replace("shop", "a"),
+      load.replace("1_000_000", "1").replace("shop", "a"),
     );
     const peak = "console.log(process.resourceUsage().maxRSS / 1024);";
     const mib = await outputOf(folder, load + peak);
@@ -87,7 +90,7 @@ Deno.test("the router starts and assigns its pipeline, and leaves globals and si
 
 Deno.test("a router in the program sends a record through a service", () =>
   inFolder(async (folder) => {
-    assertEquals(await outputOf(folder, shout!), "GOOD MORNING\n");
+    assertEquals(await outputOf(folder, shout), "GOOD MORNING\n");
   }));
 
 Deno.test("the three clients call their services", () =>
@@ -97,7 +100,7 @@ Deno.test("the three clients call their services", () =>
     await using sink = await serveSink(() => {}, at);
     await using lookup = await serveLookup(() => ({ city: "Seattle" }), at);
     const servers = [transform, sink, lookup];
-    const program = clients!.replaceAll(
+    const program = clients.replaceAll(
       "(url,",
       () => `("http://${servers.shift()!.address}",`,
     );

@@ -10,7 +10,7 @@ import {
   runOnce,
   type RunOnceOptions,
 } from "../../mod.ts";
-import { blocksOf } from "../fixtures/manual/page_blocks.ts";
+import { blockUnder } from "../fixtures/manual/manual_blocks.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
@@ -33,13 +33,14 @@ const input = '{"id":1}\n{"id":2}\n';
 
 Deno.test("the manual's program runs outside the checkout, with the permissions that the manual names", () =>
   inFolder(async (folder) => {
-    const [program] = blocksOf("docs/tasks/library.md", "ts");
-    const command = blocksOf("docs/tasks/library.md", "sh")[0]!.replace(
+    const page = "docs/tasks/library.md";
+    const program = await blockUnder(page, "Convert a file", "ts");
+    const command = (await blockUnder(page, "Convert a file")).replace(
       "run",
       `run --config ${checkout}/deno.json`,
     );
     const shell = new Shell(folder), rows = '{"id":1,"total":9}\n';
-    Deno.writeTextFileSync(`${folder}/convert.ts`, program!);
+    Deno.writeTextFileSync(`${folder}/convert.ts`, program);
     Deno.writeTextFileSync(`${folder}/orders.csv`, "id,total\n1,9\n");
     assertEquals(await shell.run(command), {
       code: 0,

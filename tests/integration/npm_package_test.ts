@@ -338,8 +338,10 @@ END
 }
 
 async function useLibrary(user: Shell, node: string): Promise<void> {
-  const [program, , , sum] = blocksOf("docs/tasks/library.md", "ts");
-  const [command] = blocksOf("docs/tasks/library.md", "sh");
+  const page = "docs/tasks/library.md";
+  const program = await blockUnder(page, "Convert a file", "ts");
+  const command = await blockUnder(page, "Convert a file");
+  const sum = await blockUnder(page, "Run once", "ts");
   await user.output(`cat > convert.ts <<'END'\n${program}END
     printf 'id\n7\n' > orders.csv; cp convert.ts convert.js`);
   assertEquals(

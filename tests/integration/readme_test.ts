@@ -2,7 +2,7 @@
  * Goal: the first steps in docs/ work as written. Method: they run in their own
  * processes. Only the ports are changed, so that another router on this machine does not interfere.
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
 import {
   blockUnder,
@@ -22,15 +22,16 @@ async function walkThrough(
   heading: string,
   more: string,
 ): Promise<Ended> {
-  const [grpc, http] = freePorts(2);
-  const commands = (await blockUnder(page, heading))
+  const [grpc, http, service] = freePorts(3);
+  const commands = `${await blockUnder(page, heading)}\n${more}`
+    .replaceAll("127.0.0.1:50061", `127.0.0.1:${service}`)
     .replaceAll("127.0.0.1:50051", `127.0.0.1:${grpc}`)
     .replaceAll("127.0.0.1:9464", `127.0.0.1:${http}`);
   const folder = await clone();
   const output = await new Deno.Command("bash", {
     args: [
       "-ec",
-      `trap 'kill $(jobs -p); wait || true' EXIT\n${commands}\n${more}`,
+      `trap 'kill $(jobs -p); wait || true' EXIT\n${commands}`,
     ],
     cwd: folder,
     env: {
@@ -59,6 +60,23 @@ Deno.test("the pipeline with services works as written, and its source continues
     ...Array(2).fill("on the wall: HELLO"),
     'pipeline "wall" created',
   ]);
+});
+
+Deno.test("the library's application pushes, serves and tests as written", async () => {
+  const page = "docs/tasks/library.md";
+  const save = async (file: string, heading: string, language: string) =>
+    `cat > ${file} <<'END'\n${await blockUnder(page, heading, language)}END\n`;
+  const steps = await Promise.all([
+    save("push.ts", "Push", "ts"),
+    save("tax.ts", "Serve", "ts"),
+    save("serve.ts", "Serve", "ts ignore"),
+    save("tax.test.ts", "Test", "ts ignore"),
+    blockUnder(page, "Serve"),
+    blockUnder(page, "Test"),
+  ]);
+  const { stdout } = await walkThrough(page, "Install", steps.join(""));
+  assertStringIncludes(stdout, '{"total":10,"tax":2}\n');
+  assertStringIncludes(stdout, "1 passed");
 });
 
 Deno.test("a Deno project can link to the sources of the package", async () => {
@@ -92,7 +110,7 @@ Deno.test("a Deno project can link to the sources of the package", async () => {
   );
   await Deno.writeTextFile(
     `${folder}/main.ts`,
-    await blockUnder("docs/tasks/library.md", "Use it as a library", "ts"),
+    await blockUnder("docs/tasks/library.md", "Convert a file", "ts"),
   );
   await Deno.writeTextFile(`${folder}/orders.csv`, "id\n7\n");
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
