@@ -120,7 +120,7 @@ export const queryFields: {
   ),
   own_tables: optional(
     patterns,
-    "The child tables and the tables of extensions that get [a target of their own](../copy.md#tables-of-earlier-runs) if `snapshot` matches them.",
+    "The child tables and the tables of extensions that get [a target of their own](../old-releases.md#tables-that-release-5-has-copied) if `snapshot` matches them.",
     { since: 7 },
   ),
   definitions: optional(
