@@ -193,6 +193,19 @@ Deno.test("a copy keeps its change in a closure", async () => {
   assertEquals(texts.join(), rows.map(([, wanted]) => wanted).join());
 });
 
+Deno.test("a closure gives the same result if a helper outside it makes the copy", async () => {
+  const keep = (record: FunctionRecord) => structuredClone(record);
+  const texts: string[] = [];
+  await runOnce(
+    chain("a", [1]).through(() => ({ text })).through((record) => {
+      const before = keep(record);
+      (record.json as { card: string }).card = "*";
+      return [before, record];
+    }).into(({ text }) => texts.push(text)),
+  );
+  assertEquals(texts, [text, masked]);
+});
+
 Deno.test("a copy keeps its change on the way from a sink, a lookup or a client to a client", async () => {
   const texts: string[] = [];
   await using archive = await serveSink(

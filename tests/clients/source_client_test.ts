@@ -283,6 +283,24 @@ Deno.test("close() makes unsettled pushes fail", async () => {
   await assertRejects(() => source.push(records(1)), ConveyorError);
 });
 
+for (const way of ["close", "drain"] as const) {
+  Deno.test(`${way}() ends the stream, and opens no other`, async () => {
+    const events: string[] = [];
+    const transport = new Loopback().add(router, {
+      pushRecords: async function* (requests, context) {
+        events.push("opened");
+        yield* settling([], 10)(requests, context);
+        events.push("ended");
+      },
+    });
+    const source = new SourceClient(transport, "orders");
+    await source.push(records(3));
+    await source[way]();
+    await assertRejects(() => source.push(records(1)), ConveyorError);
+    assertEquals(events, ["opened", "ended"]);
+  });
+}
+
 /** A data plane that grants `credits` first. The k-th answer for record n is `statusOf(n, k)`. */
 function podAnswering(
   seen: bigint[],

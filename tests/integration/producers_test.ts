@@ -14,6 +14,7 @@ import {
 } from "@conveyor/grpc";
 import { Channel } from "../../lib/net/channel.ts";
 import { onWarning } from "../../lib/base/log.ts";
+import { pause } from "../../lib/base/pause.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { PushRequest } from "../../proto/messages/source.ts";
 import { checkpointService, pushService } from "../../proto/services.ts";
@@ -66,8 +67,8 @@ async function startShop() {
         ? await SourceClient.connect(setup.url, "numbers", options)
         : await SourceClient.connectToSidecar(await pod(), "numbers", options),
     );
-  const connect = async (): Promise<Channel> => {
-    const channel = await Channel.connect(setup.url);
+  const connect = async (url = setup.url): Promise<Channel> => {
+    const channel = await Channel.connect(url);
     setup.own({ [Symbol.asyncDispose]: () => channel.close() });
     return channel;
   };
@@ -278,3 +279,20 @@ Deno.test("bad traits are refused with their field", async () => {
     "replays",
   );
 });
+
+for (const place of places) {
+  Deno.test(`an idle stream at a ${place} gets one grant that lasts, and nothing more`, async () => {
+    await using shop = await startShop();
+    const url = place === "router" ? shop.url : await shop.pod();
+    const channel = await shop.connect(url);
+    async function* idle(): AsyncGenerator<MessageInit<PushRequest>> {
+      yield { producerId: "idle" };
+      await pause(300);
+    }
+    const answers = await Array.fromAsync(
+      channel.stream(pushService.methods.pushRecords, idle()),
+    );
+    assertEquals(answers.length, 1);
+    assert(answers[0]!.credits!.expiresAtMs > Date.now());
+  });
+}

@@ -244,6 +244,8 @@ test("a sidecar settles records in flight at SIGTERM, and its source moves to an
         routers: [setup.url],
         transforms: ["clean"],
         sinks: { store: file },
+        // Otherwise the first pod would take all records before it stops.
+        flags: ["--producer-wait-ms", "0"],
       }),
     )
   );
@@ -270,6 +272,28 @@ test("a sidecar settles records in flight at SIGTERM, and its source moves to an
   assertEquals(new Set([...lines!, ...others!]).size, records);
   assertEquals(lines!.length + others!.length, records, "records stored");
   assert(lines!.length >= 2_000 && others!.length > 1);
+});
+
+test("with its defaults, a sidecar takes the last records of a producer after SIGTERM", async () => {
+  await using setup = await RouterSetup.start();
+  await (await setup.admin()).createPipeline(line("store"));
+  const store = `${setup.dataDir}/store.txt`;
+  await using pod = new Pod({
+    name: "pod",
+    routers: [setup.url],
+    sinks: { store },
+  });
+  await pod.start();
+  await using source = await SourceClient.connectToSidecar(pod.url, "numbers");
+  await source.push(numbers(1));
+  const ended = pod.sidecar.kill("SIGTERM");
+  for (const record of numbers(19, 2)) {
+    await source.push([record], { timeoutMs: 30_000 });
+  }
+  await source.close();
+  assertEquals(await ended, 0);
+  const lines = (await Deno.readTextFile(store)).trimEnd().split("\n");
+  assertEquals([lines.length, new Set(lines).size], [20, 20]);
 });
 
 test("records pass a sidecar while the whole cluster is down, and their offset is committed when it returns", async () => {
