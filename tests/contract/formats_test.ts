@@ -21,6 +21,7 @@ import { rowWriter } from "../../lib/formats/row_writer.ts";
 import { readWholeFile } from "../../lib/formats/whole_file.ts";
 import { batchOf } from "../fixtures/drivers/batches.ts";
 import { rowsOf, shown } from "../fixtures/formats/rows.ts";
+import { testSeeds } from "../fixtures/test_seed.ts";
 
 interface Sample {
   /** Payloads that the format keeps byte for byte. */
@@ -183,7 +184,7 @@ for (const format of readFormats) {
 
   Deno.test(`format ${format} reads damaged input alike in any chunks, and from any row on`, () => {
     const pieces = [...'1é\u0a0d😀,," \n\n\r\t{}[]'];
-    for (let seed = 0; seed < 100; seed++) {
+    for (const seed of testSeeds(100)) {
       const random = seededRandom(seed);
       const below = (end: number): number => Math.floor(random() * end);
       const pick = <T>(items: readonly T[]): T => items[below(items.length)]!;

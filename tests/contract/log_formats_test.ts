@@ -24,6 +24,7 @@ import {
   textOf,
 } from "../fixtures/drivers/direct_stage.ts";
 import { cri, messages, time } from "../fixtures/formats/container_logs.ts";
+import { testSeeds } from "../fixtures/test_seed.ts";
 
 const lines = ["plain", "", "é 語 😀 ", '"a",b;\t\\', "\u2028", "{"];
 const events = ["plain", "a\n é 語\n \t😀", "", '"b"\n \\', "{\n  }"];
@@ -151,7 +152,7 @@ for (const [name, [given, texts, write]] of Object.entries(samples)) {
   Deno.test(`format ${name} reads damaged input alike in any chunks, and from any record on`, async () => {
     const seeds = Deno.args.includes("long") ? 1_000 : 20;
     const other = Buffer.from(cri("ePx", "eF y", "oP z"));
-    for (let seed = 0; seed < seeds; seed++) {
+    for (const seed of testSeeds(seeds)) {
       const random = seededRandom(seed);
       const below = (end: number): number => Math.floor(random() * end);
       const pick = <T>(...items: T[]): T => items[below(items.length)]!;

@@ -24,6 +24,7 @@ import {
   type SchemaSample,
   schemaSamples,
 } from "../fixtures/formats/schema_samples.ts";
+import { testSeeds } from "../fixtures/test_seed.ts";
 
 /** `-- long` tries many more seeds. */
 const rounds = Deno.args.includes("long") ? 4_000 : 40;
@@ -89,7 +90,7 @@ for (const type of schemaTypes) {
   });
 
   Deno.test(`schema ${type} gives an error or JSON for a damaged message or payload`, () => {
-    for (let seed = 0; seed < 5 * rounds; seed++) {
+    for (const seed of testSeeds(5 * rounds)) {
       const random = seededRandom(seed);
       for (
         const step of [
@@ -117,7 +118,7 @@ for (const type of schemaTypes) {
   });
 
   Deno.test(`schema ${type} gives an error or a codec for a damaged schema`, async () => {
-    for (let seed = 0; seed < rounds / 2; seed++) {
+    for (const seed of testSeeds(rounds / 2)) {
       const text = `${damaged(Buffer.from(schema.text), seededRandom(seed))}`;
       try {
         const other = await codecOf({ ...schema, text }, { isFramed: true });
@@ -179,7 +180,7 @@ for (const name of binaryNames) {
   });
 
   Deno.test(`format ${name} gives an error or all its rows for a damaged file`, async () => {
-    for (let seed = 0; seed < 4 * rounds; seed++) {
+    for (const seed of testSeeds(4 * rounds)) {
       const input = damaged(file, seededRandom(seed));
       const rows = (await binaryRowsOf(name, input)).flat();
       const texts = rows.filter((row) => typeof row === "string");

@@ -27,6 +27,7 @@ import {
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { cri, messages, time } from "../../fixtures/formats/container_logs.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 const container = { format: "container" };
 const multiline = { next_line: "^\\s" };
@@ -237,7 +238,7 @@ Deno.test("container reads on after any damage", () =>
   inFolder(async (folder) => {
     const docker = JSON.stringify({ log: "d\n", stream: "stdout", time });
     const whole = `${cri("oPa", "eFb", "eF c", "oFd")}${docker}\n`.repeat(3);
-    for (let seed = 1; seed <= 100; seed++) {
+    for (const seed of testSeeds(100)) {
       const random = seededRandom(seed), bytes = Buffer.from(whole);
       for (let n = 0; n < 4; n++) {
         bytes[2 + Math.floor(random() * (bytes.length - 2))] = random() * 256;

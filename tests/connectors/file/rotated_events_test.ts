@@ -7,6 +7,7 @@ import { lastRowQuietMs } from "../../../lib/builtin/file/limits.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { cri, messages } from "../../fixtures/formats/container_logs.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 const container = { format: "container" };
 const multiline = { next_line: "^\\s" };
@@ -40,7 +41,7 @@ Deno.test("kubelet's rotation cuts no line, also in a character and after backpr
 
 Deno.test("a rotation at any line gives the same events, from each cursor and with the same keys", () =>
   inFolder(async (folder) => {
-    for (let seed = 1; seed <= seeds; seed++) {
+    for (const seed of testSeeds(seeds)) {
       const random = seededRandom(seed), path = `${folder}/${seed}/a.log`;
       Deno.mkdirSync(`${folder}/${seed}`);
       const pick = <T>(...some: T[]): T =>

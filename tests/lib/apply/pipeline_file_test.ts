@@ -22,6 +22,7 @@ import {
 } from "../../../proto/messages/router.ts";
 import { pipelineConfig } from "../../fixtures/flow/pipelines.ts";
 import { randomPipeline } from "../../fixtures/flow/random_pipelines.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 const codec = codecOf<PipelineConfig>(pipelineType);
 
@@ -50,7 +51,7 @@ function namesIn(form: unknown): string[] {
 
 Deno.test("readPipelines reads every written pipeline, in YAML and in JSON", () => {
   const seen = new Set<string>();
-  for (let seed = 1; seed <= 300; seed++) {
+  for (const seed of testSeeds(300)) {
     const config = decoded(randomPipeline(seededRandom(seed)));
     assert(saysAll(config), `SEED ${seed}`);
     const forms = [writeForm(pipelineType, config)];

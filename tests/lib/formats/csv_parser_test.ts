@@ -8,6 +8,7 @@ import { RowReader } from "../../../lib/formats/row_reader.ts";
 import { readWholeFile } from "../../../lib/formats/whole_file.ts";
 import { rowsOf, shown } from "../../fixtures/formats/rows.ts";
 import { zipOf, zipRows } from "../../fixtures/formats/zips.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 /** The values of a row, or its fault. */
 function valuesOf(row: Row): unknown {
@@ -35,7 +36,7 @@ Deno.test("CsvParser reads what RFC 4180 and Spark write", () => {
     quote: (cell: string) => `"${cell.replaceAll('"', '""')}"`,
     backslash: (cell: string) => `"${cell.replace(/["\\]/g, "\\$&")}"`,
   };
-  for (let seed = 0; seed < 300; seed++) {
+  for (const seed of testSeeds(300)) {
     const random = seededRandom(seed);
     const char = () => 'ab,,""\\\\\n '[Math.floor(random() * 10)];
     const cell = () => Array.from({ length: random() * 7 }, char).join("");

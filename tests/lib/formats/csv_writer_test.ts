@@ -9,6 +9,7 @@ import type { CellForm } from "../../../lib/data/cell_json.ts";
 import { rowWriter } from "../../../lib/formats/row_writer.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";
 import { Chance } from "../../simulation/chance.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 Deno.test("CsvWriter quotes and escapes each kind of value", () => {
   const cases = [
@@ -113,7 +114,7 @@ const texts: Record<CellForm, readonly string[]> = {
 };
 
 Deno.test("the rows of blocks become the same CSV as their records, with the same warnings", () => {
-  for (let seed = 0; seed < 300; seed++) {
+  for (const seed of testSeeds(300)) {
     const chance = new Chance(seed, "csv");
     const columns = ["a", "b", "c.d"].slice(chance.below(3))
       .map((name) => ({

@@ -4,6 +4,7 @@ import { seededRandom } from "../../fixtures/seeded_random.ts";
 import type { Format } from "../../../lib/formats/format.ts";
 import { lineBytesMax } from "../../../lib/formats/limits.ts";
 import { rowsOf, shown } from "../../fixtures/formats/rows.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 function read(
   format: Format,
@@ -79,7 +80,7 @@ Deno.test("RowReader goes on after bad JSON, bad bytes and a line that is too lo
 Deno.test("RowReader reads CSV alike as bytes and as text", () => {
   // A delimiter beyond ASCII makes the parser read each row as a text.
   const pieces = [...'a é\\\t||"\n\n', '"b"'];
-  for (let seed = 0; seed < 200; seed++) {
+  for (const seed of testSeeds(200)) {
     const random = seededRandom(seed);
     const header = ["a", "a|b", "a| b", "|a|"][seed % 4];
     const body = Array.from(

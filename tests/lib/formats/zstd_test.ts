@@ -4,6 +4,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { DamagedFile } from "../../../lib/formats/format.ts";
 import { freeFrame, unzstd, zstdFrame } from "../../../lib/formats/zstd.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 const text = Array.from({ length: 60 }, (_, n) => `line ${n * n}\n`).join("");
 const frame = zstdFrame(Buffer.from(text));
@@ -27,7 +28,7 @@ Deno.test("unzstd() refuses data that is cut at any byte of a frame", () => {
 });
 
 Deno.test("unzstd() gives an error or the whole text for a damaged frame", () => {
-  for (let seed = 0; seed < 300; seed++) {
+  for (const seed of testSeeds(300)) {
     const random = seededRandom(seed), bytes = Buffer.from(frame);
     bytes[Math.floor(random() * bytes.length)] = random() * 256;
     try {

@@ -14,6 +14,7 @@ import {
 } from "../../fixtures/table/random_types.ts";
 import { typeText } from "../../fixtures/table/type_text.ts";
 import { Chance } from "../../simulation/chance.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 const plain = (kind: string) => ({ kind }) as DataType;
 const time = (digits: number, form = "instant") =>
@@ -82,7 +83,7 @@ function sortedText(type: DataType): string {
 }
 
 Deno.test("joined() keeps its laws for random types", () => {
-  for (let seed = 1; seed <= 3_000; seed++) {
+  for (const seed of testSeeds(3_000)) {
     const draw = randomTypes(new Chance(seed, "types"));
     const [a, b, c] = [draw(), draw(), draw()], both = joined(a, b);
     const hint = `SEED ${seed}: ${[a, b, c].map(typeText).join(", ")}`;
@@ -101,7 +102,7 @@ Deno.test("joined() keeps its laws for random types", () => {
 
 Deno.test("joined() and basicType() lose no value of random types", () => {
   let exact = 0;
-  for (let seed = 1; seed <= 3_000; seed++) {
+  for (const seed of testSeeds(3_000)) {
     const chance = new Chance(seed, "values"), draw = randomTypes(chance);
     const types = [draw(), draw(), draw()];
     const all = types.reduce((all, each) => joined(all, each));

@@ -9,6 +9,7 @@ import {
   zipOf,
   zipRows,
 } from "../../../fixtures/formats/zips.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 Deno.test("a workbook joins rich text, and undoes each escape once", async () => {
   const pairs = [
@@ -159,7 +160,7 @@ Deno.test("a workbook with changed XML gives JSON or a fault", async () => {
   const sheets = { a: rowsXml(["a", "b"], [1.5, cell(0, 't="s" s="0"')]) };
   const texts = "<si><t>x&amp;</t></si>";
   const styles = '<cellXfs><xf numFmtId="14"/></cellXfs>';
-  for (let seed = 1; seed <= 100; seed++) {
+  for (const seed of testSeeds(100)) {
     const random = seededRandom(seed);
     const change = (xml: string) =>
       xml.replace(

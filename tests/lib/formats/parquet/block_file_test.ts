@@ -22,6 +22,7 @@ import { binaryRowsOf } from "../../../fixtures/formats/binary_rows.ts";
 import { drawnRow } from "../../../fixtures/formats/drawn_json.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 import { Chance } from "../../../simulation/chance.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 type Kind = readonly [CellForm, DataType, usual: string, odd: string];
 
@@ -148,7 +149,7 @@ async function outcomeOf(
 Deno.test("blocks give the same Parquet files, warnings and dead letters as their records", () =>
   inFolder(async (folder) => {
     const seeds = Number(Deno.env.get("SEEDS") ?? 24);
-    for (let seed = 1; seed <= seeds; seed++) {
+    for (const seed of testSeeds(seeds)) {
       const chance = new Chance(seed, "blocks"), odds = seed % 3 * 0.01;
       const table = chance.shuffled(kinds).slice(0, 8);
       const fields = table.map(([, type], n) => [`c"${n}`, type] as const);
@@ -203,7 +204,7 @@ function drawnPayloads(
 Deno.test("blocks of JSON give the same Parquet files, warnings and dead letters as their records", () =>
   inFolder(async (folder) => {
     const seeds = Number(Deno.env.get("SEEDS") ?? 18);
-    for (let seed = 1; seed <= seeds; seed++) {
+    for (const seed of testSeeds(seeds)) {
       const chance = new Chance(seed, "payloads"), odds = seed % 3 * 0.01;
       const late = seed % 6 === 1 ? ['"late":1', '"late":2'] : ['"late":1'];
       const batches = [

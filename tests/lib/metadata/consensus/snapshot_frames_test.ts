@@ -6,6 +6,7 @@ import {
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { snapshotChunkBytesMax } from "../../../../lib/metadata/limits.ts";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 function bytes(...lengths: number[]): Uint8Array[] {
   return lengths.map((length, at) => new Uint8Array(length).fill(at + 1));
@@ -31,7 +32,7 @@ function cut(
 
 Deno.test("unframed() returns the chunks wherever the stream was cut", async () => {
   const chunks = bytes(3, 0, 1, 40, 7);
-  for (let seed = 0; seed < 50; seed++) {
+  for (const seed of testSeeds(50)) {
     const pieces = cut([...frames(chunks)], seededRandom(seed));
     assertEquals(await unframedAll(pieces), chunks, `SEED ${seed}`);
   }

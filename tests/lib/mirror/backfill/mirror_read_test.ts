@@ -6,6 +6,7 @@ import { changeEntry } from "../../../../lib/data/table_change.ts";
 import { recordsOf } from "../../../fixtures/drivers/batches.ts";
 import { stageOf, textOf } from "../../../fixtures/drivers/direct_stage.ts";
 import { chunkRows, ModelDatabase, ModelRead } from "./model_database.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 /** Does what the format asks of a sink. Each table starts with a row that only a copy can remove. */
 class Target {
@@ -96,7 +97,7 @@ Deno.test("a locked table keeps the rows before it, and the status names it", as
 });
 
 Deno.test("a copy is exact under writes, late commits, requests and crashes", async () => {
-  for (let seed = 1; seed <= 25; seed++) {
+  for (const seed of testSeeds(25)) {
     const random = seededRandom(seed);
     const below = (end: number): number => Math.floor(random() * end);
     const sizes = Array.from({ length: 6 }, () => below(4 * chunkRows));

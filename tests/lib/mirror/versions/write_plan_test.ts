@@ -6,6 +6,7 @@ import {
   planWrites,
   type RowChange,
 } from "../../../../lib/mirror/versions/write_plan.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 type Below = (end: number) => number;
 
@@ -56,7 +57,7 @@ function tryWrite(
 }
 
 Deno.test("planWrites() keeps omitted values over failed writes and repeats in other batches", () => {
-  for (let seed = 1; seed <= 500; seed++) {
+  for (const seed of testSeeds(500)) {
     const random = seededRandom(seed);
     const below: Below = (end) => Math.floor(random() * end);
     const [changes, wanted] = history(below);

@@ -12,6 +12,7 @@ import {
   writesAll,
 } from "../../../fixtures/flow/world_services.ts";
 import { order } from "../../../fixtures/flow/world_source.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const keyOf = ({ payload }: SeenRecord) => new TextDecoder().decode(payload);
@@ -221,7 +222,7 @@ Deno.test("dedupe loses no key and never hangs under random outages, edits and d
     "orders -> again -> other, orders -> split -> new -> archive",
     "orders -> split -> new -> archive, split -> same -> new",
   ];
-  for (let seed = 1; seed <= 10; seed++) {
+  for (const seed of testSeeds(10)) {
     const world = new World(graphs[seed % graphs.length], seed);
     const below = (count: number) => Math.floor(world.random() * count);
     const letter = () => String.fromCharCode(0x100 + below(60));

@@ -22,6 +22,7 @@ import {
   writesAll,
 } from "../../../fixtures/flow/world_services.ts";
 import { order, orders } from "../../../fixtures/flow/world_source.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 /** A pipeline from the source to these sinks. */
 function fan(...sinks: readonly string[]): CompiledPipeline {
@@ -99,7 +100,7 @@ function moody(random: Random, service: Service, note: Service): Service {
   };
 }
 
-for (let seed = 1; seed <= 10; seed++) {
+for (const seed of testSeeds(10)) {
   Deno.test(`PipelineVersions deliver first attempts in order to each sink under random failures, seed ${seed}`, () => {
     const world = new FlowWorld({}, seed);
     const random = seededRandom(seed);

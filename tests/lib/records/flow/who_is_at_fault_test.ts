@@ -17,7 +17,7 @@ import {
   writesAll,
 } from "../../../fixtures/flow/world_services.ts";
 import { order, orders } from "../../../fixtures/flow/world_source.ts";
-import { testSeed } from "../../../fixtures/test_seed.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 import {
   drawTrouble,
   runTrouble,
@@ -33,7 +33,7 @@ function has(records: readonly SeenRecord[], sequence: number): boolean {
 }
 
 Deno.test("Flow makes dead letters only of bad records, and never stops, while a service fails at random", () => {
-  for (let seed = testSeed; seed < testSeed + seeds; seed++) {
+  for (const seed of testSeeds(seeds)) {
     const days = liveThrough(seed);
     const about = `SEED ${seed}: ${days.about}`;
     assertEquals(days.stuck, [], about);
@@ -48,7 +48,7 @@ Deno.test("Flow makes dead letters only of bad records, and never stops, while a
 });
 
 Deno.test("Flow blames exactly the bad records under drawn quotas, wordings and crashes", () => {
-  for (let seed = testSeed; seed < testSeed + seeds; seed++) {
+  for (const seed of testSeeds(seeds)) {
     const trouble = drawTrouble(seed);
     assertEquals(
       runTrouble(trouble, seed).faults,
@@ -323,7 +323,7 @@ Deno.test("Flow continues if every batch has a bad record and the next stage has
 for (const lanes of [1, 3]) {
   Deno.test(`Flow settles the last refused records of a source, though calls in between fail, with parallelism ${lanes}`, () => {
     const isBad = (sequence: number) => sequence % 11 === 0;
-    for (let seed = 1; seed <= 8; seed++) {
+    for (const seed of testSeeds(8)) {
       const random = seededRandom(seed);
       const world = new FlowWorld();
       world.serve(

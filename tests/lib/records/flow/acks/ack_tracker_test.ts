@@ -19,6 +19,7 @@ import {
   recordsOf,
   viewOf,
 } from "../../../../fixtures/flow/record_buffers.ts";
+import { testSeeds } from "../../../../fixtures/test_seed.ts";
 
 /** A tracker with one partition, and the acks that its senders got. */
 class Setup {
@@ -234,7 +235,7 @@ Deno.test("AckTracker.settleAll() does the same as settle() for each slot", () =
     }
     return steps;
   };
-  for (let seed = 1; seed <= 200; seed++) {
+  for (const seed of testSeeds(200)) {
     assertEquals(outcomeOf(seed, true), outcomeOf(seed, false), `seed ${seed}`);
   }
 });
