@@ -151,9 +151,10 @@ Deno.test("an idle share gets no look until its record, its pipeline or a servic
     assertEquals([
       await looksAfter(() => supervisor.checkpointSaved("other"), 10_000),
       await looksAfter(() => supervisor.checkpointSaved(key), tenuresLookMs),
-      await looksAfter(() => supervisor.servicesChanged(), tenuresLookMs),
+      // The check of the pulls has one look before it, and one after it.
+      await looksAfter(() => supervisor.servicesChanged(), pullLookMs),
       await looksAfter(() => supervisor.changed("ticks"), pullLookMs),
-    ], [0, 1, 1, 1]);
+    ], [0, 1, 2, 1]);
   }, () => {
     looks++;
     return [];
