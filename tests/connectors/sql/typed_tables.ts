@@ -1,6 +1,5 @@
 /** The steps that test the types of `create: true` in both SQLite and PostgreSQL. */
 import { assertEquals, assertMatch } from "@std/assert";
-import type { StageContext } from "../../../lib/connector/contract.ts";
 import { snapshotName } from "../../../lib/connector/snapshot.ts";
 import type { DataType } from "../../../lib/table/data_type.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
@@ -15,7 +14,7 @@ export function cells(row: object): { payload: Uint8Array; cells: string } {
 /** The stage of a sink whose source has announced these fields. */
 export async function announcing(
   types: { readonly [field: string]: DataType },
-): Promise<StageContext & { readonly logged: string[] }> {
+): Promise<ReturnType<ClusterTypes["stage"]>> {
   const cluster = new ClusterTypes(), fields = Object.entries(types);
   await cluster.stage("in").types.announce({ kind: "object", fields });
   return cluster.stage("out");

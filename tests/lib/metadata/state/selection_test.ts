@@ -68,6 +68,7 @@ Deno.test("pulledSources() searches once for pipelines with the same selection",
   const counted: ServicesView = {
     size: services.size,
     get: (id) => services.get(id),
+    replicaOf: (id) => services.replicaOf(id),
     list: (query) => {
       asked++;
       return services.list(query);
