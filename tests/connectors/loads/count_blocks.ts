@@ -5,8 +5,11 @@ const { postMessage } = MessagePort.prototype;
 let calls = 0;
 
 MessagePort.prototype.postMessage = function (...args: [message: never]) {
-  const { name, request } = Object(args[0]);
-  if (name === "write" && hasBlocks(request.bytes)) calls++;
+  const parcels: readonly unknown[][] = Array.isArray(args[0]) ? args[0] : [];
+  for (const [, message] of parcels) {
+    const { name, request } = Object(message);
+    if (name === "write" && hasBlocks(request.bytes)) calls++;
+  }
   Reflect.apply(postMessage, this, args);
 };
 
