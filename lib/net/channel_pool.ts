@@ -130,7 +130,7 @@ export class ChannelPool implements AsyncDisposable {
   }
 
   /** Closes the connections to all other addresses. */
-  keepOnly(urls: Pick<ReadonlySet<string>, "has">): void {
+  keepOnly(urls: Pick<ReadonlySet<string>, "has" | "keys" | "size">): void {
     for (const [url, { channel }] of this.#connections) {
       if (urls.has(url)) continue;
       this.#connections.delete(url);
