@@ -14,6 +14,17 @@ import { crc32c } from "../../base/crc32c.ts";
 import type { Metadata } from "./metadata.ts";
 
 /**
+ * A router reports these changes if a restore of other disks undoes them. So it must know after a power cut that
+ * they were committed: Raft replaces any other entry in silence.
+ */
+const pipelineEdits = [
+  "createPipeline",
+  "updatePipeline",
+  "deletePipeline",
+  "setPipelineEnabled",
+] as const;
+
+/**
  * The state, and the method to change it. Only a router creates it, and its members can change.
  *
  * @internal
@@ -48,7 +59,18 @@ export class ReplicatedState {
     });
     const decoded = decodeAnswer(answer);
     if (decoded.refusal) throw refusalError(action, decoded.refusal);
+    if (pipelineEdits.some((kind) => command[kind])) {
+      await this.#storeCommitIndex(signal);
+    }
     return decoded;
+  }
+
+  /** A node stores the commit index with its next entry, so an empty command brings it to a majority's disks. */
+  async #storeCommitIndex(signal: AbortSignal | undefined): Promise<void> {
+    if (this.metadata.status().voters.length === 1) return;
+    const empty = encodeCommand({ commitOffsets: {} });
+    // The change before it is applied, so its caller must get no error.
+    await this.metadata.propose(empty, signal && { signal }).catch(() => {});
   }
 
   /** Extends the timeout of a change or read while disks are slow. Otherwise each attempt would fail. */

@@ -3,6 +3,7 @@ import { Code } from "../../../../lib/base/errors.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
+import { configOf } from "../../../fixtures/state/machine.ts";
 
 function commit(offset: bigint): {
   commitOffsets: {
@@ -85,4 +86,28 @@ Deno.test("change() with a used request id but another command is a new request"
     await replicated.change("commit", commit(offset), undefined, requestId);
   }
   assertEquals(replicated.state.offsets.get("s", 0)?.offset, 6n);
+});
+
+Deno.test("change() answers an edit of a pipeline once a majority has stored that it is committed", async () => {
+  await using cluster = await StateCluster.start(3);
+  const { raft } = cluster;
+  const leader = await raft.leader();
+  const { replicated } = cluster.node(leader);
+  const pipelineId = "orders";
+  const config = configOf([{ id: "alone", service: "enrich" }]);
+  const edits = [
+    { createPipeline: { pipelineId, config, enabled: true } },
+    { updatePipeline: { pipelineId, config, enabled: true } },
+    { setPipelineEnabled: { pipelineId, enabled: false } },
+    { deletePipeline: { pipelineId } },
+  ];
+  await replicated.upToDate();
+  for (const edit of edits) {
+    const index = raft.store(leader).view.lastIndex() + 1;
+    await replicated.change("edit", edit);
+    const knowing = cluster.ids.filter((id) =>
+      raft.store(id).view.initialState().hardState.commit >= index
+    );
+    assert(knowing.length >= 2, `${Object.keys(edit)}: nodes [${knowing}]`);
+  }
 });
