@@ -22,6 +22,7 @@ import {
   failOn,
   filesAround,
   type FoundFile,
+  hasSameEntries,
   hasSameNames,
   inTurns,
   type Listing,
@@ -100,6 +101,11 @@ export class FileFinder implements Disposable {
   isLive(id: string): boolean {
     const file = this.matching.get(id);
     return file !== undefined && this.#logOf(file) === undefined;
+  }
+
+  /** For files and folders with unchanged times. Returns false if a scan can have work all the same. */
+  trySkipScan(): boolean {
+    return hasSameEntries(this.#scanned) && this.#rotations.trySkipScan();
   }
 
   /** `wasAway` is true if files can have grown and been cut since the last read. */
@@ -374,10 +380,9 @@ export class FileFinder implements Disposable {
       const { nlink, size } = old.handle.statSync();
       if (nlink !== 0 || size !== old.bookmark.summed) continue;
       const open = (file: FoundFile) => this.#tryOpen(file, new Map());
-      const copy =
-        (await findCopies([old.bookmark], [next], open, this.#partitionOf)).get(
-          id,
-        );
+      const sought = [old.bookmark];
+      const copies = await findCopies(sought, [next], open, this.#partitionOf);
+      const copy = copies.get(id);
       if (copy === undefined) continue;
       this.open.delete(id);
       old.close();

@@ -17,6 +17,8 @@ export class FileLake extends Lake {
   readonly #stage: StageContext;
   /** A scan and a search for new files can overlap, but neither may see half of a log. */
   #turn: Promise<unknown> = Promise.resolve();
+  /** True if a listing depends on the log of a table, which is not among its folders. */
+  hasLogs = false;
 
   constructor(options: FileSourceOptions, stage: StageContext, log?: Log) {
     // The paths of a listing are joined in the same way.
@@ -69,6 +71,7 @@ export class FileLake extends Lake {
   }
 
   async #logFiles(folder: string): Promise<readonly LogFile[]> {
+    this.hasLogs = true;
     const files: LogFile[] = [];
     const entries = Deno.readDirSync(grantedPath(folder, this.#stage));
     for await (const { name, isDirectory } of inTurns([...entries])) {

@@ -24,10 +24,15 @@ import {
 } from "./limits.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
 import { DoneFiles } from "./done_files.ts";
-import { bookmarkText, cursorStart, timesOf } from "./file_cursor.ts";
+import {
+  bookmarkText,
+  cursorStart,
+  identityOf,
+  timesOf,
+} from "./file_cursor.ts";
 import { FileFinder } from "./file_finder.ts";
 import { joinSmall } from "./joined_records.ts";
-import { failOn, inTurns } from "./listing.ts";
+import { failOn, type FoundFile, inTurns } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
 import { OpenFile } from "./open_file.ts";
 import { rotatedPairs } from "./rotated_events.ts";
@@ -186,21 +191,25 @@ export class FileSet implements Disposable {
   }
 
   /**
-   * True if a read would find nothing. It asks only for the times of the folders and of the open files, which
-   * costs far less than a read. In doubt, it returns false.
+   * True if a read would find nothing. It asks only for the times of the folders and of the open files, and for
+   * the names each `fileScanMsMax`. That costs far less than a read. In doubt, it returns false.
    */
   looksUnchanged(nowMs: number): boolean {
     const { open, matching, waiting, faults } = this.#files;
     try {
       if (
-        nowMs - this.#lastScanMs >= fileScanMsMax ||
         waiting.size + faults.size > 0 || open.size !== matching.size ||
         this.#done?.waitMs !== undefined || !this.#files.hasSameNames ||
         this.#done?.removed.hasGrown
       ) return false;
       for (const [id, file] of open) {
-        if (!matching.has(id) || file.isOverwritten) return false;
-        if (file.hasUnreadBytes || wasWritten(file)) return false;
+        const found = matching.get(id);
+        if (!found || file.isOverwritten) return false;
+        if (file.hasUnreadBytes || hasChanged(file, found)) return false;
+      }
+      if (nowMs - this.#lastScanMs >= fileScanMsMax) {
+        if (this.#hasTimedWork || !this.#files.trySkipScan()) return false;
+        this.#lastScanMs = nowMs;
       }
     } catch {
       // The read reports the error.
@@ -220,6 +229,13 @@ export class FileSet implements Disposable {
     this.#files[Symbol.dispose]();
     this.#archives[Symbol.dispose]();
     this.#done?.removed[Symbol.dispose]();
+  }
+
+  /** True if a read can have work although no file and no name has changed. */
+  get #hasTimedWork(): boolean {
+    const { open, lake } = this.#files;
+    return !this.#options.follow || !!this.#done || lake.hasLogs ||
+      open.values().some((file) => file.needsCheck);
   }
 
   get #needsScan(): boolean {
@@ -385,8 +401,10 @@ function bookmarkTexts(files: Iterable<SourceFile>): string[] {
   return Array.from(files, ({ bookmark }) => bookmarkText(bookmark));
 }
 
-function wasWritten({ handle, size, times }: SourceFile): boolean {
-  const info = handle.statSync(), { modifiedMs, changedMs } = timesOf(info);
+/** Asks by the path. For an open file, Deno's permission check makes a system call for each folder above it. */
+function hasChanged({ size, times }: SourceFile, found: FoundFile): boolean {
+  const info = Deno.lstatSync(found.real);
+  const { modifiedMs, changedMs } = timesOf(info);
   return info.size !== size || modifiedMs !== times.modifiedMs ||
-    changedMs !== times.changedMs;
+    changedMs !== times.changedMs || identityOf(info) !== found.id;
 }

@@ -28,6 +28,8 @@ export interface Listing {
   /** The targets of the links, also if they do not exist. */
   readonly targets: readonly string[];
   readonly folders: readonly Folder[];
+  /** All entries of each folder. Undefined if they are too many to compare in one turn. */
+  readonly entries: readonly string[] | undefined;
   readonly leftovers: Leftovers;
 }
 
@@ -99,6 +101,20 @@ export function hasSameNames(listing: Listing | undefined): boolean {
     );
 }
 
+/** Reads the folders again, and does not trust their times. The targets of links can change unseen. */
+export function hasSameEntries(listing: Listing | undefined): boolean {
+  return !!listing?.entries?.every((text, at) => {
+    const entries = Array.from(Deno.readDirSync(listing.folders[at]!.real));
+    return textOf(entries) === text && !entries.some((it) => it.isSymlink);
+  });
+}
+
+function textOf(entries: readonly Deno.DirEntry[]): string {
+  return entries.map(({ name, isFile }) => (isFile ? "f" : "d") + name).join(
+    "/",
+  );
+}
+
 /** A text that changes with the names in a folder. Undefined just after a change. */
 export function folderVersion(folder: string): string | undefined {
   let info: Deno.FileInfo;
@@ -157,7 +173,8 @@ async function filesOf(
   };
   const { base } = pattern;
   enter(base, realPath(grantedPath(base, stage)), pattern.first);
-  let count = 0;
+  const texts: string[] = [];
+  let count = 0, entryCount = 0;
   for (const folder of folders) {
     let entries: Deno.DirEntry[] = [];
     try {
@@ -166,6 +183,8 @@ async function filesOf(
       if (folder === folders[0]) throw error;
       if (!isGone(error)) faults.set(folder.path, messageOf(error));
     }
+    entryCount += entries.length;
+    if (entryCount <= filesPerTurn) texts.push(textOf(entries));
     const hasFiles = pattern.hasFiles(folder.steps);
     const [start, realStart] = [folder.path, folder.real]
       .map((each) => join(each, "x").slice(0, -1));
@@ -204,7 +223,8 @@ async function filesOf(
   files.sort((a, b) => a.modifiedMs - b.modifiedMs);
   const byId = new Map<string, FoundFile>();
   for (const file of files) if (!byId.has(file.id)) byId.set(file.id, file);
-  return { files: byId, faults, targets, folders, leftovers };
+  const entries = entryCount <= filesPerTurn ? texts : undefined;
+  return { files: byId, faults, targets, folders, entries, leftovers };
 }
 
 export function slashed(path: string): string {

@@ -105,6 +105,10 @@ class OpenBinaryFile implements SourceFile {
     return this.bookmark.isOwed;
   }
 
+  get needsCheck(): boolean {
+    return this.#sum.isDue;
+  }
+
   quietMs(nowMs: number): number {
     return nowMs - this.#changedMs;
   }

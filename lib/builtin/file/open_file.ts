@@ -132,6 +132,11 @@ export class OpenFile {
     return this.#hasGrown;
   }
 
+  /** True if the source must look at the content, even if the file keeps its size and its times. */
+  get needsCheck(): boolean {
+    return this.#check.isDue || this.isSkipped && this.mayBeUnread;
+  }
+
   /** Time since the file was written, renamed or deleted. */
   quietMs(nowMs: number): number {
     return nowMs - this.#changedMs;

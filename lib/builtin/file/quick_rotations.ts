@@ -84,6 +84,8 @@ export class QuickRotations {
   /** The same for each log with a new rotated file that the source reads, or may read. */
   readonly #found = new Map<string, number>();
   #scannedMs = systemClock.nowMs();
+  /** True if the last scan has listed rotated files, or failed to. Such a file may still be written. */
+  #needsScan = false;
 
   constructor(stage: StageContext) {
     this.#stage = stage;
@@ -93,7 +95,8 @@ export class QuickRotations {
     const rotations: Rotations = { missed: [], overrun: new Set() };
     const before = this.#folders;
     const sinceMs = this.#scannedMs - folderClockMs;
-    this.#scannedMs = systemClock.nowMs();
+    this.#countScan();
+    this.#needsScan = false;
     this.#folders = new Map();
     this.#noteRotating(scan);
     const busy = new Set(this.#rotating.keys().map((log) => dirname(log)));
@@ -107,11 +110,19 @@ export class QuickRotations {
         (file) => this.#mayBeRotated(file, scan),
         this.#stage,
       );
+      this.#needsScan ||= files?.length !== 0;
       if (files === undefined) continue;
       folder.version = version;
       await this.#compare(folder, files, scan, rotations);
     }
     return rotations;
+  }
+
+  /** For unchanged folders. Returns false if a rotation needs further scans. */
+  trySkipScan(): boolean {
+    if (this.#needsScan) return false;
+    this.#countScan();
+    return true;
   }
 
   /** Notes the present content of a file that the source reads. */
@@ -130,9 +141,13 @@ export class QuickRotations {
     return this.#found.has(stem);
   }
 
-  #noteRotating(scan: RotationScan): void {
+  #countScan(): void {
+    this.#scannedMs = systemClock.nowMs();
     countDown(this.#rotating);
     countDown(this.#found);
+  }
+
+  #noteRotating(scan: RotationScan): void {
     for (const log of scan.logs) {
       if (!isUnrotated(log, scan)) this.#rotating.set(log, rotationScans);
     }

@@ -209,20 +209,23 @@ async function* read(
 }
 
 /** `busyMs` is the time of the last event. */
-function nextChange(
+async function nextChange(
   files: FileSet,
   busyMs: number,
   signal: AbortSignal,
 ): Promise<void> {
   const { restMs } = files;
-  let lookedMs = systemClock.monotonicMs();
-  const isQuiet = lookedMs - busyMs >= fileQuietMs;
-  return (isQuiet ? quietRounds : rounds).until(() => {
+  let lookedMs = systemClock.monotonicMs(), hasChanged = false;
+  const isQuiet = () => lookedMs - busyMs >= fileQuietMs;
+  const look = (): boolean => {
     const nowMs = systemClock.monotonicMs();
     if (nowMs - lookedMs < restMs) return false;
     lookedMs = nowMs;
-    return !files.looksUnchanged(nowMs);
-  }, signal);
+    hasChanged = !files.looksUnchanged(nowMs);
+    return hasChanged;
+  };
+  if (!isQuiet()) await rounds.until(() => look() || isQuiet(), signal);
+  if (!hasChanged) await quietRounds.until(look, signal);
 }
 
 /** Looks for new files while backpressure holds up a read. An idle source has no timer for that. */

@@ -1,11 +1,20 @@
 /** An idle `file` source skips its reads while nothing changes, so its short look must miss no change. */
+import { gzipSync } from "node:zlib";
 import { assert, assertEquals } from "@std/assert";
-import { filePollMs, fileScanMsMax } from "../../../lib/builtin/file/limits.ts";
+import {
+  fileCompareBytesPerMs,
+  filePollMs,
+  fileQuietMs,
+  fileScanMsMax,
+  filesPerTurn,
+  quietFilePollMs,
+} from "../../../lib/builtin/file/limits.ts";
 import { folderVersion } from "../../../lib/builtin/file/listing.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
 import { append, Follower } from "../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { systemClock } from "../../../lib/base/clock.ts";
 import { systemScheduler } from "../../../lib/base/scheduler.ts";
 import { connectorNamed } from "../../../lib/builtin/connectors.ts";
 import {
@@ -14,6 +23,7 @@ import {
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { ManualTime } from "../../fixtures/time/manual_time.ts";
+import { parquetOf } from "../../fixtures/formats/parquet_bytes.ts";
 
 /** Each change gets the path of a log with the line "old", and returns the lines that must arrive. */
 const changes: Record<string, (path: string) => string[]> = {
@@ -50,12 +60,130 @@ Deno.test("an idle file source sees each kind of change at its next look", () =>
       const { files } = follower;
       assertEquals(await follower.read(), ["old"]);
       assertEquals(files.looksUnchanged(1), name !== "linked", name);
-      assert(!files.looksUnchanged(fileScanMsMax), name);
+      assertEquals(
+        files.looksUnchanged(fileScanMsMax),
+        name !== "linked",
+        name,
+      );
       const lines = change(pathOf(name));
-      assert(!files.looksUnchanged(2), name);
-      assertEquals(await follower.read(3), lines, name);
+      assert(!files.looksUnchanged(fileScanMsMax + 1), name);
+      assertEquals(await follower.read(fileScanMsMax + 2), lines, name);
       assertEquals(follower.gaps, [], name);
     }
+  }));
+
+function replaced<T extends object>(owner: T, members: Partial<T>): Disposable {
+  const before = Object.keys(members).map((
+    key,
+  ) => [key, owner[key as keyof T]]);
+  Object.assign(owner, members);
+  return {
+    [Symbol.dispose]: () =>
+      void Object.assign(owner, Object.fromEntries(before)),
+  };
+}
+
+/** Runs `test` as on a file system that keeps no time for a folder. `path` is a log with the line "old". */
+function withoutFolderTimes(
+  test: (follower: Follower, path: string, folder: string) => Promise<void>,
+): Promise<void> {
+  return inFolder(async (folder) => {
+    const { statSync } = Deno;
+    using _times = replaced(Deno, {
+      statSync: (path) => ({ ...statSync(path), ctime: new Date(0) }),
+    });
+    append(`${folder}/app.log`, "old\n");
+    using follower = new Follower(`${folder}/**/*.log`);
+    await test(follower, `${folder}/app.log`, folder);
+  });
+}
+
+Deno.test("an idle file source finds a new file in a folder that keeps no time", async () => {
+  for (const others of [0, filesPerTurn]) {
+    await withoutFolderTimes(async (follower, _, folder) => {
+      Deno.mkdirSync(`${folder}/sub`);
+      for (let n = 0; n < others; n++) append(`${folder}/${n}.txt`, "");
+      assertEquals(await follower.read(), ["old"]);
+      append(`${folder}/sub/new.log`, "new\n");
+      assert(follower.files.looksUnchanged(fileScanMsMax - 1));
+      assert(!follower.files.looksUnchanged(fileScanMsMax));
+      assertEquals(await follower.read(fileScanMsMax), ["new"]);
+    });
+  }
+});
+
+Deno.test("an idle file source finds a rotated file whose content comes late", () =>
+  withoutFolderTimes(async (follower, path) => {
+    await follower.read();
+    append(`${path}.1.gz`, "");
+    Deno.writeTextFileSync(path, "new\nmore\n");
+    assertEquals(await follower.read(), ["new", "more"]);
+    assertEquals(await follower.read(), []);
+    assert(follower.files.looksUnchanged(1));
+    Deno.writeFileSync(`${path}.1.gz`, gzipSync("missed\n"));
+    assert(!follower.files.looksUnchanged(fileScanMsMax));
+    assertEquals(await follower.read(), ["missed"]);
+  }));
+
+Deno.test("an idle file source finds an edit that came with an append", () =>
+  withoutFolderTimes(async (follower, path) => {
+    let nowMs = 0;
+    using _clock = replaced(systemClock, { monotonicMs: () => nowMs });
+    const filler = "line\n".repeat(1_000);
+    append(path, `${filler}wrong\n${filler}`);
+    Deno.utimeSync(path, 1, 1);
+    await follower.read();
+    Deno.writeTextFileSync(path, `old\n${filler}right\n${filler}new\n`);
+    assertEquals(await follower.read(), ["new"]);
+    assert(follower.files.looksUnchanged(fileScanMsMax));
+    nowMs += Deno.statSync(path).size / fileCompareBytesPerMs;
+    assert(!follower.files.looksUnchanged(2 * fileScanMsMax));
+    assert((await follower.read()).includes("right"));
+  }));
+
+Deno.test("an idle file source finds a file that the log of its table adds later", () =>
+  withoutFolderTimes(async (_, __, folder) => {
+    using follower = new Follower(`${folder}/*.parquet`);
+    Deno.writeFileSync(`${folder}/1.parquet`, await parquetOf([{ n: 1 }]));
+    const commit = (version: number, action: object) =>
+      append(
+        `${folder}/_delta_log/${`${version}`.padStart(20, "0")}.json`,
+        JSON.stringify(action),
+      );
+    Deno.mkdirSync(`${folder}/_delta_log`);
+    commit(0, { add: { path: "0.parquet" } });
+    assertEquals(await follower.read(), []);
+    commit(1, { add: { path: "1.parquet" } });
+    assert(!follower.files.looksUnchanged(fileScanMsMax));
+    assertEquals(await follower.read(), ['{"n":1}']);
+  }));
+
+Deno.test("a quiet file source looks less often, and still finds a new line", () =>
+  withoutFolderTimes(async (_, path) => {
+    const time = new ManualTime(), { lstatSync } = Deno;
+    let looks = 0;
+    using _looks = replaced(Deno, {
+      lstatSync: (path) => (looks++, lstatSync(path)),
+    });
+    using _clock = replaced(systemClock, { monotonicMs: time.monotonicMs });
+    using _timers = replaced(systemScheduler, { after: time.after });
+    using _beat = replaced(systemScheduler.beat!, { after: time.after });
+    const spec = connectorNamed("file")!.source!;
+    const { driver } = await spec.load();
+    const options = optionsOf(spec, { path, follow: true });
+    await using reading = new Reading(
+      await driver.open(options, stageOf()) as Reader,
+    );
+    await reading.next();
+    const next = reading.next();
+    await time.advance(0);
+    await time.advance(fileQuietMs + quietFilePollMs);
+    looks = 0;
+    await time.advance(2 * fileScanMsMax);
+    assertEquals(looks, 2 * fileScanMsMax / quietFilePollMs);
+    append(path, "new\n");
+    await time.advance(quietFilePollMs);
+    assertEquals(new TextDecoder().decode((await next).payload), "new");
   }));
 
 Deno.test("idle file sources share one timer, and its next round finds their new lines", () =>
@@ -72,9 +200,7 @@ Deno.test("idle file sources share one timer, and its next round finds their new
       return reading;
     }));
     const time = new ManualTime();
-    const { after } = systemScheduler;
-    Object.assign(systemScheduler, { after: time.after });
-    stack.defer(() => void Object.assign(systemScheduler, { after }));
+    stack.use(replaced(systemScheduler, { after: time.after }));
     const lines: string[] = [];
     for (const reading of readings) {
       reading.next().then(({ payload }) =>
