@@ -1,8 +1,9 @@
 /**
  * The port of a source that takes HTTP requests. When it closes, open requests get time for their answers.
  *
- * A server of the runtime cannot change its certificate, so a new server takes the port over. The old server still
- * answers the requests that it has read, but cuts those that are arriving. So the port first makes a lull.
+ * A server of the runtime cannot change its certificate, so a renewal starts a new server behind a `PortRelay`.
+ * If the connector may not use loopback, the new server must take the port over. The old server still answers the
+ * requests that it has read, but cuts those that are arriving. So the port first makes a lull.
  *
  * For example, eight senders post without a pause. The port holds their answers back, so all eight wait. After 300 ms
  * without a request, the new server binds. The eight answers then say `Connection: close`, and the senders connect again.
@@ -24,15 +25,16 @@ import {
   renewalLullsMax,
   requestBodyMs,
 } from "./limits.ts";
+import {
+  mayRelay,
+  PortRelay,
+  type PortServer,
+  relayedAddress,
+} from "./port_relay.ts";
 import { RequestBodies } from "./request_bodies.ts";
 
 type PortOptions = ValuesOf<typeof listenFields>;
 type Tls = PortOptions["tls"];
-
-interface Running {
-  readonly server: Deno.HttpServer;
-  readonly cut: AbortController;
-}
 
 export class HttpPort {
   readonly bodies: RequestBodies;
@@ -41,8 +43,9 @@ export class HttpPort {
   /** A certificate that the runtime has refused. Each further attempt would disturb the senders. */
   #refused: { readonly tls: Tls; readonly error: unknown } | undefined;
   /** Starts a server. Undefined before `listen`, and after `close`. */
-  #serve: ((tls: Tls) => Running) | undefined;
-  #running: Running | undefined;
+  #serve: ((tls: Tls) => PortServer) | undefined;
+  #running: PortServer | undefined;
+  #relay: PortRelay | undefined;
   #requests = 0;
   #openRequests = 0;
   #keepsAlive = true;
@@ -64,11 +67,12 @@ export class HttpPort {
   ): void {
     this.bodies.backlog = backlog;
     const { hostname, port } = new URL(`tcp://${withIpv6(this.#listen)}`);
-    const serve = (tls: Tls): Running => {
+    const address = { hostname: bareHost(hostname), port: Number(port) };
+    const isRelayed = this.#tls !== undefined && mayRelay();
+    const serve = (tls: Tls): PortServer => {
       const cut = new AbortController();
       const server = Deno.serve({
-        hostname: bareHost(hostname),
-        port: Number(port),
+        ...isRelayed ? relayedAddress : address,
         ...tls,
         signal: cut.signal,
         onListen: () => {},
@@ -86,6 +90,7 @@ export class HttpPort {
     };
     try {
       this.#running = serve(this.#tls);
+      if (isRelayed) this.#relay = new PortRelay(address, this.#running);
     } catch (error) {
       throw bindError("listen", this.#listen, error);
     }
@@ -100,6 +105,7 @@ export class HttpPort {
       if (isSame(tls, this.#refused?.tls)) throw this.#refused!.error;
     }
     requireKeyPair("tls", tls.cert, tls.key);
+    if (this.#relay) return this.#replaceBehind(this.#relay, tls);
     try {
       await this.#holdUntilLull();
       await this.#rebind(tls);
@@ -133,8 +139,16 @@ export class HttpPort {
     }
     await pause(answerSendMs);
     if (this.#running === undefined) return;
+    await this.#relay?.close();
     this.#running.cut.abort();
     await inTime(lastAnswersMs, this.#running.server.finished);
+  }
+
+  #replaceBehind(relay: PortRelay, tls: Tls): void {
+    if (this.#serve === undefined) return;
+    this.#running = this.#serve(tls);
+    this.#tls = tls;
+    relay.sendTo(this.#running);
   }
 
   /** A slow upload delays the renewal, but not the answers to other senders. */

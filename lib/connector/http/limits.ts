@@ -31,3 +31,7 @@ export const renewalLullMs = 300;
 export const renewalLullsMax = 5;
 /** Time for the runtime to free a port for its next server. Then the renewal fails, and is tried again. */
 export const rebindMs = 2_000;
+/** Bytes that a relay holds for each direction of a connection. Further bytes wait in the socket. */
+export const relayBufferBytes = 16 * 1024;
+/** Pause of a relay that cannot accept, as when the process has too many open files. Senders wait meanwhile. */
+export const acceptPauseMs = 50;

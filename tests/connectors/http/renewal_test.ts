@@ -1,6 +1,7 @@
 /** Goal: a port takes renewed files, and fails no request for that. Method: senders that never retry post meanwhile. */
 import { createHmac } from "node:crypto";
 import { assertEquals, assertRejects } from "@std/assert";
+import { nextTurn } from "../../../lib/base/pause.ts";
 import { httpSource } from "../../../lib/builtin/http/definition.ts";
 import { driver } from "../../../lib/builtin/http/source.ts";
 import { Backlog } from "../../../lib/connector/backlog.ts";
@@ -58,8 +59,11 @@ async function post(
 }
 
 /** A source without a router. The record "slow" is settled when `slow` resolves. */
-async function webhook(given: object, slow?: Promise<void>) {
-  const listen = `127.0.0.1:${freePort()}`;
+async function webhook(
+  given: object,
+  slow?: Promise<void>,
+  listen = `127.0.0.1:${freePort()}`,
+) {
   const options = (more: object) => optionsOf(httpSource, { listen, ...more });
   const source = await driver.open(options(given), stageOf()) as Listener;
   const texts: string[] = [];
@@ -79,11 +83,34 @@ async function webhook(given: object, slow?: Promise<void>) {
 for (const http2 of [false, true]) {
   testOrSkip(
     opensslMissing,
-    `a renewal fails no request of HTTP/${http2 ? 2 : 1}`,
+    `renewals fail no sender of HTTP/${http2 ? 2 : 1} that never waits`,
     async () => {
+      const pairs = [await issue("old"), await issue("next")];
+      const both = { key: "", cert: pairs.map(({ cert }) => cert).join("") };
+      await using hook = await webhook({ tls: pairs[0] });
+      const answers: Promise<unknown>[] = [];
+      for (let n = 0; n < 100; n++) {
+        answers.push(post(hook.listen, both, `${n}`, {}, http2).catch(String));
+        await nextTurn();
+        await hook.renew({ tls: pairs[n % 2] });
+      }
+      assertEquals(new Set(await Promise.all(answers)), new Set([200]));
+      assertEquals(hook.texts.sort(), [...answers.keys()].map(String).sort());
+    },
+  );
+
+  const listen = `127.0.0.1:${freePort()}`;
+  for (const host of ["127.0.0.1", listen]) {
+    Deno.test({
+      name: `a renewal fails no request of HTTP/${http2 ? 2 : 1}, ${
+        host === listen ? "without" : "with"
+      } a relay`,
+      ignore: opensslMissing !== undefined,
+      permissions: { net: [host], run: true, env: true, read: true, sys: true },
+    }, async () => {
       const [old, next] = [await issue("old"), await issue("next")];
       const settled = Promise.withResolvers<void>();
-      await using hook = await webhook({ tls: old }, settled.promise);
+      await using hook = await webhook({ tls: old }, settled.promise, listen);
       const { readable, writable } = new TransformStream<Uint8Array>();
       const upload = writable.getWriter();
       const open = [readable, "slow"].map((body) =>
@@ -123,9 +150,55 @@ for (const http2 of [false, true]) {
         hook.texts.sort(),
         [...Array(sent).keys(), "upload", "slow", "new"].map(String).sort(),
       );
-    },
-  );
+    });
+  }
 }
+
+testOrSkip(
+  opensslMissing,
+  "a sender may connect before a renewal, and greet after it",
+  async () => {
+    const [old, next] = [await issue("old"), await issue("next")];
+    await using hook = await webhook({ tls: old });
+    const hostname = "127.0.0.1";
+    const early = await Deno.connect({
+      hostname,
+      port: Number(hook.listen.split(":")[1]),
+    });
+    await post(hook.listen, old, "a");
+    await hook.renew({ tls: next });
+    const secure = await Deno.startTls(early, {
+      hostname,
+      caCerts: [old.cert],
+    });
+    await secure.write(
+      bytesOf("POST / HTTP/1.1\r\nhost: a\r\ncontent-length: 1\r\n\r\nb"),
+    );
+    for await (const answer of secure.readable) {
+      assertEquals(textOf(answer).split("\r")[0], "HTTP/1.1 200 OK");
+      break;
+    }
+    assertEquals(hook.texts, ["a", "b"]);
+  },
+);
+
+testOrSkip(
+  opensslMissing,
+  "a port with TLS refuses a second source, and carries large bodies",
+  async () => {
+    const tls = await issue("old");
+    await using hook = await webhook({ tls });
+    await assertRejects(
+      () => webhook({ tls }, undefined, hook.listen),
+      Error,
+      "the address is in use",
+    );
+    const large = [...Array(400_000).keys()].join();
+    assertEquals(await post(hook.listen, tls, large), 200);
+    assertEquals(await post(hook.listen, tls, large + large, {}, true), 413);
+    assertEquals(hook.texts, [large]);
+  },
+);
 
 testOrSkip(
   opensslMissing,
