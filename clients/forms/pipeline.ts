@@ -933,6 +933,8 @@ export type PipelineConnector = {
     tombstones?: "keep" | "skip" | undefined;
     /** Lets messages that keep coming collect for a moment. `false` costs CPU time. @default true */
     collect?: boolean | undefined;
+    /** Only the last value of a repeated header arrives. `last` accepts that, and opens no problem. @default "warn" */
+    repeated_names?: "warn" | "last" | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
     /** Values have Confluent's framing, with the id of their schema. */
@@ -1675,6 +1677,8 @@ export type PipelineConnector = {
     } | undefined;
     /** The key of the stream. */
     stream: string;
+    /** Only the last value of a repeated field arrives. `last` accepts that, and opens no problem. @default "warn" */
+    repeated_names?: "warn" | "last" | undefined;
     /** The type of a record whose entry sets none. Default: empty. */
     record_type?: string | undefined;
     /** Values have Confluent's framing, with the id of their schema. */

@@ -163,6 +163,11 @@ const sourceOptions = group({
     "Lets messages that keep coming collect for a moment. `false` costs CPU time.",
     { default: true, since: 4 },
   ),
+  repeated_names: optional(
+    choice("warn", "last"),
+    "Only the last value of a repeated header arrives. `last` accepts that, and opens no problem.",
+    { default: "warn", since: 8 },
+  ),
   record_type: optional(text(), "The type of all records.", {
     unset: "empty",
     readAs: "",

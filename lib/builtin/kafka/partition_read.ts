@@ -254,13 +254,14 @@ export class PartitionRead {
     if (this.#isClosed) throw new Error("the read is closed");
     const { repeatedHeader: known, repeats } = records;
     const event = records.next();
-    if (records.repeatedHeader !== known) {
+    const warns = this.#parts.options.repeated_names !== "last";
+    if (warns && records.repeatedHeader !== known) {
       this.#parts.stage.log.warn(
         "Header values dropped: a message repeats a name, and only the last value arrives",
         { header: records.repeatedHeader },
       );
     }
-    if (records.repeats > repeats) {
+    if (warns && records.repeats > repeats) {
       noteOmission(this.#parts.stage.log, "repeated_name", {
         header: records.repeatedHeader,
       });

@@ -16,6 +16,7 @@ import { loginFields } from "../../connector/login/login_option.ts";
 import { tls } from "../../connector/login/tls_option.ts";
 import {
   address,
+  choice,
   group,
   hostOf,
   integer,
@@ -67,6 +68,11 @@ const fields = {
 
 const sourceOptions = group({
   ...fields,
+  repeated_names: optional(
+    choice("warn", "last"),
+    "Only the last value of a repeated field arrives. `last` accepts that, and opens no problem.",
+    { default: "warn", since: 8 },
+  ),
   record_type: optional(text(), "The type of a record whose entry sets none.", {
     unset: "empty",
     readAs: "",

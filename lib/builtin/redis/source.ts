@@ -148,7 +148,7 @@ async function* read(
 /** Yields the entries after `start`, until the mark is gone. */
 async function* follow(
   connection: Connection,
-  { stream, record_type: recordType }: RedisSourceOptions,
+  { stream, record_type: recordType, repeated_names }: RedisSourceOptions,
   stage: StageContext,
   { mark, after, passed }: Cursor,
   { signal, until }: ReadStart,
@@ -162,6 +162,7 @@ async function* follow(
   });
   const warn = warningOnce(stage.log);
   const onRepeatedName = (id: string): void => {
+    if (repeated_names === "last") return;
     warn(
       "Field values dropped: an entry repeats a name, and only the last value arrives",
       { stream, id },

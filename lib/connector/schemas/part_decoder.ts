@@ -62,7 +62,9 @@ export class PartDecoder {
 
   private constructor(parts: DecoderParts) {
     this.#parts = parts;
-    this.#noteSkipped = skippedFieldWarning(parts.stage.log);
+    const isChosen = isLocal(parts.choice) ||
+      parts.choice.subject !== undefined;
+    this.#noteSkipped = skippedFieldWarning(parts.stage.log, isChosen);
   }
 
   static open(parts: DecoderParts): Promise<PartDecoder> {

@@ -4,11 +4,12 @@ import { noteOmission } from "../../base/omission.ts";
 import type { NoteSkipped } from "../../formats/byte_reader.ts";
 import { warnedNamesMax } from "../limits.ts";
 
-export function skippedFieldWarning(log: Log): NoteSkipped {
+/** If the user has chosen the schema, it may be partial on purpose, so a skipped field is no problem. */
+export function skippedFieldWarning(log: Log, isChosen: boolean): NoteSkipped {
   const warned = new Map<string, Set<number>>();
   let count = 0;
   return (type, number) => {
-    noteOmission(log, "protobuf_field", { type, number });
+    if (!isChosen) noteOmission(log, "protobuf_field", { type, number });
     const numbers = warned.get(type);
     if (numbers?.has(number) || count >= warnedNamesMax) return;
     warned.set(type, new Set(numbers).add(number));

@@ -107,6 +107,15 @@ export const roundTripSituations: Situations = {
       metadata: { tag: "1", "kafka.base64.tag": "Mg==" },
     }]);
     assertStringIncludes(drivers.stage.logged.pop()!, "retention.ms");
+    const [, last] = await take(
+      drivers.reader("warned", { repeated_names: "last" }),
+      2,
+    );
+    assertEquals([
+      last!.metadata!.tag,
+      drivers.stage.logged,
+      drivers.stage.omitted,
+    ], ["2", [], ["expired_messages"]]);
     await take(drivers.reader("warned"), 2);
     assertStringIncludes(drivers.stage.logged.pop()!, 'header: "tag"');
     assertEquals(drivers.stage.omitted, ["expired_messages", "repeated_name"]);

@@ -76,6 +76,13 @@ test("redis source reports a restore that a higher id hides", async (server) => 
 test("redis source warns if an entry repeats a name", async (server) => {
   await server.use((redis) => redis.xadd("orders", "1", "a", "1", "a", "2"));
   const stage = stageOf();
+  await using accepting = await openReader(
+    sourceDriver,
+    sourceOptions(server, { repeated_names: "last" }),
+    stage,
+  );
+  await assertRead(accepting, undefined, "no gap", ['{"a":"2"}']);
+  assertEquals([stage.logged, stage.omitted], [[], []]);
   await using reader = await openReader(
     sourceDriver,
     sourceOptions(server),

@@ -331,10 +331,30 @@ Deno.test("a source warns once of a field that its Protobuf schema lacks", async
     await sink.write(payloads);
     assertEquals(await topic.payloads(old), Array(2).fill('{"item":{"a":1}}'));
     assertMatch(topic.warnings.pop()!, /not in the Protobuf schema/);
-    assertEquals(topic.omitted, ["protobuf_field"]);
+    assertEquals(topic.omitted, []);
     assertEquals([await topic.payloads(current), topic.warnings], [
       payloads,
       [],
     ]);
   }
+});
+
+Deno.test("a field beyond the producer's own schema is an omission, until the user names a schema", async () => {
+  await using mock = new MockRegistry();
+  const registry = { url: mock.url };
+  const text = 'syntax = "proto3"; message Item { int32 a = 1; }';
+  const chosen = { registry, value_schema: { type: "protobuf", text } };
+  const topic = new Topic();
+  await using sink = await topic.open(chosen);
+  await sink.write(['{"a":1}']);
+  const message = topic.messages[0]!;
+  const secondField = [0x10, 2];
+  message.payload = Uint8Array.of(...message.payload!, ...secondField);
+  assertEquals([await topic.payloads({ registry }), topic.omitted], [[
+    '{"a":1}',
+  ], ["protobuf_field"]]);
+  assertEquals([await topic.payloads(chosen), topic.omitted], [
+    ['{"a":1}'],
+    [],
+  ]);
 });
