@@ -48,3 +48,9 @@ export const stalledRunFactor = 2;
 export const runLookMs = 30_000;
 /** A process is overloaded while its event loop is mostly later than this. */
 export const overloadedLagMs = 100;
+/** Lost sources of one stage that the cluster remembers. Further ones are not named. */
+export const lostSourcesMax = 100;
+/** The least time between two stored occurrences of an omission. Each router looks for stored ones as often. */
+export const omissionStoreMs = 30_000;
+/** Omissions of one stage that the cluster stores. Further ones wait on their router. */
+export const storedOmissionsMax = 20;

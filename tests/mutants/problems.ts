@@ -34,6 +34,14 @@ export const problemMutants: readonly Mutant[] = [{
     to: "undefined",
   }],
 }, {
+  name: "problems: a working source hides a dead one",
+  job: "lib/router/problems/standstills",
+  edits: [{
+    file: "lib/router/problems/lost_sources.ts",
+    from: "isDead && dueMs !== undefined",
+    to: "false",
+  }],
+}, {
   name: "problems: a quiet stream of a poll counts as stalled",
   job: "lib/router/problems/standstills",
   edits: [{

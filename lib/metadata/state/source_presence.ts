@@ -6,32 +6,50 @@ import {
 } from "../../../proto/messages/sidecar.ts";
 import { healthOf, isSelected, podListing } from "./listings.ts";
 import { hostedName, type StageOutline } from "./pipeline_outline.ts";
+import { sharesOf, sourceIdFor, sourceIdLabel } from "./pull_shares.ts";
 import { pullCapability, sourcesOf, sourceStages } from "./selection.ts";
 import type { State } from "./state.ts";
+import type { RegisteredService } from "./types.ts";
 
 /** A stage has the first of these that one of its replicas has. An unready replica is unhealthy, or drains. */
 const ranks = ["working", "expired", "unready", "pushing"] as const;
 
 export type SourcePresence = typeof ranks[number] | "absent";
 
+export interface SourceReplica {
+  readonly sourceId: string;
+  /** The number of partitions that the routers share. */
+  readonly shares: number;
+  /** The name of a service without a source id. A successor has the same name, but can have another id. */
+  readonly family: string | undefined;
+  readonly presence: SourcePresence;
+  readonly isDraining: boolean;
+  readonly registeredMs: number;
+  readonly leaseMs: number;
+}
+
 export interface StagePresence {
   readonly pipelineId: string;
   readonly stageId: string;
   readonly presence: SourcePresence;
+  /** The registered replicas. The pods of a stage are all one source, so `presence` covers them. */
+  readonly replicas: readonly SourceReplica[];
 }
+
+type Selected = Pick<StagePresence, "presence" | "replicas">;
 
 /** For the enabled pipelines. A stage with a connector or an address selects no service, and is left out. */
 export function* sourcePresences(state: State): Iterable<StagePresence> {
   // Thousands of pipelines can have the same selection.
-  const known = new Map<string, SourcePresence>();
+  const known = new Map<string, Selected>();
   for (const pipeline of state.pipelines.list()) {
     if (!pipeline.enabled) continue;
     for (const stage of sourceStages(pipeline)) {
       if (stage.service === hostedName(pipeline.pipelineId, stage.id)) continue;
       const key = JSON.stringify([stage.service, stage.groupId, stage.labels]);
-      const presence = known.get(key) ?? presenceOf(state, stage);
-      known.set(key, presence);
-      yield { pipelineId: pipeline.pipelineId, stageId: stage.id, presence };
+      const selected = known.get(key) ?? selectedBy(state, stage);
+      known.set(key, selected);
+      yield { pipelineId: pipeline.pipelineId, stageId: stage.id, ...selected };
     }
   }
 }
@@ -44,19 +62,35 @@ export function isPulled(
     /:\/\/|^unix:/.test(service.localEndpoint);
 }
 
-function presenceOf(state: State, stage: StageOutline): SourcePresence {
-  const all = [...inRegistry(state, stage), ...inPods(state, stage)];
-  return ranks.find((rank) => all.includes(rank)) ?? "absent";
+function selectedBy(state: State, stage: StageOutline): Selected {
+  const replicas = inRegistry(state, stage);
+  const pods = new Set(inPods(state, stage));
+  const best = ranks.find((rank) =>
+    pods.has(rank) || replicas.some((it) => it.presence === rank)
+  );
+  return { presence: best ?? "absent", replicas };
 }
 
-function inRegistry(state: State, stage: StageOutline): SourcePresence[] {
-  return sourcesOf(state, stage, true).map((service) => {
-    const { identity: { capabilities }, endpoint, expired, draining } = service;
-    if (!endpoint || !capabilities.includes(pullCapability)) return "pushing";
-    if (expired) return "expired";
-    const isUnhealthy = healthOf(service) === HealthStatus.Unhealthy;
-    return isUnhealthy || draining ? "unready" : "working";
-  });
+function inRegistry(state: State, stage: StageOutline): SourceReplica[] {
+  return sourcesOf(state, stage, true).map((service) => ({
+    sourceId: sourceIdFor(service),
+    shares: sharesOf(service),
+    family: service.metadata.labels[sourceIdLabel]
+      ? undefined
+      : service.identity.name,
+    presence: presenceOf(service),
+    isDraining: service.draining,
+    registeredMs: service.registeredAtMs,
+    leaseMs: service.leaseTtlMs,
+  }));
+}
+
+function presenceOf(service: RegisteredService): SourcePresence {
+  const { identity: { capabilities }, endpoint, expired, draining } = service;
+  if (!endpoint || !capabilities.includes(pullCapability)) return "pushing";
+  if (expired) return "expired";
+  const isUnhealthy = healthOf(service) === HealthStatus.Unhealthy;
+  return isUnhealthy || draining ? "unready" : "working";
 }
 
 function inPods(state: State, stage: StageOutline): SourcePresence[] {
@@ -71,7 +105,7 @@ function inPods(state: State, stage: StageOutline): SourcePresence[] {
   return state.pods.named(serviceName)
     .filter(({ service }) => service!.serviceType === ServiceType.Source)
     .filter((replica) => isSelected(selector, podListing(replica)))
-    .map(({ service, sidecarId, isDraining }) => {
+    .map(({ service, sidecarId, isDraining }): SourcePresence => {
       if (!isPulled(service!)) return "pushing";
       if (state.sidecars.get(sidecarId)!.expired) return "expired";
       // A sidecar also pulls an unhealthy source, and reports its failures.

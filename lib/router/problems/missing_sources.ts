@@ -7,6 +7,8 @@
  *   10:00  "ticks-2" registers     { }
  *   11:00  its lease expires       { dueMs: 11:00 }   each router lists the problem, also after a restart
  *   12:00  the pipeline is edited                     the note no longer counts
+ *
+ * The note also has the single sources that are lost, because a stage can select several.
  */
 import type { Clock } from "../../base/clock.ts";
 import type { StageName } from "../../connector/contract.ts";
@@ -19,10 +21,12 @@ import {
 import type { State } from "../../metadata/state/state.ts";
 import { sourceReturnMs } from "../../monitor/limits.ts";
 import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+import { type LostSource, lostSources } from "./lost_sources.ts";
 
 export interface PulledNote {
   /** Set while no replica works: the time from which that is a problem. */
   readonly dueMs?: number;
+  readonly lost?: readonly LostSource[];
 }
 
 export interface MissingSourceParts {
@@ -50,8 +54,10 @@ export function missingSourceFinder(parts: MissingSourceParts): Finder {
     }
     for (const { stage, stored, wanted } of watched) {
       if (wanted !== stored && parts.isLeader()) parts.notes.set(stage, wanted);
-      const { dueMs = Infinity } = wanted ?? {};
-      if (dueMs <= parts.clock.nowMs()) yield missing(stage);
+      const isDue = ({ dueMs = Infinity }) => dueMs <= parts.clock.nowMs();
+      const lost = wanted?.lost?.filter(isDue) ?? [];
+      if (wanted && isDue(wanted)) yield missing(stage);
+      else if (lost.length > 0) yield partlyMissing(stage, lost);
     }
   };
 }
@@ -62,26 +68,37 @@ function* watchedStages(
 ): Iterable<Watched> {
   const all = notes.all();
   if (all.size + state.services.size + state.sidecars.size === 0) return;
-  for (const { presence, ...stage } of sourcePresences(state)) {
+  for (const { presence, replicas, ...stage } of sourcePresences(state)) {
     const stored = all.get(hostedName(stage.pipelineId, stage.stageId));
-    const wanted = nextNote(stored, presence, clock.nowMs());
-    if (wanted !== stored || wanted?.dueMs !== undefined) {
+    const lost = lostSources(
+      stored?.lost ?? [],
+      replicas,
+      clock.nowMs(),
+      (sourceId) => state.offsets.get(sourceId, 0)?.committedAtMs ?? 0,
+    );
+    const whole = nextNote(stored, presence, clock.nowMs());
+    const next = lost.length > 0 ? { ...whole, lost } : whole;
+    const wanted = JSON.stringify(next) === JSON.stringify(stored)
+      ? stored
+      : next;
+    if (wanted !== stored || wanted?.dueMs !== undefined || wanted?.lost) {
       yield { stage, stored, wanted };
     }
   }
 }
 
-/** Returns `note` if it still holds. */
+/** The note for the stage as a whole. */
 function nextNote(
   note: PulledNote | undefined,
   presence: SourcePresence,
   nowMs: number,
 ): PulledNote | undefined {
-  const dueBy = (dueMs: number) =>
-    (note?.dueMs ?? Infinity) <= dueMs ? note : { dueMs };
+  const dueBy = (dueMs: number) => ({
+    dueMs: Math.min(note?.dueMs ?? Infinity, dueMs),
+  });
   switch (presence) {
     case "working":
-      return note && note.dueMs === undefined ? note : {};
+      return {};
     case "expired":
       return dueBy(nowMs);
     case "unready":
@@ -103,5 +120,17 @@ function missing({ pipelineId, stageId }: StageName): Finding {
     cause: "no working replica",
     nextStep:
       'Start or repair the service. If its work is done, run "conveyor disable PIPELINE"',
+  };
+}
+
+function partlyMissing(stage: StageName, lost: readonly LostSource[]): Finding {
+  const ids = lost.map(({ sourceId }) => sourceId).join(", ");
+  return {
+    ...missing(stage),
+    text: "A source of the stage cannot be read",
+    detail: `no working replica has all partitions of: ${ids}`,
+    nextStep:
+      'Start or repair the service. If it is gone for good, run "conveyor disable PIPELINE" and "conveyor enable PIPELINE"',
+    stopsNothing: true,
   };
 }

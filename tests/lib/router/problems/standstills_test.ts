@@ -7,12 +7,7 @@ import {
   lastRunName,
   triggerName,
 } from "../../../../lib/connector/schedule/last_run.ts";
-import {
-  gapCheckpoint,
-  noteKey,
-} from "../../../../lib/hosting/stages/gap_checkpoints.ts";
 import { StandingLags } from "../../../../lib/hosting/stages/standing_lags.ts";
-import { VersionNotes } from "../../../../lib/hosting/stages/version_notes.ts";
 import { missingSourceFinder } from "../../../../lib/router/problems/missing_sources.ts";
 import { stalledRunFinder } from "../../../../lib/router/problems/stalled_runs.ts";
 import { ServiceType } from "../../../../proto/messages/common.ts";
@@ -20,12 +15,8 @@ import { StageType } from "../../../../proto/messages/router.ts";
 import { ServiceType as PodType } from "../../../../proto/messages/sidecar.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
 import { configCodec } from "../../../../proto/shared_codecs.ts";
-import {
-  Machine,
-  orders,
-  serviceNamed,
-  sidecarNamed,
-} from "../../../fixtures/state/machine.ts";
+import { serviceNamed, sidecarNamed } from "../../../fixtures/state/machine.ts";
+import { NotedMachine } from "../../../fixtures/state/noted_machine.ts";
 
 const minuteMs = 60_000;
 const dayMinutes = 24 * 60;
@@ -33,33 +24,17 @@ const pipelineId = "orders";
 const stage = { pipelineId, stageId: "in" };
 const source = { stage, sourceId: "orders/in" };
 
-class Cluster extends Machine {
-  readonly clock = { nowMs: () => this.atMs, monotonicMs: () => this.atMs };
-  readonly #createdAtMs = this.atMs;
-
-  constructor(config = orders) {
-    super();
-    this.run({ createPipeline: { pipelineId, config, enabled: true } });
-  }
-
-  save(name: string, note: string): Promise<void> {
-    const entry = { ...stage, createdAtMs: this.#createdAtMs, note };
-    this.run({ saveCheckpoint: gapCheckpoint(noteKey(stage, name), entry) });
-    return Promise.resolve();
-  }
-
-  notes<Note>(): VersionNotes<Note> {
-    return new VersionNotes("test", this.state, () => this);
-  }
-
-  register(serviceId: string, capabilities = ["pull"]): void {
+class Cluster extends NotedMachine {
+  register(serviceId: string, capabilities = ["pull"], labels = {}): void {
     const identity = {
       name: "shop",
       serviceType: ServiceType.Source,
       capabilities,
     };
     this.run({
-      registerService: { service: serviceNamed(serviceId, { identity }) },
+      registerService: {
+        service: serviceNamed(serviceId, { identity, metadata: { labels } }),
+      },
     });
   }
 
@@ -68,11 +43,17 @@ class Cluster extends Machine {
     this.run({ deregisterService: { serviceId, registrationId } });
   }
 
-  edit(): void {
-    this.atMs++;
-    for (const enabled of [false, true]) {
-      this.run({ setPipelineEnabled: { pipelineId, enabled } });
-    }
+  /** The lease expires, the leader looks, and the registry forgets the service. */
+  expire(id: string): void {
+    const leases = [{
+      kind: LeaseKind.Service,
+      id,
+      registrationId: `${id}-registration`,
+    }];
+    this.run({ expireLeases: { leases } });
+    this.isMissingAfter(0);
+    this.isMissingAfter(1);
+    this.run({ removeExpired: { leases } });
   }
 
   /** Stores a run that has just ended. */
@@ -154,6 +135,82 @@ Deno.test("a pulled source may restart, but is missing if it stays away", () => 
     assertEquals(cluster.isMissingAfter(0.2), true);
     assertEquals(cluster.isMissingAfter(dayMinutes), true);
     end(cluster);
+    assertEquals(cluster.isMissingAfter(0), false);
+    assertEquals(cluster.isMissingAfter(dayMinutes), false);
+  }
+});
+
+/** Each service has its labels, and has worked for an hour. */
+function working(services: Record<string, object>): Cluster {
+  const cluster = new Cluster();
+  for (const [id, labels] of Object.entries(services)) {
+    cluster.register(id, ["pull"], labels);
+  }
+  assertEquals(cluster.isMissingAfter(60), false);
+  return cluster;
+}
+
+function replicaOf(sourceId: string, partitions = 1): object {
+  return {
+    "conveyor/source-id": sourceId,
+    "conveyor/partitions": `${partitions}`,
+  };
+}
+
+Deno.test("a dead source is missed beside a working one, until it is back, replaced, or edited away", () => {
+  for (
+    const services of [
+      { a: {}, b: {} },
+      { a: replicaOf("eu"), b: replicaOf("us") },
+      { a: replicaOf("eu", 4), b: replicaOf("eu", 2) },
+    ]
+  ) {
+    for (const next of ["a", "c", undefined]) {
+      const cluster = working(services);
+      cluster.expire("a");
+      assertEquals(cluster.isMissingAfter(0), true);
+      cluster.register("b", ["pull"], services.b);
+      const { index } = cluster;
+      assertEquals([cluster.isMissingAfter(dayMinutes), cluster.index], [
+        true,
+        index,
+      ]);
+      if (next) cluster.register(next, ["pull"], services.a);
+      else cluster.edit();
+      assertEquals(cluster.isMissingAfter(0), false);
+    }
+  }
+});
+
+Deno.test("one successor replaces only one of two dead sources", () => {
+  const cluster = working({ a: {}, b: {}, c: {} });
+  cluster.expire("a");
+  cluster.expire("b");
+  cluster.register("a");
+  assertEquals(cluster.isMissingAfter(dayMinutes), true);
+  cluster.register("d");
+  assertEquals(cluster.isMissingAfter(0), false);
+});
+
+Deno.test("a takeover, a rolling update and a scale-down lose no source", () => {
+  const replicas = working({ a: replicaOf("eu"), b: replicaOf("eu") });
+  replicas.expire("a");
+  assertEquals(replicas.isMissingAfter(dayMinutes), false);
+
+  const cluster = working({ a: {}, b: {} });
+  for (
+    const step of [
+      () => cluster.register("c"),
+      () => cluster.deregister("a"),
+      () => {
+        // "b" is killed, and its successor is faster than its lease.
+        cluster.register("d");
+        cluster.expire("b");
+      },
+      () => cluster.deregister("c"),
+    ]
+  ) {
+    step();
     assertEquals(cluster.isMissingAfter(0), false);
     assertEquals(cluster.isMissingAfter(dayMinutes), false);
   }
