@@ -15,10 +15,10 @@ import { until, type UntilOptions } from "../fixtures/time/until.ts";
 
 const pipelines = ["a", "b", "c", "d", "e", "f"];
 /**
- * A cursor needs up to four flushes, and a checkpoint of SQLite adds three. Two cursors can so take 11 flushes
- * of 8 s, and longer on a busy machine.
+ * A cursor needs up to four flushes, and a checkpoint of SQLite adds three. A disk that flushes twice as often while
+ * no record arrives makes no progress.
  */
-const twoCursorsMs = 2 * 11 * 8_000;
+const flushesPerRecordMax = 2 * 7;
 
 async function page(node: RouterNode, path: string): Promise<string> {
   return await (await fetch(await node.dashboard() + path)).text();
@@ -132,8 +132,28 @@ edges: [in -> out]
         );
       }
       // The sources wait for their cursors by now. Each stored cursor lets about five records pass.
-      await deliveredBy(nodes, 6, { stallMs: twoCursorsMs });
-      const lines = others.flatMap(({ process }) => process.lines);
+      const from = got.length;
+      let last = { arrived: 0, flushes: disks.flushes(leader.id) };
+      await deliveredBy(nodes, 6, {
+        progress() {
+          // Only the awaited records count, so that one pipeline cannot hide the standstill of another.
+          const arrived = pipelines.flatMap((id) =>
+            got.slice(from).filter(({ pipeline }) => pipeline === id).slice(
+              0,
+              6,
+            )
+          ).length;
+          const flushes = disks.flushes(leader.id);
+          if (arrived > last.arrived) {
+            last = { arrived, flushes };
+          }
+          return arrived +
+            Math.min(flushes, last.flushes + flushesPerRecordMax);
+        },
+      });
+      const lines = others.flatMap(({ process }) =>
+        process.lines
+      );
       assertEquals(
         lines.filter((line) => line.includes("Handing the lead over")),
         [],
