@@ -1,7 +1,7 @@
 /**
  * How a connector says that it leaves out data unasked. The note travels as a line of the stage's log, and the
  * router lists it as the problem `data_left_out`. A connector warns once, but notes each occurrence, because
- * most kinds end when the notes stop.
+ * some kinds end when records pass without a note.
  */
 import { systemClock } from "./clock.ts";
 import type { Log, LogFields } from "./log.ts";
@@ -11,7 +11,7 @@ import type { Omission } from "./problem.ts";
 const periodMs = 10_000;
 const periods = new WeakMap<Log, { endMs: number; sent: Set<string> }>();
 
-/** Cheap enough for each record. The problem shows `fields`. */
+/** Cheap enough for each record. The cluster stores `fields` for the problem, so they must have no value of a record. */
 export function noteOmission(
   log: Log,
   kind: Omission["kind"],

@@ -75,6 +75,7 @@ import { lettersByStage } from "./edits/letters_by_stage.ts";
 import { shownMetrics } from "./handlers/shown_calls.ts";
 import { startLags } from "./start_lags.ts";
 import { Omissions } from "../hosting/stages/omissions.ts";
+import { VersionNotes } from "../hosting/stages/version_notes.ts";
 
 export interface StartedRecords {
   readonly flow: Flow;
@@ -322,9 +323,14 @@ async function openTargets(
     const read = local?.reads && replicated.state.pipelines.get(local.reads);
     return !!read && readsSnapshot(storedPlan(read));
   });
+  const memoryOf = (stage: StageName) =>
+    snapshot.around(new ReplicatedMemory(replicated, nodeId, stage));
   const host = {
     values,
-    omissions: new Omissions(systemClock),
+    omissions: new Omissions(
+      systemClock,
+      new VersionNotes("omissions", replicated.state, memoryOf),
+    ),
     requests: new SourceRequests(replicated, nodeId),
     local,
     checked: local && started.add(new CheckedFunctions()),
@@ -337,8 +343,7 @@ async function openTargets(
     peers: local ? undefined : peers,
     cursors: replicatedCursors(replicated),
     gaps: new ReplicatedGaps(replicated),
-    memoryOf: (stage: StageName) =>
-      snapshot.around(new ReplicatedMemory(replicated, nodeId, stage)),
+    memoryOf,
     homeOf: ({ pipelineId, stageId }: StageName) =>
       homeOf(
         replicated.state.pipelines.get(pipelineId)?.homes,

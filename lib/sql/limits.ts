@@ -22,3 +22,5 @@ export const declaringRowsMax = 100;
 export const blockPauseRowsMax = 1_000_000;
 /** Size of a sink's note on the columns that its tables have had. It knows further ones only until it stops. */
 export const rememberedColumnsCharsMax = 16 * 1024;
+/** After this time without a value for a vanished column, a write counts as clean. Clean writes for as long end the problem. */
+export const vanishedFieldMs = 5 * 60_000;

@@ -2,7 +2,7 @@
 import { systemClock } from "../../base/clock.ts";
 import type { Log } from "../../base/log.ts";
 import { noteOmission } from "../../base/omission.ts";
-import { kafkaPatternTopicsMax } from "./limits.ts";
+import { kafkaPatternTopicsMax, kafkaRetentionAgeMs } from "./limits.ts";
 import { settingsOf } from "./topic_checks.ts";
 import type { TopicClient } from "./topic_client.ts";
 
@@ -11,6 +11,7 @@ export class ExpiryWarnings {
   /** By topic. Infinity if messages do not expire by their own time. */
   readonly #retentionsMs = new Map<string, number>();
   readonly #warned = new Set<string>();
+  #askAgainMs = 0;
 
   constructor(log: Log) {
     this.#log = log;
@@ -23,10 +24,11 @@ export class ExpiryWarnings {
     timeMs: number,
   ): Promise<void> {
     const known = this.#retentionsMs, nowMs = systemClock.nowMs();
-    if (known.size > kafkaPatternTopicsMax) {
+    if (known.size > kafkaPatternTopicsMax || nowMs >= this.#askAgainMs) {
       known.clear();
-      this.#warned.clear();
+      this.#askAgainMs = nowMs + kafkaRetentionAgeMs;
     }
+    if (this.#warned.size > kafkaPatternTopicsMax) this.#warned.clear();
     if (!known.has(topic)) known.set(topic, await retentionOf(client, topic));
     if (nowMs - timeMs <= known.get(topic)!) return;
     noteOmission(this.#log, "expired_messages", { topic });

@@ -99,3 +99,5 @@ export const kafkaPolicyAgeMs = 600_000;
 
 /** The names of a topic's computed fields that a mirror remembers. Further fields are written, but not remembered. */
 export const kafkaMirrorFieldsBytesMax = 16 * 1024;
+/** Time for which a sink trusts the retention of a topic. Then the next old message makes it ask again. */
+export const kafkaRetentionAgeMs = 60_000;

@@ -4,63 +4,83 @@ import type { Omission } from "../../base/problem.ts";
 interface OmissionKind {
   readonly text: string;
   readonly nextStep: string;
-  /** True if only the connector ends the problem. A source that waits for its sink cannot repeat a note. */
-  readonly lasts?: true;
+  /**
+   * What ends the problem, besides an edit of the pipeline:
+   *
+   * - `repair`: only a note that the omission is over.
+   * - `driver`: also the end of the driver, because the next driver looks again.
+   * - `progress`: records that pass without the omission.
+   * - `time`: a past event has no repair that the router could see.
+   */
+  readonly endsWith: "repair" | "driver" | "progress" | "time";
 }
 
 export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
   compressed_file: {
-    lasts: true,
+    endsWith: "driver",
     text: "The source skips a compressed file, whose lines it has not read",
     nextStep:
       'Replace the file by its unpacked form, under a name that matches "path". If you do not need its lines, name it in "exclude"',
   },
   expired_messages: {
+    endsWith: "progress",
     text:
       "The broker may delete new messages at once, because their time is too old",
     nextStep: 'Set "timestamp: now" on the sink',
   },
   lost_buffer: {
+    endsWith: "time",
     text:
       "The server of the buffer has lost its latest messages, which were acked",
     nextStep:
       "Check the disk of that server, and send the records of that time again",
   },
   new_query_columns: {
+    endsWith: "repair",
     text:
       "The query has new columns, which the earlier rows lack at the target",
     nextStep:
-      'To send all rows again, run "conveyor offsets reset PIPELINE/STAGE --to earliest --yes"',
+      'To send all rows again, run "conveyor offsets reset PIPELINE/STAGE --to earliest --yes". If you do not need these values, disable and enable the pipeline',
   },
   protobuf_field: {
-    text: "Records lack a field, because the Protobuf schema does not have it",
-    nextStep: "Give the source a schema that has the field",
+    endsWith: "progress",
+    text:
+      "Records lack a field, because the Protobuf schema that their producer names does not have it",
+    nextStep:
+      'Let the producer register its whole schema, or name the schema that you want in "value_schema" or "key_schema"',
   },
   repeated_name: {
+    endsWith: "progress",
     text: "Messages repeat a name, and only its last value arrives",
-    nextStep: "Let the producer give each header or field its own name",
+    nextStep:
+      'Let the producer give each header or field its own name. If the last value is enough, set "repeated_names: last"',
   },
   replaced_target: {
+    endsWith: "repair",
     text: "A target of the mirror was replaced, and may lack changes",
     nextStep: 'Run "conveyor verify PIPELINE --repair"',
   },
   shared_group: {
+    endsWith: "time",
     text:
       "The source has skipped the messages that another source of its group has read",
     nextStep:
       'If both need all messages, give each its own "group", and run "conveyor offsets reset PIPELINE/STAGE --to earliest --yes"',
   },
   trimmed_entries: {
+    endsWith: "progress",
     text: "The sink deletes entries before a consumer group has read them",
     nextStep: 'Raise "max_length", or delete the group if nobody uses it',
   },
   unread_sheets: {
+    endsWith: "repair",
     text:
       "The source reads only one sheet of a workbook that has several with data",
     nextStep:
       'Set "sheet" to the name of one, or to "*" for all. Then put the workbook there again, under another name',
   },
   vanished_column: {
+    endsWith: "repair",
     text:
       "A column has vanished from the table, so the values of its field are not stored",
     nextStep:

@@ -123,6 +123,7 @@ export class RemoteDriver implements Tenant {
   steadyLag: SteadyLag | undefined;
   readonly #worker: ConnectorWorker;
   readonly #backlog: Backlog;
+  readonly #name: string;
   readonly #omissions: Omissions | undefined;
   readonly #link: Link<RouterCalls, DriverCalls>;
   readonly #explain: (message: string, code: Code) => string;
@@ -161,6 +162,7 @@ export class RemoteDriver implements Tenant {
         : withAdviceByPhrase(hide(message), explanations);
     this.secrets = secrets;
     this.#renewed = secrets;
+    this.#name = name;
     this.#omissions = host.omissions;
     try {
       this.pool = requireAllowed(stage, secrets, host).pool;
@@ -197,7 +199,8 @@ export class RemoteDriver implements Tenant {
             { stage: name, ...fields },
             withoutSecrets({ ...problem, stage: stage.stageId }, hide),
           );
-          if (!omission) continue;
+          // The last notes of an edited stage must not count for its new version.
+          if (!omission || this.isEnding) continue;
           host.omissions?.note(
             this,
             stage,
@@ -310,7 +313,9 @@ export class RemoteDriver implements Tenant {
       }
       // The lag and the last cursor depend on all acks so far.
       this.#acks.release();
-      return await this.#link.call(name, request, signal) as never;
+      const answer = await this.#link.call(name, request, signal);
+      if (name === "write") this.#omissions?.passed(this.#name);
+      return answer as never;
     } catch (error) {
       throw this.#hidden(error);
     }
@@ -354,6 +359,7 @@ export class RemoteDriver implements Tenant {
   }
 
   async #admit(batches: readonly OfRead<SentBatch>[]): Promise<void> {
+    this.#omissions?.passed(this.#name);
     await this.#offered;
     await Promise.all(
       batches.map((batch, at, { length }) =>

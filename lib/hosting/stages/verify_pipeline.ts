@@ -48,6 +48,13 @@ export async function* verifyPipeline(
     }
     for (const [stageId, parts] of mirrors) {
       for await (const response of checkMirror(parts, repair)) {
+        const { tables = [] } = response;
+        if (tables.length > 0 && tables.every(({ wrong }) => !wrong)) {
+          host.omissions?.end(
+            { pipelineId: plan.config.id, stageId },
+            "replaced_target",
+          );
+        }
         yield { ...response, stageId };
       }
     }

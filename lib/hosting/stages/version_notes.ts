@@ -47,6 +47,19 @@ export class VersionNotes<Note> {
     return notes;
   }
 
+  /** The stages that have a note. */
+  stages(): StageName[] {
+    return notesNamed(this.#state, this.#name).filter((it) =>
+      this.#parsed(it, it.note)
+    );
+  }
+
+  /** Changes when the notes stop counting. Undefined unless the pipeline is enabled. */
+  versionOf({ pipelineId }: StageName): number | undefined {
+    const pipeline = this.#state.pipelines.get(pipelineId);
+    return pipeline?.enabled ? pipeline.updatedAtMs : undefined;
+  }
+
   /** Tries once, in the background. The caller sets the note again for as long as it reads another one. */
   set(stage: StageName, note: Note | undefined): void {
     const isSaving = this.#unsaved.size > 0;

@@ -5,7 +5,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { type Log, warningOnce } from "../../base/log.ts";
-import { noteOmission } from "../../base/omission.ts";
+import { endOmission, noteOmission } from "../../base/omission.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { type DataType, isSameType } from "../../table/data_type.ts";
 import type {
@@ -284,6 +284,7 @@ export class QueryReader implements Reader {
     const { memory, log, run, pipelineId, stageId } = this.#stage;
     const names = "fields" in type ? type.fields.map(([name]) => name) : [];
     const text = JSON.stringify(names);
+    if (floor === undefined) endOmission(log, "new_query_columns");
     this.#columns ??= await memory?.load(columnsName);
     if (text === this.#columns) return;
     const known: string[] = JSON.parse(this.#columns ?? text);

@@ -65,6 +65,8 @@ Deno.test("data that is left out is a problem", async (t) => {
     db.exec("alter table t drop note");
     await send(3);
     assertMatch((await openAre("vanished_column"))[0]!.detail, /columns=note$/);
+    await router.restart();
+    assertMatch((await openAre("vanished_column"))[0]!.detail, /columns=note$/);
     db.exec("alter table t add note text");
     await send(4);
     await arrived("id = 4 and note = 'x'");
@@ -106,5 +108,6 @@ Deno.test("data that is left out is a problem", async (t) => {
     const [, command] = /"conveyor (.*)"/.exec(problem!.advice)!;
     assertEquals((await router.ctl(...command!.split(" "))).code, 0);
     await arrived("id = 8 and remark = 'late'");
+    await openAre();
   });
 });

@@ -4,8 +4,6 @@ import {
   fileQuietMs,
   openFilesMax,
 } from "../../../../lib/builtin/file/limits.ts";
-import { Omissions } from "../../../../lib/hosting/stages/omissions.ts";
-import { eventLastsMs } from "../../../../lib/monitor/limits.ts";
 import { append, Follower } from "../../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 
@@ -59,16 +57,3 @@ Deno.test("an archive stays an omission among more files than can be open", () =
       assertEquals(source.stage.omitted.at(-1), "end of compressed_file");
     }
   }));
-
-Deno.test("the problem of an archive lasts while its source cannot look", () => {
-  let ms = 0;
-  const omissions = new Omissions({ nowMs: () => ms, monotonicMs: () => ms });
-  const driver = {}, stage = { pipelineId: "p", stageId: "read" };
-  const open = () => Array.from(omissions.findings(), (it) => it.subject);
-  omissions.note(driver, stage, { kind: "compressed_file" }, "");
-  omissions.note(driver, stage, { kind: "unread_sheets" }, "");
-  ms += eventLastsMs;
-  assertEquals(open(), ["compressed_file"]);
-  omissions.note(driver, stage, { kind: "compressed_file", isOver: true }, "");
-  assertEquals(open(), []);
-});

@@ -23,6 +23,7 @@ import {
   validPipeline,
 } from "../../../fixtures/flow/pipelines.ts";
 import { ProblemWorld, source } from "../../../fixtures/flow/problem_world.ts";
+import { NotedMachine } from "../../../fixtures/state/noted_machine.ts";
 import { writesAll } from "../../../fixtures/flow/world_services.ts";
 import { orders } from "../../../fixtures/flow/world_source.ts";
 import { invalidPipelines } from "../../../../lib/router/problems/process_finders.ts";
@@ -109,11 +110,11 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
     world.time.after(5 * minuteMs, () => world.source().push(orders(1, 3)));
   },
   data_left_out: ({ list, time }) => {
-    const omissions = new Omissions(time);
+    const omissions = new Omissions(time, new NotedMachine().notes());
     list.add(() => omissions.findings());
     time.after(
       5 * minuteMs,
-      () => omissions.note({}, source, { kind: "repeated_name" }, secret),
+      () => omissions.note({}, source, { kind: "lost_buffer" }, secret),
     );
   },
   records_never_taken: ({ is, flow: { counters } }) =>

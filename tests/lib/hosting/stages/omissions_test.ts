@@ -1,0 +1,105 @@
+/** When the problem of an omission ends, over a real state in virtual time. */
+import { assertEquals } from "@std/assert";
+import { nextTurn } from "../../../../lib/base/pause.ts";
+import type { Omission } from "../../../../lib/base/problem.ts";
+import { Omissions } from "../../../../lib/hosting/stages/omissions.ts";
+import { VanishedColumns } from "../../../../lib/sql/vanished_columns.ts";
+import { stageOf } from "../../../fixtures/drivers/direct_stage.ts";
+import { NotedMachine } from "../../../fixtures/state/noted_machine.ts";
+
+const stage = { pipelineId: "orders", stageId: "in" };
+const dayMinutes = 24 * 60;
+
+class Router {
+  readonly omissions: Omissions;
+
+  constructor(readonly cluster = new NotedMachine()) {
+    this.omissions = new Omissions(cluster.clock, cluster.notes());
+  }
+
+  note(
+    kind: Omission["kind"],
+    more: Partial<Omission> = {},
+  ): Promise<string[]> {
+    this.omissions.note(this, stage, { kind, ...more }, more.part ?? kind);
+    return this.openAfter(0);
+  }
+
+  pass(): Promise<string[]> {
+    this.omissions.passed("orders/in");
+    return this.openAfter(0);
+  }
+
+  async openAfter(minutes: number): Promise<string[]> {
+    this.cluster.atMs += minutes * 60_000;
+    Array.from(this.omissions.findings());
+    await nextTurn();
+    return Array.from(this.omissions.findings(), ({ detail }) => detail!);
+  }
+}
+
+Deno.test("an omission of a nightly run stays until a run is complete", async () => {
+  const router = new Router();
+  for (let night = 0; night < 3; night++) {
+    await router.pass();
+    await router.note("repeated_name");
+    await router.pass();
+    assertEquals(await router.openAfter(dayMinutes), ["repeated_name"]);
+  }
+  await router.pass();
+  assertEquals(await router.openAfter(9), ["repeated_name"]);
+  assertEquals(await router.openAfter(1), []);
+});
+
+Deno.test("another router knows a lasting omission, and can end it", async () => {
+  const first = new Router();
+  await first.note("lost_buffer");
+  await first.note("replaced_target", { part: "index" });
+  for (const part of ["a", "b"]) await first.note("vanished_column", { part });
+  const next = new Router(first.cluster);
+  await next.openAfter(dayMinutes);
+  await next.pass();
+  const { index } = first.cluster;
+  assertEquals(await next.openAfter(dayMinutes), ["index", "a", "b"]);
+  assertEquals(first.cluster.index, index);
+  next.omissions.end(stage, "replaced_target");
+  await next.note("vanished_column", { part: "a", isOver: true });
+  assertEquals(await first.openAfter(0), ["b"]);
+  first.cluster.edit();
+  assertEquals(await first.openAfter(0), []);
+});
+
+Deno.test("the last notes of a disabled pipeline open no problem", async () => {
+  const router = new Router();
+  router.cluster.run({ setPipelineEnabled: { pipelineId: "orders" } });
+  assertEquals(await router.note("unread_sheets"), []);
+});
+
+Deno.test("the problem of an archive lasts while its source cannot look", async () => {
+  const router = new Router();
+  await router.note("compressed_file");
+  assertEquals(await router.openAfter(dayMinutes), ["compressed_file"]);
+  assertEquals(await router.note("compressed_file", { isOver: true }), []);
+});
+
+Deno.test("a vanished column is no omission once records lack its field", () => {
+  const time = new NotedMachine();
+  const sink = stageOf();
+  const columns = new VanishedColumns(sink, time.clock);
+  const table = {
+    name: "t",
+    names: ["id"],
+    matchesByName: true,
+    unknownFields: "warn",
+  } as const;
+  const writeAfter = (minutes: number, ...unknown: string[]) => {
+    time.atMs += minutes * 60_000;
+    columns.see(table, unknown);
+    return sink.omitted.at(-1);
+  };
+  columns.see({ ...table, names: ["id", "note"] });
+  assertEquals(writeAfter(0, "note"), "vanished_column");
+  assertEquals(writeAfter(0), "vanished_column");
+  assertEquals(writeAfter(dayMinutes), "vanished_column");
+  assertEquals(writeAfter(10), "end of vanished_column");
+});
