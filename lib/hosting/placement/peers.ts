@@ -18,12 +18,13 @@ import {
 import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
 import { ChannelPool } from "../../net/channel_pool.ts";
 import { askMs } from "./limits.ts";
+import { SpareConnections } from "./spare_connections.ts";
 
 export interface Asking {
   /** Undefined for no timeout. */
   readonly timeoutMs: number | undefined;
   readonly signal?: AbortSignal;
-  /** For frequent calls. @default a connection for this call alone */
+  /** For a steady flow of calls. @default a spare connection, or a new one */
   readonly channels?: ChannelPool;
 }
 
@@ -31,6 +32,7 @@ export class Peers {
   readonly #place: RouterPlace;
   readonly #dial: ConnectOptions;
   readonly #closing = new AbortController();
+  readonly #spares = new SpareConnections(() => this.newChannels(), askMs);
 
   constructor(place: RouterPlace, dial: ConnectOptions) {
     this.#place = place;
@@ -72,8 +74,7 @@ export class Peers {
     request: MessageInit<Request>,
     { timeoutMs, signal = this.#closing.signal, channels }: Asking,
   ): Promise<Response> {
-    await using own = channels ? undefined : this.newChannels();
-    const answer = await (channels ?? own!).call(
+    const answer = await (channels ?? this.#spares).call(
       this.#urlOf(nodeId),
       rawMethod(method),
       method.request.encode(request),
@@ -103,8 +104,9 @@ export class Peers {
   }
 
   /** Ends the calls that have no signal of their own. Idempotent. */
-  close(): void {
+  close(): Promise<void> {
     this.#closing.abort();
+    return this.#spares.close();
   }
 
   #urlOf(nodeId: number): string {

@@ -61,9 +61,9 @@ export class RouterPlacement {
   /** Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort();
-    this.#parts.host.peers.close();
     const { places, relay, keys } = this;
     await Promise.all([
+      this.#parts.host.peers.close(),
       places.close(),
       relay.close(),
       keys.close(),

@@ -1,0 +1,97 @@
+/**
+ * Keeps the connection of a finished call for the next call to the same router.
+ *
+ * A dial shows within seconds that a router has frozen, and that it has not got the request. A health check
+ * shows the same for a spare connection, and costs much less. Each connection has one call at a time, so
+ * closing it after a failure ends no other call.
+ */
+import { rawMethod } from "../../../proto/service.ts";
+import { healthService } from "../../../proto/services.ts";
+import { Code, hasCode, UnansweredError } from "../../base/errors.ts";
+import { systemScheduler, type Timers } from "../../base/scheduler.ts";
+import type { ChannelPool } from "../../net/channel_pool.ts";
+import { spareConnectionMs } from "./limits.ts";
+
+const check = rawMethod(healthService.methods.check);
+
+interface Spare {
+  readonly url: string;
+  readonly channels: ChannelPool;
+  readonly cancelExpiry: () => void;
+}
+
+export class SpareConnections {
+  readonly #newChannels: () => ChannelPool;
+  readonly #checkMs: number;
+  readonly #timers: Timers;
+  /** The newest is last. */
+  readonly #spares: Spare[] = [];
+  #isClosed = false;
+
+  constructor(
+    newChannels: () => ChannelPool,
+    checkMs: number,
+    timers: Timers = systemScheduler,
+  ) {
+    this.#newChannels = newChannels;
+    this.#checkMs = checkMs;
+    this.#timers = timers;
+  }
+
+  readonly call: ChannelPool["call"] = async (url, method, request, limits) => {
+    const channels = await this.#checked(url, limits.signal) ??
+      this.#newChannels();
+    try {
+      const answer = await channels.call(url, method, request, limits);
+      if (this.#isClosed) await channels.close();
+      else this.#keep(url, channels);
+      return answer;
+    } catch (error) {
+      await channels.close();
+      throw error;
+    }
+  };
+
+  /** Calls in flight go on, and then close their connections. Idempotent. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...this.#spares].map((it) => this.#take(it).close()));
+  }
+
+  /** A spare connection on which the router has just answered. */
+  async #checked(
+    url: string,
+    signal: AbortSignal,
+  ): Promise<ChannelPool | undefined> {
+    const spare = this.#spares.findLast((each) => each.url === url);
+    if (!spare) return undefined;
+    const channels = this.#take(spare);
+    const timeoutMs = this.#checkMs;
+    try {
+      await channels.call(url, check, new Uint8Array(), { signal, timeoutMs });
+      return channels;
+    } catch (cause) {
+      await channels.close();
+      // The router may be restarting, and a dial waits for that.
+      if (!hasCode(cause, Code.DeadlineExceeded)) return undefined;
+      const text =
+        `Cannot connect to "${url}": no answer within ${timeoutMs} ms`;
+      throw new UnansweredError("unsent", Code.Unavailable, text, { cause });
+    }
+  }
+
+  #keep(url: string, channels: ChannelPool): void {
+    const cancelExpiry = this.#timers.after(
+      spareConnectionMs,
+      () => void this.#take(spare).close(),
+    );
+    const spare = { url, channels, cancelExpiry };
+    this.#spares.push(spare);
+  }
+
+  #take(spare: Spare): ChannelPool {
+    this.#spares.splice(this.#spares.indexOf(spare), 1);
+    spare.cancelExpiry();
+    return spare.channels;
+  }
+}
