@@ -33,9 +33,11 @@ import { podReplicasMax } from "../limits.ts";
 import { memoized } from "../../base/memoized.ts";
 import { isSameList } from "../../metadata/state/handing_over.ts";
 
+type Replicas = readonly PodReplica[];
+
 /** The version of a directory, and the lists from which it was made. */
 interface Made {
-  readonly lists: readonly (readonly PodReplica[])[];
+  readonly lists: readonly Replicas[];
   readonly version: string;
 }
 
@@ -60,24 +62,47 @@ export function directoryFor(
   if (last?.version === known.version && isSameList(last.lists, lists)) {
     return { version: last.version, replicas: [] };
   }
-  const replicas = lists.flatMap((list) => shareOf(list, sidecarId));
-  const version = digest(replicas.map(bytesOf));
+  const shares = lists.flatMap((list) => sharesOf(list, sidecarId));
+  const version = digest(shares.map(digestOf));
   if (sidecar) lastMade.set(sidecar, { lists, version });
-  return { version, replicas: version === known.version ? [] : replicas };
+  const news = version === known.version ? [] : shares;
+  return { version, replicas: news.flatMap((it) => inTurn(it, sidecarId)) };
 }
 
-/** Of very many replicas, each sidecar gets those that follow its own id. It needs no source of another pod. */
-function shareOf(all: readonly PodReplica[], ownId: string): PodReplica[] {
-  const needed = all.filter(({ sidecarId, service }) =>
-    sidecarId === ownId || service!.serviceType !== ServiceType.Source
+/** Of very many equal replicas, a sidecar gets only the next ones after its own id. It needs no source of another pod. */
+function sharesOf(all: Replicas, ownId: string): Replicas[] {
+  const { kinds, sources } = sorted(all);
+  const shares = kinds.map((same) =>
+    same.length > podReplicasMax
+      ? inTurn(same, ownId).slice(0, podReplicasMax)
+      : same
   );
-  const inTurn = [
-    ...needed.filter(({ sidecarId }) => sidecarId >= ownId),
-    ...needed.filter(({ sidecarId }) => sidecarId < ownId),
-  ];
-  const kinds = Map.groupBy(inTurn, kindOf);
-  return [...kinds.values()].flatMap((same) => same.slice(0, podReplicasMax));
+  const own = sources.get(ownId);
+  return own ? [own, ...shares] : shares;
 }
+
+function inTurn(replicas: Replicas, ownId: string): Replicas {
+  const first = replicas.findIndex(({ sidecarId }) => sidecarId >= ownId);
+  if (first <= 0) return replicas;
+  return replicas.slice(first).concat(replicas.slice(0, first));
+}
+
+/** All sidecars share these lists, so each list is hashed once. */
+const sorted = memoized((all: Replicas) => {
+  const { sources = [], called = [] } = Object.groupBy(
+    all,
+    ({ service }) =>
+      service!.serviceType === ServiceType.Source ? "sources" : "called",
+  );
+  return {
+    kinds: [...Map.groupBy(called, kindOf).values()],
+    sources: Map.groupBy(sources, ({ sidecarId }) => sidecarId),
+  };
+});
+
+const digestOf = memoized((replicas: Replicas) =>
+  digest(replicas.map(bytesOf))
+);
 
 const replicaCodec = codecOf<PodReplica>(
   schema.lookupType("conveyor.sidecar.PodReplica"),

@@ -27,6 +27,7 @@ import { withPods } from "../../fixtures/state/pods.ts";
 import { randomCommand } from "../../fixtures/state/random_commands.ts";
 import { restore } from "../../fixtures/state/restore.ts";
 import { testSeed } from "../../fixtures/test_seed.ts";
+import { podReplicasMax } from "../../../lib/router/limits.ts";
 
 const names = ["name-0", "name-1", "name-2", "name-3", ""];
 const sourceIds = ["source-0", "source-1"];
@@ -194,4 +195,26 @@ Deno.test("a heartbeat reads no replica if only other services have changed", ()
   reads = 0;
   assertEquals(beat(version), { version, replicas: [] });
   assertEquals(reads, 0);
+});
+
+Deno.test("of very many replicas, a sidecar gets the next ones after its id, and no news of the others", () => {
+  const machine = withPods();
+  const ids = Array.from(
+    { length: podReplicasMax + 2 },
+    (_, at) => `pod-${1_000 + at}`,
+  );
+  const add = (id: string) =>
+    machine.run({ registerSidecar: sidecarNamed(id, ["store"]) });
+  ids.forEach(add);
+  const beat = (version: string) =>
+    directoryFor(machine.state, ids[5]!, { version, serviceNames: ["store"] });
+  const { version, replicas } = beat("");
+  assertEquals(replicas.map(({ sidecarId }) => sidecarId), [
+    ...ids.slice(5),
+    ...ids.slice(0, 3),
+  ]);
+  add(`${ids[3]}-outside`);
+  assertEquals(beat(version), { version, replicas: [] });
+  add(`${ids[5]}-inside`);
+  assertEquals(beat(version).replicas[1]?.sidecarId, `${ids[5]}-inside`);
 });
