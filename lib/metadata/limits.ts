@@ -107,7 +107,7 @@ export const leaseSweepMs = 250;
  * events at once.
  */
 export const leaseSweepMax = 1_000;
-/** Time to collect heartbeats for the leader, and their number in one call. */
+/** Time to collect heartbeats for the leader or for a read, and their number in one call. */
 export const leaseRenewalsWaitMs = 50;
 export const leaseRenewalsMax = 10_000;
 /** Heartbeats that wait for the leader on one node. More are ResourceExhausted. */

@@ -21,7 +21,7 @@ export type {
 } from "../net/rpc/server_options.ts";
 export type { AccessOptions } from "../net/access/access.ts";
 export type { Renewal } from "../net/access/guard.ts";
-export { SidecarCoordinatorImpl } from "./handlers/sidecar_handler.ts";
+export { SidecarCoordinatorImpl } from "./handlers/sidecar_coordinator.ts";
 export type { LeaseKeeper } from "../metadata/consensus/lease_keeper.ts";
 export type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
 export type { CallContext } from "../net/rpc/handler.ts";

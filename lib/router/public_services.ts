@@ -64,7 +64,7 @@ import { foundingHandlers } from "./handlers/founding_handler.ts";
 import { HistoryHandler } from "./handlers/history_handler.ts";
 import { RaftHandler } from "./handlers/raft_handler.ts";
 import { RegistryHandler } from "./handlers/registry_handler.ts";
-import { SidecarCoordinatorImpl } from "./handlers/sidecar_handler.ts";
+import { SidecarCoordinatorImpl } from "./handlers/sidecar_coordinator.ts";
 import { SourceAdminHandler } from "./handlers/source_admin_handler.ts";
 import type { SourceResets } from "./handlers/source_resets.ts";
 import {
@@ -105,6 +105,7 @@ import {
   shownTraces,
 } from "./handlers/shown_calls.ts";
 import { shownLetters } from "./letters/shown_letters.ts";
+import { SidecarHandler } from "./handlers/sidecar_handler.ts";
 
 /** The parts that the services use. */
 export interface PublicServicesParts extends LetterMoverParts {
@@ -231,7 +232,7 @@ export class PublicServices {
           ),
         ),
       )
-      .add(sidecarService, this.coordinator)
+      .add(sidecarService, new SidecarHandler(replicated, leases))
       .add(
         dataPlaneService,
         new DataPlaneHandler({

@@ -5,7 +5,7 @@
 import type { ReplicatedState } from "../metadata/consensus/replicated_state.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { AdminHandler } from "./handlers/admin_handler.ts";
-import type { SidecarCoordinatorImpl } from "./handlers/sidecar_handler.ts";
+import type { SidecarCoordinatorImpl } from "./handlers/sidecar_coordinator.ts";
 import type { Grants } from "../hosting/stages/grants.ts";
 
 /** What a command in the router's own process can use. It needs no token. */

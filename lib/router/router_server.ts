@@ -8,7 +8,7 @@ import { listenerUrl } from "../base/address_forms.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { requireDeno } from "../base/platform.ts";
 import type { Renewal } from "../net/access/guard.ts";
-import type { SidecarCoordinatorImpl } from "./handlers/sidecar_handler.ts";
+import type { SidecarCoordinatorImpl } from "./handlers/sidecar_coordinator.ts";
 import {
   type ResolvedRouterOptions,
   resolveRouterOptions,

@@ -142,6 +142,11 @@ export class Driver<Event> implements TransportEvents {
     return this.#stopped !== undefined;
   }
 
+  /** True if this node leads, and the cluster has no other member. */
+  get leadsAlone(): boolean {
+    return this.#isOnlyMember && this.#role.role === "leader" && !this.#stopped;
+  }
+
   get term(): number {
     return this.#node.term;
   }
@@ -422,8 +427,7 @@ export class Driver<Event> implements TransportEvents {
   /** A leader without other members has no timeouts to watch, so it ticks only to time its disk. */
   #armTick(): void {
     if (this.#cancelTick || this.#stopped) return;
-    const leadsAlone = this.#isOnlyMember && this.#role.role === "leader";
-    if (leadsAlone && !this.#disk.needsTicks) return;
+    if (this.leadsAlone && !this.#disk.needsTicks) return;
     const { scheduler, settings, clock } = this.#parts;
     if (!this.#tickDue) this.#lastTickMs = clock.monotonicMs();
     this.#cancelTick = scheduler.after(settings.tickMs, () => {

@@ -23,6 +23,7 @@ import { LeaseSweeper } from "./lease_sweeper.ts";
 import type { Member } from "./members.ts";
 import { notLeader } from "./not_leader.ts";
 import type { ReplicatedState } from "./replicated_state.ts";
+import { Rounds } from "./rounds.ts";
 
 /** The result of a heartbeat. */
 export type LeaseRenewal =
@@ -63,6 +64,7 @@ export class LeaseKeeper {
   readonly #leader: LeaseLeaderPort;
   readonly #clock: Clock;
   readonly #scheduler: Scheduler;
+  readonly #rounds: Rounds;
   readonly #closing = new AbortController();
   #leadership: Leadership | undefined;
   #waiting: Waiting[] = [];
@@ -81,6 +83,7 @@ export class LeaseKeeper {
     this.#leader = leader;
     this.#clock = clock;
     this.#scheduler = scheduler;
+    this.#rounds = new Rounds(leaseRenewalsWaitMs, scheduler);
   }
 
   /** Starts to renew leases. */
@@ -112,6 +115,36 @@ export class LeaseKeeper {
     return promise;
   }
 
+  /**
+   * A linearizable read for the holder of a lease. It first waits for other holders, so that the quorum confirms
+   * their reads together.
+   */
+  async readInRound(signal: AbortSignal): Promise<void> {
+    if (!this.#replicated.metadata.leadsAlone) await this.#rounds.next();
+    await this.#replicated.upToDate(signal);
+  }
+
+  /** As `renew`, after `readInRound`. The round has collected the heartbeats, so they do not wait again. */
+  renewInRound(lease: LeaseRef): LeaseRenewal | Promise<LeaseRenewal> {
+    const renewal = this.renew(lease);
+    if (this.#waiting.length > 0) {
+      this.#cancelFlush();
+      this.#cancelFlush = this.#scheduler.after(0, () => void this.#flush());
+    }
+    return renewal;
+  }
+
+  /**
+   * True if this node is the only member, and has renewed the lease. Its state is then up to date without a
+   * read: it has applied the entries of earlier leaders, and it applies each change before it answers.
+   */
+  renewAlone(lease: LeaseRef): boolean {
+    if (!this.#leadership || !this.#replicated.metadata.leadsAlone) {
+      return false;
+    }
+    return this.#renewHere(this.#leadership, lease).kind === "renewed";
+  }
+
   /** Renews leases for another node. Throws Unavailable unless this node leads. */
   renewAll(leases: readonly LeaseRef[]): readonly LeaseRenewal[] {
     const leadership = this.#leadership;
@@ -132,6 +165,7 @@ export class LeaseKeeper {
   /** Stops. Waiting renewals fail. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort();
+    this.#rounds.close();
     this.#cancelFlush();
     for (const { reject } of this.#waiting.splice(0)) reject(closing());
     await this.#running;

@@ -81,6 +81,10 @@ export class Metadata<Event> {
     return this.#parts.driver.role;
   }
 
+  get leadsAlone(): boolean {
+    return this.#parts.driver.leadsAlone;
+  }
+
   get term(): number {
     return this.#parts.driver.term;
   }

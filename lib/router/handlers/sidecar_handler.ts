@@ -5,7 +5,7 @@
  * report what it knows, the last commands in the replicated state count. So any router can answer
  * the next heartbeat without missing or repeating a command.
  */
-import type { Codec, MessageInit } from "../../../proto/codec.ts";
+import { keepEncoded, type MessageInit } from "../../../proto/codec.ts";
 import {
   type DeregisterSidecarRequest,
   type DeregisterSidecarResponse,
@@ -20,8 +20,7 @@ import {
   type SidecarHeartbeatRequest,
   type WatchAssignmentsRequest,
 } from "../../../proto/messages/sidecar.ts";
-import { LeaseKind, type Sidecar } from "../../../proto/messages/state.ts";
-import { sidecarService } from "../../../proto/services.ts";
+import type { Pipeline, Sidecar } from "../../../proto/messages/state.ts";
 import { dialUrl } from "../../base/address_forms.ts";
 import { requiredString } from "../../base/options.ts";
 import { durationOf, timestampOf } from "../../base/wire_time.ts";
@@ -40,51 +39,24 @@ import { isReplaced } from "./is_replaced.ts";
 import { leaseTtlOf } from "./lease_ttl.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { newerThan, requireHeld } from "./sidecar_holder.ts";
+import { asTold, changedHealth, knowsAll, leaseOf } from "./sidecar_reports.ts";
+import { memoized } from "../../base/memoized.ts";
+import { configCodec } from "../../../proto/shared_codecs.ts";
 
-/**
- * Serves `conveyor.sidecar.SidecarCoordinator` on a node of the router. A program gets it as
- * `coordinator` of a started `RouterServer`. Its calls need no token.
- *
- * `RegisterSidecar`, `Heartbeat` and `DeregisterSidecar` answer `InvalidArgument` with the field if
- * the request is malformed, `NotFound` with the id if the sidecar is not registered, and
- * `Unavailable` if no majority of the nodes can be reached. If a sidecar is not registered or was
- * replaced, the answer to its heartbeat has `acknowledged` unset. In the second case it also has
- * the address of the sidecar that now has the id. The watch of such a registration ends with
- * `NotFound` or `FailedPrecondition`.
- *
- * @example Register a sidecar with a router
- * ```ts
- * import { RouterServer } from "@conveyor/grpc";
- *
- * await using router = new RouterServer({
- *   grpcAddr: "127.0.0.1:0",
- *   httpAddr: "",
- *   dataDir: await Deno.makeTempDir(),
- * });
- * await router.start();
- * const { leaseTtl } = await router.coordinator.registerSidecar({
- *   sidecarId: "pod-7",
- *   sidecarEndpoint: "http://10.0.0.7:9091",
- * });
- * console.log(`a heartbeat is due within ${leaseTtl?.seconds} s`);
- * ```
- */
-export class SidecarCoordinatorImpl {
+/** Takes decoded requests. Its answers share objects with the state and with each other. */
+export class SidecarHandler {
   readonly #replicated: ReplicatedState;
   readonly #leases: LeaseKeeper;
 
-  /** Uses the replicated state of a node, and its leases. */
   constructor(replicated: ReplicatedState, leases: LeaseKeeper) {
     this.#replicated = replicated;
     this.#leases = leases;
   }
 
-  /** Registers a sidecar, and answers with its present stages. */
   async registerSidecar(
-    given: MessageInit<RegisterSidecarRequest>,
-    context: CallContext = ownCall,
+    request: RegisterSidecarRequest,
+    context: CallContext,
   ): Promise<MessageInit<RegisterSidecarResponse>> {
-    const request = filled(methods.registerSidecar, given);
     const { sidecarId, podName, namespace } = request;
     requiredString("sidecar_id", sidecarId);
     // An address that no pod can dial is refused now, before records are sent there.
@@ -147,52 +119,57 @@ export class SidecarCoordinatorImpl {
     };
   }
 
-  /**
-   * Renews a lease, stores the health of services, and answers with the commands for the sidecar.
-   */
   async heartbeat(
-    given: MessageInit<SidecarHeartbeatRequest>,
-    { signal }: CallContext = ownCall,
+    request: SidecarHeartbeatRequest,
+    context: CallContext,
   ): Promise<MessageInit<HeartbeatResponse>> {
-    const request = filled(methods.heartbeat, given);
-    const { sidecarId } = request;
+    const { sidecarId, known } = request;
     requiredString("sidecar_id", sidecarId);
-    const state = await this.#replicated.upToDate(signal);
-    const registrationId = request.registrationId ||
-      state.sidecars.get(sidecarId)?.registrationId;
+    const { state } = this.#replicated;
+    // A context creates its signal at the first use, and most heartbeats need none.
+    const registrationId = this.#leases.renewAlone(leaseOf(request))
+      ? request.registrationId
+      : await this.#renew(request, context.signal);
     if (!registrationId) return this.#refused(request);
-    const lease = { kind: LeaseKind.Sidecar, id: sidecarId, registrationId };
-    if ((await this.#leases.renew(lease)).kind !== "renewed") {
-      return this.#refused(request);
-    }
     try {
-      await this.#noteHealth(request, registrationId, signal);
+      const unhealthy = changedHealth(state.sidecars.get(sidecarId), request);
+      if (unhealthy) {
+        await this.#replicated.change(
+          `change the health of sidecar "${sidecarId}"`,
+          { setSidecarHealth: { sidecarId, registrationId, unhealthy } },
+          context.signal,
+        );
+      }
       const sidecar = state.sidecars.get(sidecarId);
       if (sidecar?.registrationId !== registrationId) {
         return this.#refused(request);
       }
       const directory = request.directory &&
         directoryFor(state, sidecarId, request.directory);
-      const answer = await this.#answer(sidecar, request.known, signal);
-      return { ...answer, ...directory && { directory } };
+      const { commands, versions } =
+        known && knowsAll(sidecar, known, state.assignments.of(sidecarId))
+          ? { commands: [], versions: known.versions }
+          : await this.#news(sidecar, known, context);
+      return {
+        acknowledged: true,
+        commands,
+        versions,
+        ...directory && { directory },
+      };
     } catch (error) {
       if (isReplaced(error)) return this.#refused(request);
       throw error;
     }
   }
 
-  /** Sends the present stages of a sidecar, then each change. */
   async *watchPipelineAssignments(
-    given: MessageInit<WatchAssignmentsRequest>,
-    { signal }: CallContext = ownCall,
+    request: WatchAssignmentsRequest,
+    { signal }: CallContext,
   ): AsyncGenerator<MessageInit<PipelineAssignmentEvent>, void, void> {
-    const { sidecarId, registrationId, known } = filled(
-      methods.watchPipelineAssignments,
-      given,
-    );
+    const { sidecarId, registrationId, known } = request;
     requiredString("sidecar_id", sidecarId);
-    const { metadata } = this.#replicated;
-    const state = await this.#replicated.upToDate(signal);
+    const { metadata, state } = this.#replicated;
+    await this.#leases.readInRound(signal);
     requireHeld(state.sidecars.get(sidecarId), sidecarId, registrationId);
     // Without an await, so that no change is missed between the two.
     const index = metadata.appliedIndex;
@@ -228,12 +205,10 @@ export class SidecarCoordinatorImpl {
     }
   }
 
-  /** Deregisters a sidecar. With `drain` it finishes its records first, and gets nothing new. */
   async deregisterSidecar(
-    given: MessageInit<DeregisterSidecarRequest>,
-    context: CallContext = ownCall,
+    request: DeregisterSidecarRequest,
+    context: CallContext,
   ): Promise<MessageInit<DeregisterSidecarResponse>> {
-    const request = filled(methods.deregisterSidecar, given);
     const { sidecarId, drain } = request;
     requiredString("sidecar_id", sidecarId);
     const registrationId = request.registrationId ||
@@ -265,40 +240,26 @@ export class SidecarCoordinatorImpl {
     return state.sidecars.get(sidecarId)?.registrationId ?? "";
   }
 
-  /** Writes a changed health to the state. A sidecar that lists no service reports nothing. */
-  async #noteHealth(
-    { sidecarId, serviceHealth }: SidecarHeartbeatRequest,
-    registrationId: string,
+  /** Brings the state up to date, and renews the lease. Resolves with its registration, or undefined if it is lost. */
+  async #renew(
+    request: SidecarHeartbeatRequest,
     signal: AbortSignal,
-  ): Promise<void> {
-    const sidecar = this.#replicated.state.sidecars.get(sidecarId);
-    if (!sidecar || serviceHealth.length === 0) return;
-    const names = new Set(sidecar.services.map((each) => each.serviceName));
-    const unhealthy = new Set(
-      serviceHealth.filter(({ healthy, serviceName }) =>
-        !healthy && names.has(serviceName)
-      ).map(({ serviceName }) => serviceName),
-    );
-    const known = new Set(sidecar.unhealthy);
-    if (unhealthy.symmetricDifference(known).size === 0) return;
-    await this.#replicated.change(
-      `change the health of sidecar "${sidecarId}"`,
-      {
-        setSidecarHealth: {
-          sidecarId,
-          registrationId,
-          unhealthy: [...unhealthy],
-        },
-      },
-      signal,
-    );
+  ): Promise<string | undefined> {
+    await this.#leases.readInRound(signal);
+    const { sidecarId } = request;
+    const registrationId = request.registrationId ||
+      this.#replicated.state.sidecars.get(sidecarId)?.registrationId;
+    if (!registrationId) return undefined;
+    const lease = leaseOf({ sidecarId, registrationId });
+    const { kind } = await this.#leases.renewInRound(lease);
+    return kind === "renewed" ? registrationId : undefined;
   }
 
-  async #answer(
+  async #news(
     sidecar: Readonly<Sidecar>,
     known: KnownAssignments | undefined,
-    signal: AbortSignal,
-  ): Promise<MessageInit<HeartbeatResponse>> {
+    context: CallContext,
+  ): Promise<Pick<MessageInit<HeartbeatResponse>, "commands" | "versions">> {
     const { assignments } = this.#replicated.state;
     const pending = assignments.pendingCommands(
       known ? { ...sidecar, ...asTold(known) } : sidecar,
@@ -306,10 +267,9 @@ export class SidecarCoordinatorImpl {
     // Made before any await, as pipelines may change later.
     const commands = pending.commands.map((command) => this.#complete(command));
     if (!known && commands.length > 0) {
-      await this.#tell(sidecar, pending, signal);
+      await this.#tell(sidecar, pending, context.signal);
     }
     return {
-      acknowledged: true,
       commands,
       versions: Object.fromEntries(
         Object.entries(pending.told).map(([id, version]) => [
@@ -353,7 +313,7 @@ export class SidecarCoordinatorImpl {
     const pipeline = pipelines.get(assignment.pipelineId ?? "");
     return pipeline === undefined
       ? assignment
-      : { ...assignment, config: configForPods(configOf(pipeline)) };
+      : { ...assignment, config: podConfigOf(pipeline) };
   }
 
   /** Stores the assignments sent to a sidecar, unless it has left meanwhile. */
@@ -379,22 +339,12 @@ export class SidecarCoordinatorImpl {
   }
 }
 
-const { methods } = sidecarService;
-
-/** The context of a call from the router's own program. */
-const ownCall: CallContext = {
-  signal: new AbortController().signal,
-  metadata: {},
-  peer: "",
-};
-
-/** A program can leave fields out. They get the defaults and the checks of the wire. */
-function filled<I>(
-  { request }: { readonly request: Codec<I> },
-  given: NoInfer<MessageInit<I>>,
-): I {
-  return request.decode(request.encode(given));
-}
+/** All sidecars of a pipeline get the same configuration, so their answers share its bytes. */
+const podConfigOf = memoized((pipeline: Readonly<Pipeline>) => {
+  const config = configForPods(configOf(pipeline));
+  keepEncoded(configCodec, config);
+  return config;
+});
 
 function sidecarIdOf(event: StateEvent): string | undefined {
   if (event.kind === "assignmentChanged") return event.sidecarId;
@@ -406,12 +356,3 @@ const eventTypes = {
   updated: EventType.Updated,
   revoked: EventType.Revoked,
 } as const;
-
-function asTold(
-  { versions, draining }: KnownAssignments,
-): Pick<Sidecar, "told" | "toldDraining"> {
-  const told = Object.entries(versions).map(([id, version]) =>
-    [id, Number(version)] as const
-  );
-  return { told: Object.fromEntries(told), toldDraining: draining };
-}

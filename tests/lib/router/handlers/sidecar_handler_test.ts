@@ -1,7 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import { requestIdKey } from "../../../../lib/base/metadata_keys.ts";
-import { leaseSweepMs } from "../../../../lib/metadata/limits.ts";
+import {
+  leaseRenewalsWaitMs,
+  leaseSweepMs,
+} from "../../../../lib/metadata/limits.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
 import {
   EventType,
@@ -216,6 +219,7 @@ Deno.test("watchPipelineAssignments() returns the current assignments, and then 
   assert(error.message.includes('"s"'), error.message);
   await create(leader);
   await enter(leader, "s", ["in", "out"]);
+  await cluster.time.advance(leaseRenewalsWaitMs);
   const events = watch("s");
   const told = async () => {
     const { eventType, assignment } = (await events.next()).value;

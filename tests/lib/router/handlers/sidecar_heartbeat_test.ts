@@ -2,9 +2,12 @@
 import { assert, assertEquals } from "@std/assert";
 import { msOf, timestampOf } from "../../../../lib/base/wire_time.ts";
 import { ReplicatedState } from "../../../../lib/metadata/consensus/replicated_state.ts";
-import { leaseSweepMs } from "../../../../lib/metadata/limits.ts";
+import {
+  leaseRenewalsWaitMs,
+  leaseSweepMs,
+} from "../../../../lib/metadata/limits.ts";
 import { Loopback } from "../../../../lib/net/rpc/loopback.ts";
-import { SidecarCoordinatorImpl } from "../../../../lib/router/handlers/sidecar_handler.ts";
+import { SidecarHandler } from "../../../../lib/router/handlers/sidecar_handler.ts";
 import type { Answer } from "../../../../proto/messages/state.ts";
 import { adminService, sidecarService } from "../../../../proto/services.ts";
 import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
@@ -24,6 +27,9 @@ import {
   StateCluster,
   type StateNode,
 } from "../../../fixtures/state/state_cluster.ts";
+import { Code } from "../../../../lib/base/errors.ts";
+import { rejection } from "../../../fixtures/assertions/rejection.ts";
+import { SidecarCoordinatorImpl } from "../../../../lib/router/handlers/sidecar_coordinator.ts";
 
 const { methods } = sidecarService;
 
@@ -99,7 +105,7 @@ Deno.test("heartbeat() returns stages and configuration of one pipeline version,
       }),
   );
   const { message } = await new Loopback()
-    .add(sidecarService, new SidecarCoordinatorImpl(replicated, node.leases))
+    .add(sidecarService, new SidecarHandler(replicated, node.leases))
     .unary(methods.heartbeat, { sidecarId: "s" });
   const { stages, config } = message.commands[0]!.assign!;
   assertEquals(stages.map(({ stageId }) => stageId), ["in", "out"]);
@@ -115,7 +121,7 @@ Deno.test("heartbeat() repeats changes if the caller cancelled before the answer
   const replicated = new GoneWhenTold(metadata, state);
   const { signal } = replicated.gone;
   await new Loopback()
-    .add(sidecarService, new SidecarCoordinatorImpl(replicated, node.leases))
+    .add(sidecarService, new SidecarHandler(replicated, node.leases))
     .unary(methods.heartbeat, { sidecarId: "s" }, { signal });
   assertEquals(inShort(await beat(node, { sidecarId: "s" })), [
     "assign orders in,out",
@@ -249,4 +255,72 @@ Deno.test("heartbeat() removes the assignments of a broken service, and returns 
   assertEquals(inShort(await next(false)), []);
   assertEquals(metadata.status().commit, commit);
   assertEquals(inShort(await next(true)), ["assign orders in,out"]);
+});
+
+for (const role of ["leader", "follower"]) {
+  Deno.test(`heartbeats at a ${role} read together, and see a change that came after the last read`, async () => {
+    await using cluster = await StateCluster.start(3);
+    const leader = cluster.node(await cluster.raft.leader());
+    const node = role === "leader"
+      ? leader
+      : cluster.node(await cluster.follower());
+    const { registrationId } = await enter(leader, "s", ["in", "out"]);
+    const request = { sidecarId: "s", registrationId, known: {} };
+    const readAtMs: number[] = [];
+    const upToDate = node.replicated.upToDate.bind(node.replicated);
+    await node.leases.readInRound(new AbortController().signal);
+    await create(leader);
+    node.replicated.upToDate = (signal) => {
+      readAtMs.push(cluster.time.monotonicMs());
+      return upToDate(signal);
+    };
+    const dueMs = cluster.time.monotonicMs() + leaseRenewalsWaitMs;
+    const answers: string[][] = [];
+    for (let i = 0; i < 10; i++) {
+      void beat(node, request).then((answer) => answers.push(inShort(answer)));
+      await cluster.time.advance(leaseRenewalsWaitMs / 10);
+    }
+    // Time stands still, so the renewals cannot wait for a second round.
+    while (answers.length < 10) await cluster.time.advance(0);
+    assertEquals(answers, Array(10).fill(["assign orders in,out"]));
+    assertEquals(readAtMs, Array(10).fill(dueMs));
+    assertEquals(cluster.renewalCalls, role === "leader" ? [] : [10]);
+  });
+}
+
+Deno.test("a leader without a majority acknowledges no heartbeat", async () => {
+  await using cluster = await StateCluster.start(3);
+  const id = await cluster.raft.leader();
+  const { registrationId } = await enter(cluster.node(id), "s", []);
+  const request = { sidecarId: "s", registrationId, known: {} };
+  assert((await beaten(cluster, cluster.node(id), request)).acknowledged);
+  cluster.raft.isolate(id);
+  await rejection(beaten(cluster, cluster.node(id), request), Code.Unavailable);
+});
+
+Deno.test("a single router answers heartbeats without a read, until its node stops", async () => {
+  await using cluster = await StateCluster.start(1);
+  const node = cluster.node(1);
+  const { registrationId } = await enter(node, "s", ["in", "out"]);
+  const request = { sidecarId: "s", registrationId, known: {} };
+  await create(node);
+  node.replicated.upToDate = () => Promise.reject(new Error("a read"));
+  assertEquals(inShort(await beat(node, request)), ["assign orders in,out"]);
+  Reflect.deleteProperty(node.replicated, "upToDate");
+  await cluster.raft.crash(1);
+  await rejection(beat(node, request), Code.Unavailable);
+});
+
+Deno.test("a program that edits an answer of the coordinator changes no later answer", async () => {
+  await using cluster = await StateCluster.start(1);
+  const node = cluster.node(1);
+  await enter(node, "s", ["in", "out"]);
+  await create(node);
+  const coordinator = new SidecarCoordinatorImpl(node.replicated, node.leases);
+  const config = async () => {
+    const answer = await coordinator.heartbeat({ sidecarId: "s", known: {} });
+    return answer.commands![0]!.assign!.config!;
+  };
+  Object.assign(await config(), { id: "edited" });
+  assertEquals((await config()).id, "orders");
 });
