@@ -3,7 +3,9 @@
  * argument `long`.
  */
 import { assertEquals } from "@std/assert";
+import { AdminClient } from "../../../lib/apply/admin_client.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { openSearchMissing } from "../servers/opensearch.ts";
 import { postgresMissing } from "../servers/postgres.ts";
 import { pythonMissing } from "../servers/python_server.ts";
@@ -66,6 +68,40 @@ if (isLong) {
         );
         await target.sql("DROP TABLE public_Tags");
       });
+    },
+  );
+
+  testOrSkip(
+    postgresMissing ?? pythonMissing,
+    "a repair ends the problem of a replaced target",
+    async () => {
+      await using target = await clickHouseTarget();
+      await using mirror = await VerifiedMirror.start();
+      await using admin = await AdminClient.connect(mirror.router.url);
+      const isOpen = async () =>
+        (await admin.problems()).open.some((it) =>
+          it.subject === "replaced_target"
+        );
+      const { sql } = mirror.source;
+      // This server gives the tables of its default database no UUID.
+      await target.sql("CREATE DATABASE shop ENGINE Atomic");
+      await mirror.apply({
+        clickhouse: { url: target.url, database: "shop", mirror: true },
+      });
+      await mirror.assertSound();
+      await sql`update orders set share = 1 where id = 2`;
+      await mirror.assertSound();
+      await target.sql("CREATE TABLE shop.twin AS shop.public_orders");
+      await target.sql(
+        "INSERT INTO shop.twin SELECT * FROM shop.public_orders WHERE id > 1",
+      );
+      await target.sql("EXCHANGE TABLES shop.twin AND shop.public_orders");
+      await until(async () => {
+        await sql`update orders set share = share + 1 where id = 2`;
+        return await isOpen();
+      });
+      assertEquals((await mirror.verify("--repair")).repaired, 1);
+      await until(async () => !await isOpen());
     },
   );
 
