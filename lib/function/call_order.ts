@@ -4,11 +4,19 @@ import type { CallOrder, CallState } from "./network_protocol.ts";
 
 /** Only a caller with a `feed` sends unanswered records again at once, so only its requests may outlive their call. */
 export function callOrder(
-  { hasResults, hasRoom }: CallState,
+  { hasResults, hasRoom = false, hasFailed, borrows }: CallState,
   feed?: Feed,
   hasWaitingCalls = false,
 ): CallOrder {
-  if (!feed) return { kind: hasResults ? "finish soon" : "go on" };
+  if (hasFailed && feed) {
+    return { kind: "go on", lacksTests: feed.lacksTests() };
+  }
+  if (borrows !== undefined && feed?.goesOn()) {
+    return { kind: "go on", loan: { request: feed.lend(borrows)?.toBase64() } };
+  }
+  if (!feed || feed.isRated) {
+    return { kind: hasResults ? "finish soon" : "go on" };
+  }
   if (!feed.goesOn()) return { kind: "finish" };
   const hasMore = hasRoom && feed.takeMore();
   const isDue = hasResults || hasMore || hasRoom && hasWaitingCalls;

@@ -27,9 +27,13 @@ export interface PageRequest {
 
 export interface CallState {
   /** True if results have waited long enough to go on. */
-  readonly hasResults: boolean;
+  readonly hasResults?: boolean;
   /** True if a place is free, and the call has no record for it. */
-  readonly hasRoom: boolean;
+  readonly hasRoom?: boolean;
+  /** True if a server has failed at the first record. */
+  readonly hasFailed?: boolean;
+  /** Asks for a probe: the record behind the first one, after skipping so many. */
+  readonly borrows?: number;
 }
 
 export interface CallOrder {
@@ -43,6 +47,10 @@ export interface CallOrder {
     | "finish soon";
   /** True if the next call has further records. */
   readonly hasMore?: boolean;
+  /** Answers `hasFailed`. See Feed. */
+  readonly lacksTests?: boolean;
+  /** Answers `borrows`, if the stage allows a probe. The request is Base64, and is absent if no such record waits. */
+  readonly loan?: { readonly request: string | undefined };
   /** If set, a record that meets an outage may run again within the call. */
   readonly retry?: Required<RetryPolicy>;
 }

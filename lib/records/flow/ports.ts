@@ -46,6 +46,12 @@ export interface Feed {
   goesOn(): boolean;
   /** Takes further records for the next call. Returns false if there are none, or no room for them. */
   takeMore(): boolean;
+  /** True if no request may outlive its call. The rate of the stage would count an open record again and again. */
+  readonly isRated: boolean;
+  /** True if the first record has used up its attempts, and the stage may never find a record to test the server. */
+  lacksTests(): boolean;
+  /** A ProcessBatchRequest with the record behind the first one, after skipping so many. The record stays unfinished. */
+  lend(skipped: number): Uint8Array | undefined;
 }
 
 /**

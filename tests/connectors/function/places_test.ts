@@ -98,7 +98,14 @@ function fed({ host, url }: LoopbackApi, timeoutMs = 60_000) {
       payload: new TextEncoder().encode(code),
     }));
     const request = processBatch.request.encode({ inputBatch: { records } });
-    const feed = { retry: resolveRetryPolicy(), goesOn, takeMore: () => true };
+    const feed = {
+      retry: resolveRetryPolicy(),
+      goesOn,
+      takeMore: () => true,
+      isRated: false,
+      lacksTests: () => false,
+      lend: () => undefined,
+    };
     const answer = await it.call(request, { ...noLimits, feed, lostAnswer });
     return readAnswer(answer, codes.length).outcomes;
   };
@@ -219,4 +226,26 @@ Deno.test("a given --wait also limits the wait for a quota", async () => {
   using folder = askingFolder(api, { rows: 1 });
   const { code, stderr } = await folder.run("once p.yaml --wait 100ms");
   assertEquals([code, /answered 429/.test(stderr)], [69, true], stderr);
+});
+
+Deno.test("a function keeps to a server's limit of open requests", async () => {
+  const rows = 30;
+  let open = 0;
+  await using api: LoopbackApi = new LoopbackApi(async () => {
+    const headers = { "retry-after": "3" };
+    if (open >= 2) return new Response("", { status: 429, headers });
+    open++;
+    await until(() => api.requests.length >= 4);
+    await new Promise((go) =>
+      setTimeout(go, api.requests.length > 4 ? 50 : 2_000)
+    );
+    open--;
+    return new Response("fine");
+  });
+  using folder = askingFolder(api, { rows });
+  await folder.once();
+  assertEquals([answeredIn(folder), api.requests.length], [
+    numbersTo(rows),
+    rows + 2,
+  ]);
 });

@@ -9,14 +9,19 @@ import {
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 
 Deno.test("records that a server always refuses hold no others", async () => {
-  const isBad = (n: number): boolean => n >= 5 && n < 8;
-  const check = async (headers: HeadersInit, stage: object): Promise<void> => {
+  const check = async (
+    headers: HeadersInit,
+    stage: object,
+    bad = [5, 6, 7],
+    keys = 0,
+  ): Promise<void> => {
+    const isBad = (n: number): boolean => bad.includes(n);
     await using api = new LoopbackApi((url) =>
       isBad(numberIn(url))
         ? new Response("Request too large", { status: 429, headers })
         : new Response("fine")
     );
-    using folder = askingFolder(api, { rows: 40, stage });
+    using folder = askingFolder(api, { rows: 40, keys, stage });
     const { stdout, stderr } = await folder.run("once p.yaml");
     assertEquals(
       answeredIn(folder),
@@ -28,5 +33,7 @@ Deno.test("records that a server always refuses hold no others", async () => {
   await Promise.all([
     check({}, { batch: { max_records: 2 } }),
     check({ "retry-after": "1" }, {}),
+    check({}, {}, [39]),
+    check({ "retry-after": "1" }, {}, [0], 1),
   ]);
 });

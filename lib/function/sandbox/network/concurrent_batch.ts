@@ -7,8 +7,10 @@ import { ByteWriter } from "../../../data/byte_writer.ts";
 import { endAnswer, type Exception } from "../../../data/function_answer.ts";
 import type { Note, Reply } from "../../network_protocol.ts";
 import { configOf } from "../record_codec.ts";
-import { copyAt, type Job, KeptJobs } from "./jobs.ts";
+import { copyAt, failedResult, type Job, KeptJobs } from "./jobs.ts";
 import { type Call, PoolCall } from "./pool_call.ts";
+import { type JobRecord, Probes } from "./probes.ts";
+import { failureProofs } from "../limits.ts";
 import type { RecordPool } from "./record_pool.ts";
 import type { Outage } from "./outage.ts";
 import { RefusedRecords } from "./refused_records.ts";
@@ -18,6 +20,7 @@ export class ConcurrentBatches {
   readonly #pool: RecordPool;
   readonly #ask: Call["ask"];
   readonly #kept = new KeptJobs();
+  readonly #probes = new Probes();
   readonly #refused = new RefusedRecords(() => systemClock.monotonicMs());
   /** The server of the latest failed call, and the number of records that it had served then. */
   #suspect: { readonly origin: string; readonly served: number } | undefined;
@@ -37,12 +40,30 @@ export class ConcurrentBatches {
       config: configOf(request),
       signal: new AbortController().signal,
     };
-    const run = (i: number) => pool.run(jobs[i]!, copyAt(batch, i), context);
-    const outage = await this.#work({ jobs, run, ask: this.#ask });
+    const outage = await this.#work(this.#callOf(batch, jobs, context));
     const body = this.#answer(batch, jobs);
     const isStuck = jobs[0]?.failure?.isStuck === true;
     const failure = outage && this.#failure(outage, batch, isStuck);
     return { body, note: { failure, isOpen: pool.running.size > 0 } };
+  }
+
+  #callOf(batch: BatchView, jobs: readonly Job[], context: object): Call {
+    const pool = this.#pool;
+    const ask = this.#ask;
+    const run = async (i: number): Promise<void> => {
+      const record = { job: jobs[i]!, batch: copyAt(batch, i) };
+      await pool.run(record.job, record.batch, context);
+      this.#probes.ended(record);
+    };
+    const runProbe = (probe: JobRecord, isLent: boolean): Promise<void> => {
+      if (isLent) this.#kept.repeat(probe.job, jobs);
+      return pool.run(probe.job, probe.batch, context);
+    };
+    const probe = (origin: string) => {
+      const ports = { ask, run: runProbe, effect: pool.requests.effect };
+      return this.#probes.run({ job: jobs[0]!, batch }, origin, ports);
+    };
+    return { jobs, run, ask, probe };
   }
 
   /** Resolves with the outage for which the first record waits, if it does. */
@@ -57,7 +78,30 @@ export class ConcurrentBatches {
     const hasFailed = await new PoolCall(this.#pool, call).run();
     if (!hasFailed) return undefined;
     refused.failed(first!);
-    return first!.failure!.outage;
+    await this.#probeFailure(call);
+    return first!.result ? undefined : first!.failure!.outage;
+  }
+
+  /** If the stage has found no record that can test the server, the first record takes turns with probes. */
+  async #probeFailure({ jobs, run, ask, probe }: Call): Promise<void> {
+    const job = jobs[0]!;
+    const { origin } = job.failure!.outage;
+    const fails = (): boolean => {
+      const { outage, isStuck } = job.failure!;
+      return !job.result && !isStuck && !outage.isRefusal &&
+        outage.origin === origin;
+    };
+    if (!origin || !fails() || !ask({ hasFailed: true }).lacksTests) return;
+    for (let proofs = 0; proofs < failureProofs; proofs++) {
+      const test = await probe(origin);
+      if (!test?.servedBy?.includes(origin)) return;
+      await run(0);
+      if (!fails()) return;
+    }
+    const { description } = job.failure!.outage;
+    job.result = failedResult(
+      `${description} (the server kept failing at this record, while others passed)`,
+    );
   }
 
   #answer(batch: BatchView, jobs: readonly Job[]): Uint8Array {

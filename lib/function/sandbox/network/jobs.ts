@@ -39,7 +39,7 @@ export class KeptJobs {
   take(batch: BatchView): Job[] {
     const jobs = Array.from(
       { length: batch.count },
-      (_, i) => this.#take(batch, i) ?? { key: latin1.decode(batch.key(i)) },
+      (_, i) => this.#take(batch, i) ?? jobAt(batch, i),
     );
     let bytes = 0;
     for (const [name, equal] of [...this.#jobs].reverse()) {
@@ -57,10 +57,10 @@ export class KeptJobs {
   }
 
   /** Makes a job run again. The later records of its key run again too, so that the newest reaches the server last. */
-  repeat(job: Job): void {
+  repeat(job: Job, taken: readonly Job[] = []): void {
     job.result = undefined;
     if (job.key === "") return;
-    for (const other of [...this.#jobs.values()].flat()) {
+    for (const other of [taken, ...this.#jobs.values()].flat()) {
       if (other.key === job.key) other.result = undefined;
     }
   }
@@ -72,6 +72,10 @@ export class KeptJobs {
     if (equal?.length === 1) this.#jobs.delete(name);
     return equal?.shift();
   }
+}
+
+export function jobAt(batch: BatchView, i: number): Job {
+  return { key: latin1.decode(batch.key(i)) };
 }
 
 /** A batch with a copy of one record. Otherwise each slow record would keep a whole request in memory. */

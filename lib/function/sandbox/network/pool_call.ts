@@ -25,6 +25,8 @@ export interface Call {
   /** Runs the record with this index in the pool. */
   readonly run: (i: number) => Promise<void>;
   readonly ask: Steering;
+  /** Tests the server at which the first record fails. See Probes. */
+  readonly probe: (origin: string) => Promise<Job | undefined>;
 }
 
 export class PoolCall {
@@ -121,7 +123,7 @@ export class PoolCall {
   #start(i: number, nowMs: number): void {
     const job = this.#call.jobs[i]!;
     if (!this.#failed.delete(i)) this.#ready.pop();
-    if (job.failure?.outage.isRefusal) {
+    if (job.failure?.outage.isRefusal && !this.#pool.openLimit.holds(nowMs)) {
       // Another refusal would take about as long as the last one.
       this.#heldUntilMs = nowMs + 2 * (job.failure.endMs - job.failure.startMs);
     }

@@ -8,6 +8,7 @@ import { describeError, type LoadedFunction } from "../load_function.ts";
 import { RecordCodec } from "../record_codec.ts";
 import { failedResult, type Job, type Result } from "./jobs.ts";
 import { writeOutputs } from "./outputs.ts";
+import { OpenLimit } from "./open_limit.ts";
 import { RecordPace } from "./record_pace.ts";
 import { Outage, tooManyRequests } from "./outage.ts";
 import type { RecordRequests, Requests } from "./requests.ts";
@@ -24,6 +25,7 @@ export interface PoolSettings {
 
 export class RecordPool {
   readonly requests: Requests;
+  readonly openLimit: OpenLimit = new OpenLimit();
   readonly running: Map<Job, RecordRequests> = new Map();
   /** By origin, the number of records that have passed with an answer of that server. */
   readonly #served: Map<string | undefined, number> = new Map();
@@ -62,6 +64,8 @@ export class RecordPool {
   /** Time until the job may start. Infinity if a record must end first. */
   waitMs({ key }: Job, nowMs: number): number {
     if (this.isFull || this.#runningKeys.has(key)) return Infinity;
+    if (!this.openLimit.allows(this.running.size, nowMs)) return Infinity;
+    if (this.openLimit.holds(nowMs)) return 0;
     return this.#pace.waitMs(this.running.size, nowMs);
   }
 
@@ -73,6 +77,7 @@ export class RecordPool {
     const sent = (): string => new TextDecoder().decode(batch.payload(0));
     const own = { pending: 0, idleSinceMs: startMs, sent };
     this.running.set(job, own);
+    const openAtStart = this.running.size;
     if (job.key !== "") this.#runningKeys.add(job.key);
     this.#pace.began(startMs);
     const end = await roundables.run(
@@ -86,6 +91,9 @@ export class RecordPool {
       const count = (job.failure?.count ?? 0) + 1;
       const isStuck = this.requests.lastOutage === before;
       job.failure = { outage: end, count, isStuck, startMs, endMs };
+      const pauseMs = end.untilMs - endMs;
+      // A request that has met a pause was not sent, and has no origin.
+      if (pauseMs > 0 && end.origin) this.openLimit.refused(startMs, pauseMs);
       if (end.status === tooManyRequests) {
         this.#pace.refused(startMs, endMs, this.running.size);
       }
@@ -95,6 +103,7 @@ export class RecordPool {
         ? []
         : this.#countServed(answers);
       this.#pace.passed(startMs, endMs);
+      this.openLimit.passed(openAtStart, this.running.size + 1, endMs);
     }
     this.#settings.progress();
     this.onEnd(job);

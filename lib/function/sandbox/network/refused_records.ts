@@ -57,8 +57,11 @@ export class RefusedRecords {
         continue;
       }
       const i = testIn(call.jobs, suspect, (each) => this.has(each));
-      if (i === undefined) return this.#askForTests(suspect, call);
-      if (!await this.#test(suspect, call, i)) break;
+      if (i === undefined) {
+        inquiry.step = "suspect";
+        if (call.ask({ hasRoom: true }).hasMore) return undefined;
+        if (!await this.#probe(suspect, call)) break;
+      } else if (!await this.#test(suspect, call, i)) break;
     }
     return suspect.refusal;
   }
@@ -111,11 +114,18 @@ export class RefusedRecords {
     return false;
   }
 
-  #askForTests(suspect: Suspect, { ask }: Call): Outage | undefined {
-    suspect.inquiry.step = "suspect";
-    if (ask({ hasResults: false, hasRoom: true }).hasMore) return undefined;
+  /** Resolves with false unless a probe has passed. */
+  async #probe(suspect: Suspect, { probe }: Call): Promise<boolean> {
+    const { inquiry, origin } = suspect;
+    const { servedBy, failure } = await probe(origin) ?? {};
+    if (servedBy?.includes(origin)) {
+      inquiry.testPassed();
+      return true;
+    }
+    if (failure) inquiry.testFailed();
+    if (failure?.outage.isRefusal) suspect.refusal = failure.outage;
     suspect.tested = new WeakSet();
-    return suspect.refusal;
+    return false;
   }
 }
 

@@ -14,6 +14,7 @@ import { replaces, sentOnce, withSeenCuts } from "../../../base/seen_cuts.ts";
 import { blamesRecord, reasonToWait } from "../../../base/thrown_errors.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { JsonDocument } from "../../../data/json_document.ts";
+import type { Effect } from "../../../records/pipeline/types.ts";
 import type { NetworkSetup } from "../../network_protocol.ts";
 import { describeError, hide } from "../load_function.ts";
 import { Writes } from "./writes.ts";
@@ -108,6 +109,11 @@ export class Requests {
       own.idleSinceMs = systemClock.monotonicMs();
     }
   };
+
+  /** What the requests so far can have done at their servers. */
+  get effect(): Effect {
+    return this.#setup.isReplacing ? "replaces" : this.writes.effect;
+  }
 
   /** Runs the work of one record, and counts its requests in `own`. */
   ofRecord<T>(own: RecordRequests, work: () => Promise<T>): Promise<T> {

@@ -54,6 +54,10 @@ export class Writes {
     return result;
   }
 
+  get effect(): Effect {
+    return this.#effect;
+  }
+
   lose(): void {
     this.#isLost = true;
   }

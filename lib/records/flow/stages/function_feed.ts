@@ -1,7 +1,9 @@
-/** Lets a function with `hosts` take further records of its lane, so that a slow request leaves no other place idle. */
+/** Lets a function with `hosts` take further records of its lane, for its free places, and to test a failing server. */
+import { RecordJoin } from "../../../../proto/record_join.ts";
 import {
   functionAheadBytesMax,
   functionEndingMsMax,
+  givenUpInARowMax,
   stageQueueBytesMax,
 } from "../../limits.ts";
 import type { Fence } from "../acks/fence.ts";
@@ -17,8 +19,7 @@ export function feedOf(
 ): Feed | undefined {
   const { stage, batch, calls } = calling;
   const { selector: { hosted }, retry } = stage.settings;
-  // The rate of a stage counts the records of each call, so it would count an open record again and again.
-  if (hosted?.kind !== "function" || !hosted.network || stage.rate) return;
+  if (hosted?.kind !== "function" || !hosted.network) return;
   const { concurrency } = hosted.network;
   // A batch is split only after a failure, whose cause further records would hide.
   const isWhole = calls.count === calls.next.positions.length;
@@ -27,6 +28,16 @@ export function feedOf(
   const isLate = () => stage.run.endsSoon && clock.monotonicMs() > lateMs;
   return {
     retry,
+    isRated: stage.rate !== undefined,
+    lacksTests: () => lacksTests(calling),
+    lend: (skipped) => {
+      if (calls.count <= skipped + 1) take();
+      const position = [...calls.next.positions, ...calls.rest][skipped + 1];
+      if (position === undefined) return undefined;
+      const join = new RecordJoin();
+      batch.joinTo(join, Uint32Array.of(position));
+      return join.processRequest("", "", {}, true);
+    },
     goesOn: () =>
       !stage.run.isPaused && !stage.isHeld && !isLate() &&
       stage.mayContinue() &&
@@ -39,6 +50,17 @@ export function feedOf(
       return batch.count > count;
     },
   };
+}
+
+/** The stage tests only with the first record of a key, and the last few records can all be bad. */
+function lacksTests({ stage, batch, calls }: CallingBatch): boolean {
+  const { positions } = calls.next;
+  const attempts = batch.attempts[positions[0]!]!;
+  if (attempts < stage.settings.retry.maxAttempts) return false;
+  const keys = [...positions, ...calls.rest]
+    .filter((at) => batch.buffer(at).view.key(batch.indexes[at]!).length > 0)
+    .map((at) => batch.orderHash(at));
+  return calls.count <= givenUpInARowMax || new Set(keys).size < keys.length;
 }
 
 /** A batch keeps its finished records in memory too, until it ends. */

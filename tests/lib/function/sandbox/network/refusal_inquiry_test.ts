@@ -39,6 +39,7 @@ async function send(keys: readonly string[], passes: Server, pauseMs = 0) {
       else {await refused.run({
           jobs: all.slice(n),
           run,
+          probe: () => Promise.resolve(undefined),
           ask: () => ({ kind: "go on" }),
         });}
       if (job.result) break;

@@ -1,0 +1,109 @@
+/**
+ * Tests a server when no ordinary record can, because the failing record is the last one, or holds up the rest of its
+ * key. A probe runs a record and drops the result. If 5 always fails, and all records have the same key:
+ *
+ *   5 fails, 4 passes.   4 is the witness: it has passed before, so it overtakes nothing when an outage ends.
+ *   5 fails, 6 passes.   The stage has lent 6. The server can have 4 in a cache, so a new record is the better proof.
+ *   5 fails.             It becomes a dead letter, and 6 runs in its turn.
+ */
+import { BatchView } from "../../../data/batch_view.ts";
+import {
+  lentProbeRounds,
+  promptFailureMsMax,
+  witnessPassesMax,
+} from "../limits.ts";
+import type { Steering } from "../../network_protocol.ts";
+import type { Effect } from "../../../records/pipeline/types.ts";
+import { type Job, jobAt } from "./jobs.ts";
+
+/** A job, and a batch that begins with its record. */
+export interface JobRecord {
+  readonly job: Job;
+  readonly batch: BatchView;
+}
+
+export interface ProbePorts {
+  readonly ask: Steering;
+  readonly run: (probe: JobRecord, isLent: boolean) => Promise<void>;
+  readonly effect: Effect;
+}
+
+interface Search {
+  /** The number of records behind the suspect that have proved nothing. */
+  skipped: number;
+  rounds: number;
+  /** True if the latest probe has passed. */
+  isUp: boolean;
+}
+
+export class Probes {
+  /** The latest record that a server has served. No newer record of its key has run. */
+  #witness: JobRecord | undefined;
+  #witnessPasses = 0;
+  readonly #searches: WeakMap<Job, Search> = new WeakMap();
+
+  /** Notes the end of an ordinary run. */
+  ended(record: JobRecord): void {
+    const { result, servedBy, key } = record.job;
+    if (!result) return;
+    if (servedBy?.length) {
+      this.#witness = record;
+      this.#witnessPasses = 0;
+    } else if (key !== "" && key === this.#witness?.job.key) {
+      this.#witness = undefined;
+    }
+  }
+
+  /** Resolves with the job of a probe that has run. Undefined if no record may run now. */
+  async run(
+    suspect: JobRecord,
+    origin: string,
+    { ask, run, effect }: ProbePorts,
+  ): Promise<Job | undefined> {
+    const search = this.#searches.get(suspect.job) ??
+      { skipped: 0, rounds: 0, isUp: false };
+    this.#searches.set(suspect.job, search);
+    const { loan } = ask({ borrows: search.skipped });
+    if (!loan) return undefined;
+    const { request } = loan;
+    const witness = this.#witnessFor(suspect, origin, effect, !request);
+    // A witness can fail merely because it is a repeat. So some rounds do without it.
+    const isTurn = search.rounds++ % lentProbeRounds === (witness ? 1 : 0);
+    const batch = request && (search.isUp || isTurn)
+      ? BatchView.ofRequest(Uint8Array.fromBase64(request))
+      : witness;
+    const probe = batch && { job: jobAt(batch, 0), batch };
+    if (probe) await run(probe, batch !== witness);
+    search.isUp = probe?.job.servedBy?.includes(origin) === true;
+    if (batch === witness && probe?.job.result) this.#witnessPasses++;
+    if (search.isUp) return probe?.job;
+    if (!request) search.skipped = 0;
+    else if (batch !== witness) search.skipped++;
+    return probe?.job;
+  }
+
+  #witnessFor(
+    suspect: JobRecord,
+    origin: string,
+    effect: Effect,
+    isLast: boolean,
+  ): BatchView | undefined {
+    if (!this.#witness || this.#witnessPasses >= witnessPassesMax) return;
+    const { job: { key, servedBy }, batch } = this.#witness;
+    if (!servedBy?.includes(origin)) return undefined;
+    if (effect === "reads") return batch;
+    // Another partition can have moved to another router, which writes newer records.
+    if (partitionOf(batch) !== partitionOf(suspect.batch)) return undefined;
+    if (key === "" || key === suspect.job.key) return batch;
+    // The stage would not repair a late write of this key.
+    const { startMs, endMs } = suspect.job.failure!;
+    const mayRepeat = effect === "writes" && isLast &&
+      endMs - startMs < promptFailureMsMax;
+    return mayRepeat ? batch : undefined;
+  }
+}
+
+function partitionOf(batch: BatchView): string {
+  const { sourceId, partition } = batch.id(0);
+  return `${sourceId}:${partition}`;
+}

@@ -1,0 +1,91 @@
+/** Goal: a bad record is found although no record of another key follows it, and an outage still costs no record. */
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { DeadLetterClient, SourceClient } from "@conveyor/grpc";
+import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+const failure = () => new Response("no way", { status: 500 });
+
+function usualAnswer({ pathname }: URL): Response {
+  if (pathname.includes("bad")) return failure();
+  const headers = { "content-encoding": "gzip" };
+  return new Response("fine", pathname.includes("broken") ? { headers } : {});
+}
+
+for (const [method, rate] of [["POST", ""], ["PUT", "rate: 500"]]) {
+  Deno.test(`probes find the bad records of a function with ${method} ${rate}`, async (t) => {
+    await using api = new LoopbackApi(usualAnswer);
+    await using router = await HostedRouter.start();
+    await router.apply(`
+id: p
+enabled: true
+stages:
+  - { id: in, source: in }
+  - id: ask
+    retry: { max_attempts: 2, initial_backoff: 1ms, max_backoff: 2ms }
+    ${rate}
+    function:
+      hosts: ["${api.host}"]
+      code: |
+        export default (r) => fetch("${api.url}/" + r.text, { method: "${method}" }).then(() => r);
+  - { id: out, connector: log }
+edges: [in -> ask -> out]`);
+    await using source = await SourceClient.connect(router.url, "in");
+    await using letters = await DeadLetterClient.connect(router.url);
+    /** The first letter of a record is its key. */
+    const send = async (all: string, reason = "answered 500: no way") => {
+      const texts = all.split(" ");
+      const good = texts.filter((text) => !/bad|broken/.test(text));
+      const seen = router.logged.length;
+      api.requests.length = 0;
+      await source.push(
+        texts.map((text) => ({ key: bytes(text[0]!), payload: bytes(text) })),
+      );
+      await until(() => router.logged.length >= seen + good.length);
+      assertEquals(router.logged.slice(seen), good);
+      const found = await Array.fromAsync(letters.list({ pipelineId: "p" }));
+      assertEquals(found.length, texts.length - good.length);
+      for (const each of found) assertStringIncludes(each.errorMessage, reason);
+      await letters.discard({ pipelineId: "p" });
+    };
+
+    await t.step("the first records of the only key", async () => {
+      await send("a-bad a-bad a1 a2");
+      assertEquals(api.requests.slice(-2), ["/a1", "/a2"]);
+    });
+    await t.step(
+      "the first record of each key",
+      () => send("a-bad b-bad a3 b3"),
+    );
+    await t.step("the last records", () => send("a4 a-bad a-bad"));
+    await t.step("a broken answer", () => send("a5 a-broken", "Cannot reach"));
+
+    await t.step("only a POST of another key is repeated", async () => {
+      await send("b6");
+      if (method === "POST") return await send("c-bad");
+      api.answer = () => api.requests.length > 40 ? new Response() : failure();
+      await send("c6");
+      assert(!api.requests.includes("/b6"));
+    });
+
+    await t.step("an outage at the last record", async () => {
+      api.answer = () => api.requests.length > 60 ? new Response() : failure();
+      await send("c7");
+    });
+
+    await t.step("an outage behind a cache", async () => {
+      api.answer = ({ pathname }) =>
+        pathname === "/c7" || api.requests.length > 150
+          ? new Response()
+          : failure();
+      const texts = [..."abcdefghijkl"].map((letter) => `c${letter}`);
+      await send(texts.join(" "));
+      assertEquals(
+        api.requests.slice(-texts.length),
+        texts.map((text) => `/${text}`),
+      );
+    });
+  });
+}
