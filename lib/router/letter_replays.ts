@@ -142,8 +142,7 @@ export class LetterReplays implements ReplayPort, AsyncDisposable {
       ...letterOf(first),
       replayOf: letterId,
     };
-    // The original is replaced last, so it stays whole if another part finds no room.
-    const kept = [...others.map(letterOf), replacement];
+    const kept = [replacement, ...others.map(letterOf)];
     for (let count = 0; count < kept.length;) {
       count += await letters.put(kept.slice(count), bounds);
     }

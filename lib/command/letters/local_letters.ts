@@ -83,8 +83,8 @@ export class LocalLetters {
     }
     await this.#announce(mender, filed);
     for await (const { letter, ...past } of lettersIn(path, this.#id)) {
-      const replayOf = byId && letter.deadLetterId || undefined;
-      if (replayOf && !await letters.get(replayOf)) {
+      const replaces = byId && letter.deadLetterId || undefined;
+      if (replaces && !await letters.get(replaces)) {
         counts.skipped++;
         continue;
       }
@@ -92,7 +92,7 @@ export class LocalLetters {
       const lastFailureMs = systemClock.nowMs();
       const read = mender.reread(failed, past);
       if (past.makers) this.#loaded.set(keyOf(read), past.makers);
-      some.push({ ...read, replayOf, lastFailureMs });
+      some.push({ ...read, replayOf: undefined, replaces, lastFailureMs });
       counts.loaded++;
       if (some.length >= letterFileLinesAtOnce) await store();
     }

@@ -6,7 +6,7 @@
  * - When a limit is reached, `put` rejects with ResourceExhausted, and nothing is deleted to make
  *   room. If only some dead letters fit, these are stored and their records are settled.
  * - A held dead letter (`hold`) can be neither deleted nor held by others. If it fails again, it
- *   keeps its id.
+ *   keeps its id: its first failed part waits in memory until `replace`, and further parts get new ids.
  * - Expired dead letters are deleted, but not in the first ten minutes after a start, and not
  *   because of a clock that is wrong for less than that.
  *
@@ -196,8 +196,15 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
     return this.#parts.index.hold(id);
   }
 
+  /** Overwrites a held dead letter with the first failed part of its replay. All other parts must be settled. */
+  async replace(id: string): Promise<void> {
+    const replacement = this.#intake.replacements.get(id);
+    if (replacement) await this.#keep([replacement], undefined);
+  }
+
   /** Releases a held dead letter. */
   release(id: string): void {
+    this.#intake.replacements.delete(id);
     this.#parts.index.release(id);
   }
 
@@ -257,7 +264,7 @@ export class KvDeadLetters implements DeadLetterPort, AsyncDisposable {
       await this.#writer.write(removalsOf(letters));
       for (const { id } of letters) index.remove(id);
     } finally {
-      for (const { id } of letters) index.release(id);
+      for (const { id } of letters) this.release(id);
     }
   }
 

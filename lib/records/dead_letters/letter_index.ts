@@ -47,8 +47,7 @@ export class LetterIndex {
   readonly #letters: OrderedTable<IndexedLetter> = new OrderedTable();
   readonly #kinds: Map<string, Kind> = new Map();
   readonly #reasons: Map<string, string> = new Map();
-  /** Held dead letters, and whether they were stored again meanwhile. */
-  readonly #held: Map<string, boolean> = new Map();
+  readonly #held: Set<string> = new Set();
   /** No dead letter expires before this time. */
   #nextExpiryMs = Infinity;
 
@@ -115,7 +114,7 @@ export class LetterIndex {
    */
   hold(id: string): boolean {
     if (!this.#letters.has(id) || this.#held.has(id)) return false;
-    this.#held.set(id, false);
+    this.#held.add(id);
     return true;
   }
 
@@ -123,14 +122,8 @@ export class LetterIndex {
     this.#held.delete(id);
   }
 
-  /**
-   * True if a replay can store its result under the id of the original. If the record was split or sent to several
-   * stages, only one result can.
-   */
-  returnsTo(id: string): boolean {
-    const returned = this.#held.get(id);
-    if (returned === false) this.#held.set(id, true);
-    return returned !== true;
+  isHeld(id: string): boolean {
+    return this.#held.has(id);
   }
 
   /**

@@ -50,6 +50,8 @@ interface Draft {
 }
 
 export class LetterIntake {
+  /** The first failed part of each running replay, by the id of its held dead letter. */
+  readonly replacements: Map<string, FailedRecord> = new Map();
   readonly #parts: LetterIntakeParts;
   readonly #room: LetterRoom;
   readonly #places: WeakMap<FailedRecord, Place> = new WeakMap();
@@ -112,6 +114,10 @@ export class LetterIntake {
       const expiresAtMs = letter.expiresAtMs ??
         Math.max(letter.lastFailureMs, clock.nowMs()) +
           (bounds?.ageMsMax ?? ageMs);
+      if (this.#holdBack(letter, expiresAtMs)) {
+        place.kept = true;
+        continue;
+      }
       const head = headOf(letter, place.id, expiresAtMs);
       const record = joinRecords(letter);
       const body = bodyOf(record.length, place.generation);
@@ -135,14 +141,28 @@ export class LetterIntake {
     return { drafts, count: letters.length, refusal: undefined };
   }
 
+  /** True if the letter waits in memory. The original stays on the disk, because other parts may be in flight. */
+  #holdBack(letter: FailedRecord, expiresAtMs: number): boolean {
+    const { replayOf: id, record, sourceRecord } = letter;
+    if (id === undefined || !this.#parts.index.isHeld(id)) return false;
+    if (this.replacements.has(id)) return false;
+    this.replacements.set(id, {
+      ...letter,
+      // The flow reuses the memory of a settled record.
+      record: new Uint8Array(record),
+      ...sourceRecord && { sourceRecord: new Uint8Array(sourceRecord) },
+      replayOf: undefined,
+      replaces: id,
+      expiresAtMs,
+    });
+    return true;
+  }
+
   #placeOf(letter: FailedRecord): Place {
     let place = this.#places.get(letter);
     if (place === undefined) {
-      const { index, ids, clock } = this.#parts;
-      const { replayOf, keptAs } = letter;
-      const id = replayOf !== undefined && index.returnsTo(replayOf)
-        ? replayOf
-        : keptAs ?? ids.next(clock.nowMs());
+      const { ids, clock } = this.#parts;
+      const id = letter.replaces ?? letter.keptAs ?? ids.next(clock.nowMs());
       place = { id, generation: this.#generation++, kept: false };
       this.#places.set(letter, place);
     }

@@ -1,6 +1,6 @@
 /**
- * Replays dead letters, a limited number at a time. A dead letter is deleted only when its record
- * is settled. If the caller leaves, no further ones are started, and those in flight finish.
+ * Replays dead letters, a limited number at a time. A dead letter is deleted or replaced only when all parts of
+ * its record are settled. If the caller leaves, no further ones are started, and those in flight finish.
  *
  * Several dead letters can be made of one source record. A replay from the source sends that record
  * once, and its outcome counts for all of them.
@@ -35,7 +35,7 @@ import { memoryBounds } from "../../base/memory_limit.ts";
 /** The store of the dead letters. */
 export type ReplayedLetters = Pick<
   KvDeadLetters,
-  "get" | "hold" | "lastId" | "release" | "settle" | "slices"
+  "get" | "hold" | "lastId" | "release" | "replace" | "settle" | "slices"
 >;
 
 /** The flow that replays them. */
@@ -68,6 +68,14 @@ interface Read {
   readonly digest: string | undefined;
 }
 
+/** The replay of the dead letter `id`. Other dead letters can share it. */
+interface Sent {
+  readonly id: string;
+  readonly outcome: Promise<ReplayOutcome>;
+  /** Stores the failure. Until then, the other dead letters must stay. */
+  replacing?: Promise<void>;
+}
+
 /** One call for a replay. */
 export class LetterReplay {
   readonly #parts: LetterReplayParts;
@@ -79,7 +87,7 @@ export class LetterReplay {
     memoryBounds().bufferBytes / 2,
   );
   /** The replays from the source, by a digest of pipeline and record. */
-  readonly #sent: Map<string, Promise<ReplayOutcome>> = new Map();
+  readonly #sent: Map<string, Sent> = new Map();
   /** The dead letters that the next write deletes. */
   readonly #settled: Map<Held, Result> = new Map();
   #results: Result[] = [];
@@ -216,16 +224,16 @@ export class LetterReplay {
       digest === undefined || !this.#sent.has(digest) &&
         some.findIndex((each) => each.digest === digest) === at
     );
-    const outcomes = this.#parts.flow.replayFirst(
+    const started = this.#parts.flow.replayFirst(
       unsent.map(({ replay }) => replay),
-    );
+    ).map((outcome, at) => ({ id: unsent[at]!.held.id, outcome }));
     let count = 0;
     for (const { held, digest } of some) {
       const shared = digest === undefined ? undefined : this.#sent.get(digest);
-      const outcome = shared ?? outcomes.shift();
-      if (outcome === undefined) break;
-      if (digest !== undefined) this.#sent.set(digest, outcome);
-      this.#follow(held, outcome, shared !== undefined);
+      const sent = shared ?? started.shift();
+      if (sent === undefined) break;
+      if (digest !== undefined) this.#sent.set(digest, sent);
+      this.#follow(held, sent);
       count++;
     }
     for (const oldest of this.#sent.keys()) {
@@ -235,12 +243,12 @@ export class LetterReplay {
     return count;
   }
 
-  #follow(
-    held: Held,
-    sending: Promise<ReplayOutcome>,
-    isShared: boolean,
-  ): void {
-    sending.then((outcome) => {
+  #follow(held: Held, sent: Sent): void {
+    const isShared = sent.id !== held.id;
+    sent.outcome.then(async (outcome) => {
+      if (outcome.kind === "failed") {
+        await (sent.replacing ??= this.#parts.letters.replace(sent.id));
+      }
       const result = resultOf(held.id, outcome);
       // If a shared replay failed, it has stored a dead letter for each part that failed.
       if (outcome.kind === "settled" || isShared && outcome.kind === "failed") {
@@ -255,7 +263,7 @@ export class LetterReplay {
         this.#results.push(result);
         this.#release(held);
       }
-    }, (reason) => {
+    }).catch((reason) => {
       this.#refuse(held.id, reason);
       this.#release(held);
     });

@@ -45,8 +45,10 @@ export async function putIntoSink(
   signal: AbortSignal,
 ): Promise<readonly FailedRecord[]> {
   // A replayed dead letter that failed again stays here, with its history.
-  const returned = letters.filter(({ replayOf }) => replayOf !== undefined);
-  const others = letters.filter(({ replayOf }) => replayOf === undefined);
+  const { returned = [], others = [] } = Object.groupBy(
+    letters,
+    ({ replayOf, replaces }) => replayOf || replaces ? "returned" : "others",
+  );
   const refused = others.length === 0
     ? []
     : await port.put(sink, others, signal);

@@ -230,6 +230,8 @@ export interface FailedRecord {
   readonly lastFailureMs: number;
   /** Id of the replayed dead letter that this record was. It keeps its id and history. */
   readonly replayOf: string | undefined;
+  /** Id of a stored dead letter that this one overwrites. */
+  readonly replaces?: string | undefined;
   /** Id for a dead letter of another process. It is stored once, however often it is put. */
   readonly keptAs?: string;
   /** Set for a dead letter that moves here from another router. */

@@ -278,12 +278,35 @@ letterTest(
       [letter(3, { ...failed, bytes: 80_000 }), letter(4, failed)],
       unbounded,
     );
+    assertEquals(await marks(letters), [1, 2, 4]);
+    await letters.replace(first!.id);
     letters.release(first!.id);
     await letters.settle(second!.id);
     const kept = await Array.fromAsync(letters.list());
     assertEquals(kept.map(markOf), [3, 4]);
     assertEquals([kept[0]!.id, kept[0]!.attempts], [first!.id, 6]);
     assert(kept[1]!.id > second!.id);
+  },
+);
+
+letterTest(
+  "KvDeadLetters lets no part of an abandoned replay replace its dead letter",
+  async ({ open }) => {
+    await using letters = await open();
+    await letters.put([letter(1)], unbounded);
+    const replayOf = letters.lastId;
+    letters.hold(replayOf);
+    await letters.put([letter(2, { replayOf })], unbounded);
+    letters.release(replayOf);
+    await letters.put([letter(3, { replayOf })], unbounded);
+    assertEquals(await marks(letters), [1, 3]);
+
+    letters.hold(replayOf);
+    const failed = letter(4, { replayOf });
+    await letters.put([failed], unbounded);
+    failed.record.fill(0);
+    await letters.replace(replayOf);
+    assertEquals(await marks(letters), [4, 3]);
   },
 );
 
@@ -307,6 +330,7 @@ letterTest(
       [letter(2), letter(3, { replayOf: kept!.id }), letter(4)],
       toSink,
     );
+    await letters.replace(kept!.id);
     assertEquals(sent, ["morgue: 2"]);
     // Dead letters that the sink refused are stored here.
     assertEquals(await marks(letters), [3, 4]);

@@ -26,6 +26,7 @@ class Growing {
       lastId: "a",
       hold: () => true,
       release: () => {},
+      replace: () => Promise.resolve(),
       settle: () => Promise.resolve(),
       get: (id) => Promise.resolve({ id, errorMessage: "" } as KeptLetter),
       slices: () => this.#slices(),
@@ -67,6 +68,7 @@ Deno.test("LetterReplay keeps the order while it waits for room, and sends a sha
       lastId: ids.at(-1)!,
       hold: () => true,
       release: () => {},
+      replace: () => Promise.resolve(),
       settle: (...some) => Promise.resolve(void deleted.push(...some)),
       get: (id) => {
         const record: Uint8Array = Uint8Array.of(records[Number(id)]!);
