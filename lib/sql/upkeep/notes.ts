@@ -84,12 +84,16 @@ export function oldTypeError(
   task: Task & { kind: "retype" },
   reason: string,
   isLocked: boolean,
+  isAppend: boolean,
 ): ConveyorError {
   const step = isLocked
     ? "End the transactions that use the table, and run again"
     : /\bdenied\b/.test(reason)
     ? "Run once with a login that may create, alter and drop tables"
     : "Drop what uses the column, run again, and then restore it";
+  const skipping = task.isLate && isAppend
+    ? ". To skip the rows that have arrived, add --write 'on_conflict: nothing'"
+    : "";
   const { column, types: [wanted] } = task;
   return new ConveyorError(
     isLocked ? Code.Unavailable : Code.FailedPrecondition,
@@ -97,7 +101,7 @@ export function oldTypeError(
       labelOf(task)
     } (${column.type}) could change the source's values, and cannot become ${
       wanted!.sql
-    }: ${reason}. ${step}`,
+    }: ${reason}. ${step}${skipping}`,
   );
 }
 

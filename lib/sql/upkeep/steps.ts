@@ -116,25 +116,27 @@ export function stepsBefore(
     const changes = wanted.mode === "replace" || followsRows ||
       holding.length > 0;
     if (!changes) continue;
-    const isLate = outgrown.includes(column.name);
-    const holds = types.hasStrictTypes &&
-      valueTestOf(
-        column.type,
-        pair.wanted!.type!.sql,
-        keyColumns(found).includes(column.name),
-      );
-    if (holds && !pairing.isOrigin && column.mark === "copied" && !isLate) {
-      const field = pair.wanted!.source.name;
-      retypes.push({ kind: "watch", column, field, holds });
-      continue;
-    }
-    changing.add(column.name);
     // If only the old rows refuse the type, the draft of a replace still gets it.
     const hasOtherWay = wanted.mode === "replace" && !column.isInView &&
       !holding[0]?.isWider;
     // The sink checks each value of a chosen column.
     const isRequired = !hasOtherWay && column.mark !== "chosen" &&
       canChangeValues(column.type, pair.wanted!.type!.sql);
+    const isLate = outgrown.includes(column.name);
+    // A required change stops the run if it fails, and the user must then be able to run again.
+    const canWait = !isLate && !(isRequired && wanted.mayDoubleRows);
+    const holds = types.hasStrictTypes &&
+      valueTestOf(
+        column.type,
+        pair.wanted!.type!.sql,
+        keyColumns(found).includes(column.name),
+      );
+    if (holds && !pairing.isOrigin && column.mark === "copied" && canWait) {
+      const field = pair.wanted!.source.name;
+      retypes.push({ kind: "watch", column, field, holds });
+      continue;
+    }
+    changing.add(column.name);
     retypes.push({
       kind: "retype",
       column,

@@ -337,7 +337,9 @@ export class Upkeep {
       return asRefusal(error);
     });
     if (!reason) return;
-    if (task.isRequired) throw oldTypeError(task, reason, isLocked);
+    if (task.isRequired) {
+      throw oldTypeError(task, reason, isLocked, this.#mode === "append");
+    }
     this.#isPostponed = true;
     this.#notes.add("type", task, reason);
   }

@@ -27,6 +27,8 @@ export interface WantedTable {
   readonly isCreated: boolean;
   /** With "replace", the rows go to a draft. */
   readonly mode: "replace" | "update" | "append";
+  /** True if a second run would write rows twice, after this one has stopped halfway. */
+  readonly mayDoubleRows?: boolean;
   /** Set if the run needs the table's key: the columns that the user has named, if any. */
   readonly usedKey: readonly string[] | undefined;
   readonly columns: readonly WantedColumn[];
@@ -85,6 +87,7 @@ export function wantedTable(
     isNamesake: source.name.toLowerCase() === bareName.toLowerCase(),
     isCreated: !!source.created,
     mode,
+    mayDoubleRows: mode === "append" && !all.every(fillsPrimaryKey),
     usedKey: usesKey ? options.key?.map(nameOf) ?? [] : undefined,
     columns,
     parts: [
@@ -94,6 +97,15 @@ export function wantedTable(
       ...foreignKeys(table, all, mode),
     ].map((it) => ({ ...it, hasUniqueName: it.kind.endsWith(sharesNames) })),
   };
+}
+
+/** True if the table has a primary key, and the source has all of its columns. */
+function fillsPrimaryKey(table: RunTable): boolean {
+  const names = table.target.source.definition.columns.map((it) => it.name)
+    .map(namesIn(table));
+  return !!table.found?.parts.some(({ kind, columns }) =>
+    kind === "primary key" && columns.every((name) => names.includes(name))
+  );
 }
 
 function plainPart(
