@@ -29,7 +29,7 @@ import { noteRestore } from "./producers/stored_turns.ts";
 import type { PublicServices } from "./public_services.ts";
 import { Readiness } from "./readiness.ts";
 import { refuseCopy } from "./recovery/copies.ts";
-import { mayBeRestored, noteRun } from "./recovery/last_run.ts";
+import { lastRunEndMs, mayBeRestored, noteRun } from "./recovery/last_run.ts";
 import { reportLosses } from "./recovery/report_losses.ts";
 import { startRecovery } from "./recovery/start_recovery.ts";
 import {
@@ -149,6 +149,9 @@ export class RunningRouter {
     );
     await refuseCopy(options, store, signal);
     const isDoubted = await mayBeRestored(options.dataDir);
+    const leftAtMs = await lastRunEndMs(options.dataDir);
+    // The run ends after the sinks have closed their files.
+    const lastParts = started.add(new StartedParts());
     const forPeers = this.#newServer();
     const listen = (address: string, option?: string) =>
       forPeers.listen(address, option, socketAddress(options, "raftAddr"));
@@ -197,12 +200,12 @@ export class RunningRouter {
     if (isDoubted && metadata.role.role === "leader") {
       await noteRestore(node.replicated, signal);
     }
-    started.add(await noteRun(options.dataDir));
+    lastParts.add(await noteRun(options.dataDir));
     // The presence stores the address itself, and Raft would refuse a second change at the same time.
     await (node.presence?.seated(signal) ?? own.announce(signal));
     // A restored host may have only an older part of its files.
-    if (membership.formerId && !isDoubted) {
-      await records.counts.reportReturned(membership.formerId);
+    if (membership.formerId && leftAtMs && !isDoubted) {
+      await records.counts.reportReturned(membership.formerId, leftAtMs);
     }
     await started.add(records.supervisor).start();
 

@@ -1,6 +1,6 @@
 /**
  * Goal: the manual's steps move a cluster to new addresses, with all its data. Method: three routers as processes, which
- * are killed, and get the commands of the page with other ports.
+ * are stopped or killed, and get the commands of the page with other ports.
  */
 import { assertEquals } from "@std/assert";
 import { cp } from "node:fs/promises";
@@ -95,12 +95,26 @@ async function move(by: "--founders" | "--peers"): Promise<void> {
     );
     await pushText(before.pod(id).url, name, "before");
   }
+  for (const name of ["whole", "partial"]) {
+    await before.apply(
+      2,
+      chainOf(name, [
+        { source: name },
+        on("file", { folder: name, format: "text" }),
+      ]),
+    );
+    await pushText(before.pod(2).url, name, "before");
+  }
+  const older = `${cwdOf(2)}/partial/older.txt`;
+  await Deno.writeTextFile(older, "older\n");
 
   // The third router stores the offset of its file, and the first one learns it.
   await before.pod(3).stop();
   await assertKnows(before.pod(1), "orders");
-  await Promise.all(before.all.map((pod) => pod.kill()));
-  // One file arrives empty, and the third host comes from a copy.
+  await before.pod(2).stop();
+  await before.pod(1).kill();
+  // One file is missing, one arrives empty, and the third host comes from a copy.
+  await Deno.remove(older);
   await Deno.truncate(`${cwdOf(2)}/lost/rows.log`);
   const { dataDir } = before.pod(3);
   await Deno.rename(dataDir, `${dataDir}-old`);
@@ -127,6 +141,10 @@ async function move(by: "--founders" | "--peers"): Promise<void> {
   const routers = after.all.map(({ id }) =>
     serve(id, flagsOf("serve", valuesOf(id)))
   );
+  // The cluster first waits for the old addresses, and only then can the other routers start.
+  for (const router of routers.slice(1)) {
+    await router.line("Joined the cluster");
+  }
   for (const router of routers) await router.url();
   await until(async () =>
     (await after.nodes(1)).filter(({ healthy, role }) =>
@@ -136,7 +154,7 @@ async function move(by: "--founders" | "--peers"): Promise<void> {
   const letters = await after.ctl(1, "letters", "list", "-o", "json");
   assertEquals(JSON.parse(letters).length, 3);
   // Fixed members do not note their files.
-  const doubted = by === "--founders" ? ["lost", "restored"] : [];
+  const doubted = by === "--founders" ? ["lost", "partial", "restored"] : [];
   const gaps = async () =>
     JSON.parse(await after.ctl(1, "gaps", "-o", "json")).map((
       gap: { pipeline_id: string },

@@ -10,6 +10,7 @@ import { log } from "../../base/log.ts";
 import { withTimeout } from "../../base/pause.ts";
 import type { StageName } from "../../connector/contract.ts";
 import { digest } from "../../connector/digest.ts";
+import { hasPlaceholder } from "../../connector/names/template.ts";
 import { foundingId } from "../../metadata/consensus/lineage.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { State } from "../../metadata/state/state.ts";
@@ -20,9 +21,10 @@ import { runStep } from "../stages/hosted_connector.ts";
 import { type OpenGaps, openGaps } from "../stages/open_gaps.ts";
 import { ReplicatedGaps } from "../stages/replicated_gaps.ts";
 import type { ConnectorHost, ConnectorStage } from "../stages/remote_driver.ts";
+import { hasChanged } from "./file_changes.ts";
 import { askForSharing } from "./folder_marks.ts";
 import { askMs } from "./limits.ts";
-import { presenceOf } from "./stage_needs.ts";
+import { exists, filesOf, presenceOf } from "./stage_needs.ts";
 import type { PlacedStage } from "./stage_places.ts";
 
 interface Note extends StageName {
@@ -108,12 +110,12 @@ export class WrittenFiles {
   }
 
   /**
-   * Withdraws the gaps of this router's former id for the stages whose files are here. No stage may run yet, because
-   * it would create new files. After a failure, the gap stays open.
+   * Withdraws the gaps of this router's former id for the stages whose files are here, unchanged since
+   * `leftAtMs`. No stage may run yet, because it would create new files. After a failure, the gap stays open.
    */
-  async reportReturned(formerId: number): Promise<void> {
+  async reportReturned(formerId: number, leftAtMs: number): Promise<void> {
     for (const open of openGaps(this.#replicated.state)) {
-      await this.#withdraw(open, formerId).catch((error) =>
+      await this.#withdraw(open, formerId, leftAtMs).catch((error) =>
         log.warn("Cannot check the written files, so their gap stays open", {
           pipeline: open.pipelineId,
           stage: open.stageId,
@@ -126,6 +128,7 @@ export class WrittenFiles {
   async #withdraw(
     { pipelineId, stageId, gaps }: OpenGaps,
     formerId: number,
+    leftAtMs: number,
   ): Promise<void> {
     const stored = this.#replicated.state.pipelines.get(pipelineId);
     if (!stored) return;
@@ -135,6 +138,9 @@ export class WrittenFiles {
     const { partition, id, what } = gapOf(formerId, folder);
     // An edit may have given the stage another folder than the gap names.
     if (!gaps.latest.some((gap) => gap.what === what)) return;
+    const files = (await filesOf(stage, this.#host))!;
+    const path = hasPlaceholder(files.path) ? files.folder : files.path;
+    if (!await exists(path) || await hasChanged(path, leftAtMs)) return;
     const hasData = await runStep(this.#host, stage, "hasData") ??
       await presenceOf(stage, this.#host) === Presence.Files;
     if (!hasData) return;

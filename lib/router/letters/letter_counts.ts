@@ -96,8 +96,8 @@ export class LetterCounts {
   }
 
   /** Withdraws the gaps for the files that this router has brought back. No stage may run yet. */
-  reportReturned(formerId: number): Promise<void> {
-    return this.#parts.written.reportReturned(formerId);
+  reportReturned(formerId: number, leftAtMs: number): Promise<void> {
+    return this.#parts.written.reportReturned(formerId, leftAtMs);
   }
 
   /** A router is often stopped for good, so it first reports the dead letters of its last moments. */

@@ -29,6 +29,16 @@ export async function mayBeRestored(
     phase === "running" && nowMs - Number(atMs) > crashedMsMax;
 }
 
+/** The latest time at which the router can have run. Undefined without a readable note. */
+export async function lastRunEndMs(
+  directory: string,
+): Promise<number | undefined> {
+  const [, , phase, atMs] =
+    form.exec(await readFile(pathIn(directory)) ?? "") ?? [];
+  if (atMs === undefined) return undefined;
+  return Number(atMs) + (phase === "running" ? lastRunRenewMs : 0);
+}
+
 /** Renews the file until it is closed. */
 export async function noteRun(
   directory: string,

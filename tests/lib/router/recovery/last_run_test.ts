@@ -1,5 +1,6 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import {
+  lastRunEndMs,
   mayBeRestored,
   noteRun,
 } from "../../../../lib/router/recovery/last_run.ts";
@@ -18,4 +19,13 @@ Deno.test("mayBeRestored() doubts an old crash and a damaged file, but no long s
     assertEquals(await nowAndTomorrow(), [false, false]);
     await Deno.writeTextFile(`${folder}/last-run`, "");
     assertEquals(await nowAndTomorrow(), [true, true]);
+  }));
+
+Deno.test("lastRunEndMs() allows for the writes between the last note and a crash", () =>
+  inFolder(async (folder) => {
+    assertEquals(await lastRunEndMs(folder), undefined);
+    const run = await noteRun(folder);
+    assert((await lastRunEndMs(folder))! > Date.now());
+    await run.close();
+    assert((await lastRunEndMs(folder))! <= Date.now());
   }));
