@@ -22,6 +22,14 @@ export const keptMutants: readonly Mutant[] = [{
     to: "void (",
   }],
 }, {
+  name: "the first failed part of a replay overwrites its dead letter at once",
+  job: "integration/replay_parts",
+  edits: [{
+    file: "lib/records/dead_letters/kv_dead_letters.ts",
+    from: "await this.onKept?.(",
+    to: 'await this.replace(letters[0]!.replayOf ?? ""); await this.onKept?.(',
+  }],
+}, {
   name: "the files of a removed router leave no gap",
   job,
   edits: [{
