@@ -244,7 +244,7 @@ export const diskProbeWrites = 5;
 export const diskFadeShare = 1 / 4;
 /** A node with a slow disk leaves its work to a majority that is this many times as fast. */
 export const diskOutpacedFactor = 4;
-/** Time between two reads by which a node with a slow disk learns how fast the others commit. */
+/** A node with a slow disk makes a read at this interval, to learn how fast the other nodes commit. */
 export const diskCommitAskMs = 200;
 /** After one write has taken this long, the node ignores its peers until the write ends. */
 export const diskHungMs = 600_000;

@@ -146,7 +146,7 @@ export class AddressToEnd {
     }
   }
 
-  /** Undefined, after a warning, if the source counts as one that never ends its stream. */
+  /** Warns and returns undefined if the run assumes that the source never ends its stream. */
   async #failureOfSilence(
     channels: PullChannels,
   ): Promise<Failure | undefined> {

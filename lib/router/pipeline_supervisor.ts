@@ -56,7 +56,7 @@ export class PipelineSupervisor {
   /** Set while pipelines are being updated. */
   #taking: Promise<void> | undefined;
   #watching: Promise<void> | undefined;
-  /** Changes of services of which the flow has not yet been notified. */
+  /** Service changes that the supervisor has not yet passed to the flow. */
   readonly #serviceEvents: StateEvent[] = [];
 
   constructor(

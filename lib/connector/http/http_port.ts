@@ -3,7 +3,7 @@
  *
  * A server of the runtime cannot change its certificate, so a renewal starts a new server behind a `PortRelay`.
  * If the connector may not use loopback, the new server must take the port over. The old server still answers the
- * requests that it has read, but cuts those that are arriving. So the port first makes a lull.
+ * requests that it has read, but drops half-received requests. So the port first makes a lull.
  *
  * For example, eight senders post without a pause. The port holds their answers back, so all eight wait. After 300 ms
  * without a request, the new server binds. The eight answers then say `Connection: close`, and the senders connect again.

@@ -17,7 +17,7 @@ export class StageRate {
   /** The records of the call that is about to begin. */
   #unsent: Spent | undefined;
   #limitsUntilMs = -Infinity;
-  /** The time by which the first calls have surely arrived. */
+  /** At this time, the first calls have surely arrived. */
   #connectedMs: number | undefined;
 
   constructor(perSecond: number, share?: RateShare) {

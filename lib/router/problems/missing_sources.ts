@@ -1,6 +1,6 @@
 /**
  * Finds the pulled sources that have no working replica. The registry forgets a dead replica, and its stage then
- * looks like one that waits for a producer. So the leader keeps a note for the stage:
+ * seems to wait for a producer. So the leader keeps a note for the stage:
  *
  *   09:00  "ticks-1" registers     { }                the stage is pulled
  *   10:00  it stops for an update  { dueMs: 10:01 }   no problem yet

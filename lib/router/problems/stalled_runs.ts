@@ -53,7 +53,7 @@ export function stalledRunFinder<Source extends RunSource>(
   };
 }
 
-/** The time by which the source must deliver a record, or end its run. */
+/** The source must deliver a record, or end its run, before this time. */
 function deadlineOf(state: State, { stage, sourceId }: RunSource): number {
   const pipeline = state.pipelines.get(stage.pipelineId);
   if (!pipeline?.enabled) return Infinity;

@@ -72,7 +72,7 @@ export class ReplicaDirectory {
   readonly #byName: Map<string, readonly Listing[]> = new Map();
   /** All lists in one, made when a stage needs it. */
   #all: readonly Listing[] | undefined;
-  /** Number of instances that need the connection, by URL. One that has left counts until its calls end. */
+  /** Number of instances that need the connection, by URL. A removed instance counts until its calls end. */
   readonly #users: Map<string, number> = new Map();
   /** Since when no call has reached an instance, by id. */
   readonly #unreachedMs: Map<string, number> = new Map();
@@ -84,7 +84,7 @@ export class ReplicaDirectory {
     this.#random = random;
   }
 
-  /** Replaces all instances, or only those that have one of `names`. */
+  /** Replaces the instances of the services in `names`. Without `names`, it replaces all instances. */
   set(listings: readonly Listing[], names?: ReadonlySet<string>): void {
     const keys = new Set(listings.map(keyOf));
     const ids = new Set(listings.map(({ id }) => id));

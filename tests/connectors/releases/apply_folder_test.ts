@@ -1,6 +1,6 @@
 /**
  * Goal: `apply` of a folder has the output and the result of sending its files one by one.
- * Method: the seventh release does that. Both versions get the same files, of which some conflict.
+ * Method: the seventh release does that. Both versions get the same files. Some files conflict with each other.
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { AdminClient } from "../../../lib/apply/admin_client.ts";

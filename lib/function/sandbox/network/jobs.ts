@@ -1,4 +1,4 @@
-/** What has become of each record, also of those that no answer has had yet. The router sends these again. */
+/** Tracks the outcome of each record. If an answer leaves a record out, the router sends that record again. */
 import { BatchView } from "../../../data/batch_view.ts";
 import type { Outcome } from "../../../data/function_answer.ts";
 import { functionKeptBytesMax } from "../limits.ts";
