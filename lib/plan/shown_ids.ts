@@ -61,6 +61,20 @@ export function withStages(
   };
 }
 
+/** The router names the subject of a message before it quotes anybody. */
+const subjectStage =
+  /(?<=(?:^Stage|^Cannot compare stage|^(?:Gap: |\d+ gaps, the latest: )?A write of stage) ")[^"]+(?=")/;
+const subjectPipeline = /(?<=^Cannot (?:verify|cut over) pipeline )"[^"]+"/;
+/** Captures the command and its first argument. */
+const advisedCommand =
+  /\b((?:[Rr]un|See|again):? "?conveyor (?:gaps accept|offsets reset|recopy|verify|cutover|status|enable|delete) )('(?:[^']|'\\'')*'|[^\s"]*[^\s".,;])/;
+/** A quoted name or value, or the words of a server. */
+const foreignText = /(?<![\w'])"(?:[^"\\]|\\.)*"|The (?:server says|cause): .*/;
+const commandOrForeignText = new RegExp(
+  `${advisedCommand.source}|${foreignText.source}`,
+  "gs",
+);
+
 /** The ids of one pipeline in one direction. An id that it does not know stays. */
 export class Ids {
   readonly pipelineId: string;
@@ -98,18 +112,21 @@ export class Ids {
     );
   }
 
-  /** For a message. It changes `stage "ID"`, `pipeline "ID"`, and the commands that the message advises. */
+  /** For a message of the router. Only its subject and its advised commands change, because the rest can quote a user. */
   readonly text = (message: string): string =>
-    message.replace(
-      /(?<=\b[Ss]tage ")[^"]+(?=")/g,
-      this.stage,
-    ).replace(
-      /(?<=\b[Pp]ipeline )"[^"]+"/g,
+    message.replace(subjectStage, this.stage).replace(
+      subjectPipeline,
       (id) => id === quote(this.#from) ? quote(this.pipelineId) : id,
     ).replace(
-      /(?<=\bconveyor (?:gaps accept|offsets reset|recopy|verify|cutover|status|enable|delete) )(?:'(?:[^']|'\\'')*'|[^\s"]*[^\s".,;])/g,
-      (word) => this.#argument(word),
+      commandOrForeignText,
+      (found, command: string | undefined, word: string) =>
+        command ? command + this.#argument(word) : found,
     );
+
+  /** For the advice of a problem. It quotes no user, so a stage in mid-sentence changes too. */
+  advice(advice: string): string {
+    return this.text(advice).replace(/(?<= stage ")[^"]+(?=")/g, this.stage);
+  }
 
   /** For a pipeline or a source in a command, as a shell reads it. */
   #argument(word: string): string {

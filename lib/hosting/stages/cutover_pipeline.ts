@@ -18,6 +18,7 @@ import { lateWrites } from "../../cutover/source_watch.ts";
 import { waitingTables } from "../../mirror/verify/mirror_check.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { Ids } from "../../plan/shown_ids.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import { connectorStepMs, guardAnswerMs, shortfallsMs } from "../limits.ts";
 import { guardNoteIn } from "./guard_notes.ts";
@@ -105,6 +106,7 @@ export async function shortfallsOf(
 
 /** The stages from the source to the one mirror that takes its place. */
 function pathToMove(plan: Plan, stageId: string): Path {
+  const shown = Ids.showing(plan.config).stage;
   const refusal = (reason: string): ConveyorError =>
     new ConveyorError(
       Code.FailedPrecondition,
@@ -115,7 +117,9 @@ function pathToMove(plan: Plan, stageId: string): Path {
   const [path, other] = paths.filter(canMove);
   if (paths.length === 0) {
     throw refusal(
-      `it has no stage ${stageId && `${quote(stageId)} `}with mirror: true`,
+      `it has no stage ${
+        stageId && `${quote(shown(stageId))} `
+      }with mirror: true`,
     );
   }
   if (!path) {
@@ -138,7 +142,9 @@ function pathToMove(plan: Plan, stageId: string): Path {
   );
   if (!service) return path;
   throw refusal(
-    `its rows pass stage ${quote(service.id)}, so they cannot be verified`,
+    `its rows pass stage ${
+      quote(shown(service.id))
+    }, so they cannot be verified`,
   );
 }
 

@@ -25,6 +25,7 @@ import {
 } from "../../mirror/verify/row_functions.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
+import { Ids } from "../../plan/shown_ids.ts";
 import type { CompiledStage } from "../../records/pipeline/types.ts";
 import { verifyCallMs } from "../limits.ts";
 import { unfollowedIn } from "./copy_reports.ts";
@@ -69,6 +70,7 @@ function checkedPaths(
   stageId: string,
 ): readonly (readonly CompiledStage[])[] {
   const { id, enabled } = plan.config;
+  const shown = Ids.showing(plan.config).stage;
   const refusal = (reason: string): ConveyorError =>
     new ConveyorError(
       Code.FailedPrecondition,
@@ -78,7 +80,9 @@ function checkedPaths(
     .filter(({ mirror }) => !stageId || mirror.id === stageId);
   if (paths.length === 0) {
     throw refusal(
-      `it has no stage ${stageId && `${quote(stageId)} `}with mirror: true`,
+      `it has no stage ${
+        stageId && `${quote(shown(stageId))} `
+      }with mirror: true`,
     );
   }
   if (!enabled) {
@@ -90,10 +94,10 @@ function checkedPaths(
     );
     if (!service) return path.toReversed();
     throw refusal(
-      `the rows of the mirror ${quote(mirror.id)} pass the ${
+      `the rows of the mirror ${quote(shown(mirror.id))} pass the ${
         service.selector.hosted ? "lookup" : "service"
       } of stage ${
-        quote(service.id)
+        quote(shown(service.id))
       }, and only functions can run over them again`,
     );
   });

@@ -308,7 +308,10 @@ export class AdminHandler implements AdminHandlers {
     cluster: ClusterLags | undefined,
   ): Promise<MessageInit<PipelineStatus>> {
     const { pipelineId } = pipeline;
-    return shownStatus(shownIds(this.#replicated.state.pipelines, pipelineId), {
+    const isRenamed = this.#replicated.state.pipelines.withRenames.has(
+      pipelineId,
+    );
+    const status = {
       enabled: pipeline.enabled,
       version: BigInt(pipeline.version),
       createdAt: timestampOf(pipeline.createdAtMs),
@@ -328,7 +331,8 @@ export class AdminHandler implements AdminHandlers {
       ...includeSidecars && {
         sidecarStatuses: await this.#activity.sidecarStatuses(pipelineId),
       },
-    });
+    };
+    return isRenamed ? shownStatus(storedPlan(pipeline), status) : status;
   }
 
   /** The earlier id of a renamed pipeline names nothing, so that nobody deletes the pipeline as a leftover. */

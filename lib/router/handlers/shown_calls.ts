@@ -7,6 +7,7 @@ import type { PipelineStatus } from "../../../proto/messages/router.ts";
 import { ConveyorError, quote } from "../../base/errors.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import { isMirror } from "../../mirror/options.ts";
 import type { Metric, MetricSource } from "../../monitor/sample.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import {
@@ -52,18 +53,36 @@ function placeIn<Named extends Place>(ids: Ids, place: Named): Named {
   };
 }
 
-/** An answer about one pipeline, with shown ids in each `stageId` and in its texts. */
+/** The router writes these fields, and can name ids there. Other fields hold a user's keys, names, SQL or errors. */
+const messageFields: ReadonlySet<string> = new Set([
+  "activity",
+  "leftOut",
+  "reason",
+  "summary",
+  "waitsFor",
+  "warning",
+  "warnings",
+  "wayOut",
+  "what",
+]);
+
+/** An answer about one pipeline, with shown ids in each `stageId` and in the router's messages. */
 export function shownAnswer<Answer>(ids: Ids, answer: Answer): Answer {
   const shown = (value: unknown, name = ""): unknown => {
     if (typeof value === "string") {
-      return name === "stageId" ? ids.stage(value) : ids.text(value);
+      if (name === "stageId") return ids.stage(value);
+      return messageFields.has(name) ? ids.text(value) : value;
     }
-    if (Array.isArray(value)) return value.map((each) => shown(each));
+    if (Array.isArray(value)) return value.map((each) => shown(each, name));
     if (!value || typeof value !== "object" || ArrayBuffer.isView(value)) {
       return value;
     }
+    // The keys of `leftOut` are names of tables.
+    const fieldOf = (key: string) => name === "leftOut" ? name : key;
     return Object.fromEntries(
-      Object.entries(value).map(([key, each]) => [key, shown(each, key)]),
+      Object.entries(value).map((
+        [key, each],
+      ) => [key, shown(each, fieldOf(key))]),
     );
   };
   return ids.areSame ? answer : shown(answer) as Answer;
@@ -85,13 +104,21 @@ export async function* shownStream<Answer>(
 }
 
 export function shownStatus(
-  ids: Ids,
+  plan: Plan,
   status: MessageInit<PipelineStatus>,
 ): MessageInit<PipelineStatus> {
-  if (ids.areSame) return status;
+  const ids = Ids.showing(plan.config);
+  const stages = { ...status.stageStatuses };
+  for (const [id, stage] of Object.entries(stages)) {
+    const options = plan.stages.find((each) => each.id === id)?.options;
+    // The router advises a command at a mirror or a gap. Other trouble has the words of a service or a function.
+    if (stage?.trouble && (isMirror(options) || status.gaps?.[id])) {
+      stages[id] = { ...stage, trouble: ids.text(stage.trouble) };
+    }
+  }
   return shownAnswer(ids, {
     ...status,
-    stageStatuses: ids.keys(status.stageStatuses),
+    stageStatuses: ids.keys(stages),
     sidecarStatuses: ids.keys(status.sidecarStatuses),
     gaps: ids.keys(status.gaps),
     mirrors: ids.keys(status.mirrors),

@@ -98,7 +98,7 @@ export class ClusterProblems {
           ...each,
           pipelineId: ids.pipelineId,
           stageId: ids.stage(each.stageId),
-          advice: ids.text(each.advice),
+          advice: ids.advice(each.advice),
         };
       });
     return { ...report, open: shown(report.open), ended: shown(report.ended) };

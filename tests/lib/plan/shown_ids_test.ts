@@ -22,9 +22,9 @@ Deno.test("Ids renames the stages of a buffer, and the commands in a message", (
   assertEquals(Ids.storing(stored).stage("a.to-buffer"), "b.to-buffer");
   assertEquals(
     Ids.showing(stored).text(
-      'Stage "a" has table "a". conveyor offsets reset old/b, or conveyor recopy old.',
+      'Stage "a" has table "a". Run: conveyor offsets reset old/b, or run conveyor recopy old.',
     ),
-    'Stage "b" has table "a". conveyor offsets reset p/a, or conveyor recopy p.',
+    'Stage "b" has table "a". Run: conveyor offsets reset p/a, or run conveyor recopy p.',
   );
 });
 
@@ -35,4 +35,17 @@ Deno.test("an advised command quotes the id for a shell, also after a rename", (
     ),
     "Run: conveyor recopy 'all orders'.",
   );
+});
+
+Deno.test("Ids changes the router's words, and keeps the words that a message quotes", () => {
+  const messages = (pipeline: string, stage: string) => [
+    `Stage "${stage}" cannot work: The ingest pipeline "old" does not exist`,
+    `Cannot verify pipeline "${pipeline}": Stage "a" of the deal is closed`,
+    `2 gaps, the latest: A write of stage "${stage}" may have arrived`,
+    `The key {"id":"run conveyor status old"} fails, so run "conveyor recopy ${pipeline} a.b". ` +
+    `Or run "conveyor verify ${pipeline}". The server says: no.\nRun: conveyor status old`,
+  ];
+  const ids = Ids.showing(stored);
+  assertEquals(messages("old", "a").map(ids.text), messages("p", "b"));
+  assertEquals(ids.advice('Repair stage "a"'), 'Repair stage "b"');
 });
