@@ -168,7 +168,6 @@ export class Team {
     const sidecar = parts.use(
       new ServerProcess([
         ...["sidecar", "--sidecar-id", this.newName("pod")],
-        ...home ? [] : ["--producer-wait-ms", "0"],
         ...["--cluster-endpoint", this.site.urls.join()],
         ...["--listen-host", "127.0.0.1", "--pod-ip", "127.0.0.1"],
         ...["--grpc-port", `${grpc}`, "--http-addr", `127.0.0.1:${http}`],

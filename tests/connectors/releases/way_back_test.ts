@@ -108,7 +108,6 @@ async function startPod(
         ...["--sidecar-id", "pod", "--cluster-endpoint", routers.urls.join()],
         ...["--listen-host", "127.0.0.1", "--grpc-port", `${port}`],
         ...["--local-services", parts.map(({ services }) => services).join()],
-        ...["--producer-wait-ms", "0"],
       ], { ...version, script: "lib/sidecar/main.ts" }),
     );
   let sidecar = start(released);

@@ -15,7 +15,8 @@ import { mysqlDatabase } from "./mysql.ts";
 import { databases } from "./postgres.ts";
 
 const isLong = Deno.args.includes("long");
-const rounds = isLong ? 20 : 3, rowsMin = isLong ? 200_000 : 20_000;
+const rounds = isLong ? 60 : 3;
+const rowsMin = isLong ? 200_000 : 20_000;
 const seed = Number(
   Deno.env.get("SEED") ?? Math.floor(Math.random() * 2 ** 32),
 );
