@@ -19,6 +19,7 @@ import {
   randomHistory,
   withWrongAnswers,
 } from "./random_history.ts";
+import { testSeeds } from "../fixtures/test_seed.ts";
 
 /** Goal: the search agrees with the definition. Method: thousands of small histories, valid and invalid. */
 function agrees(
@@ -28,7 +29,7 @@ function agrees(
 ): void {
   const verdicts = { linearizable: 0, violation: 0, undecided: 0 };
   const model = kinds.includes("commit") ? offsetModel : keyValueModel;
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (const seed of testSeeds(seeds)) {
     const random = seededRandom(seed);
     const shape: HistoryShape = {
       clients: 2 + seed % 4,
@@ -103,7 +104,7 @@ Deno.test("checkHistory() agrees with brute force on offsets", () => {
 
 Deno.test("checkHistory() agrees with brute force on cas operations whose answer was lost", () => {
   // A return without a value does not say what the cas found.
-  for (let seed = 1; seed <= 1_000; seed++) {
+  for (const seed of testSeeds(1_000)) {
     const events = withWrongAnswers(
       randomHistory({
         clients: 3,
@@ -311,7 +312,7 @@ Deno.test("checkHistory() accepts the answers of a correct store to many clients
     ["append", "get"],
     ["commit", "offset"],
   ];
-  for (let seed = 1; seed <= 400; seed++) {
+  for (const seed of testSeeds(400)) {
     const events = randomHistory({
       clients: 4 + seed % 30,
       operations: 20 + seed % 300,

@@ -18,6 +18,7 @@ import {
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { Chance } from "../../simulation/chance.ts";
 import { rowsIn } from "./parquet_files.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 const families = [
   [
@@ -91,7 +92,7 @@ function withBooleans(found: unknown, sent: unknown[]): unknown {
 
 Deno.test("random JSON keeps its values in Parquet over several runs", () =>
   inFolder(async (folder) => {
-    for (let seed = 1; seed <= 10; seed++) {
+    for (const seed of testSeeds(10)) {
       const chance = new Chance(seed, "parquet"), own = `${folder}/${seed}`;
       const fields = Array.from({ length: 12 }, () => randomValues(chance));
       const options = seed % 2

@@ -21,6 +21,7 @@ import { until } from "../../fixtures/time/until.ts";
 import { minioMissing, MinioServer } from "../servers/minio.ts";
 import { peers, peersMissing } from "../servers/parquet_peers.ts";
 import { decimal, namesIn, record, rowsIn, sinkIn } from "./parquet_files.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 /** The rows of `parquet_peers.py`. */
 const rows = [
@@ -114,7 +115,7 @@ testOrSkip(
           Deno.readFileSync(`${folder}/${name}`)
         );
         const seeds = Deno.args.includes("long") ? 5_000 : 200;
-        for (let seed = 0; seed < seeds; seed++) {
+        for (const seed of testSeeds(seeds)) {
           const random = seededRandom(seed),
             bytes = files[seed % files.length]!.slice();
           for (let n = 0; n < 3; n++) {

@@ -16,9 +16,10 @@ import { progressOf } from "../../fixtures/routers/progress.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { SqliteFile } from "../sqlite/file.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 const isLong = Deno.args.includes("long");
-const seeds = isLong ? [1, 2, 3, Date.now() % 1e9] : [1];
+const seeds = testSeeds(isLong ? 4 : 1);
 const rounds = isLong ? 60 : 6;
 
 /** A writer changes only its own rows, so no writer waits for another. */

@@ -11,6 +11,7 @@ import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { TakenRows } from "../../fixtures/formats/taken_rows.ts";
 import { Chance } from "../../simulation/chance.ts";
+import { testSeeds } from "../../fixtures/test_seed.ts";
 
 /** The usual cells of a column, its odd ones, and a rule for it. */
 const kinds: readonly (readonly [string, string, unknown])[] = [
@@ -160,8 +161,9 @@ function read(
 
 Deno.test("the lines of CSV stand for the same records, with the same warnings and cursors", () => {
   let inBlocks = 0;
-  const seeds = 15;
-  for (let seed = 0; seed < seeds; seed++) {
+  // Some seeds need more files until enough rows have come in blocks.
+  for (const [files, seed] of testSeeds(100).entries()) {
+    if (files >= 15 && inBlocks > rowCount) break;
     const file = drawnFile(seed), old = read(file, OnlyRecords, false);
     const fast = read(file, FileRecords, seed % 5 > 0);
     assertEquals(fast.records.length, old.records.length, `seed ${seed}`);

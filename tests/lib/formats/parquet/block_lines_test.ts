@@ -7,6 +7,7 @@ import { typeNamed } from "../../../../lib/table/postgres_types.ts";
 import { parquetOf } from "../../../fixtures/formats/parquet_bytes.ts";
 import { parquetRowsInBlocks } from "../../../fixtures/formats/taken_rows.ts";
 import { Chance } from "../../../simulation/chance.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 /** The type of a column, its usual values as JSON, and the values that a block cannot have. */
 const kinds: readonly (readonly [string, string, string?])[] = [
@@ -52,7 +53,9 @@ const typesOf = (given: unknown) => ({
 
 Deno.test("the lines of Parquet stand for the same records, with the same warnings and cursors", async () => {
   let inBlocks = 0;
-  for (let seed = 0; seed < 6; seed++) {
+  // Some seeds need more files until enough rows have come in blocks.
+  for (const [files, seed] of testSeeds(30).entries()) {
+    if (files >= 6 && inBlocks > 2 * rowCount) break;
     const chance = new Chance(seed, "parquet");
     const file = await drawnFile(chance, chance.shuffled(kinds), 0.002);
     const options = seed % 3 ? typesOf("auto") : {};

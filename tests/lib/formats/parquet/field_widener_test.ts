@@ -25,6 +25,7 @@ import { unknownType } from "../../../../lib/table/data_type.ts";
 import { binaryRowsOf } from "../../../fixtures/formats/binary_rows.ts";
 import { drawnRow } from "../../../fixtures/formats/drawn_json.ts";
 import { Chance } from "../../../simulation/chance.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 const zstd = { compression: "zstd" } as const;
 
@@ -73,9 +74,12 @@ Deno.test("widenedGroups() gives the rows of widenedFiles()", async () => {
     '{"user":{"new":1},"paid":"x","late":1}',
     '{"first":[],"tags":7}',
   ];
-  for (let seed = 0; seed < 24; seed++) {
+  for (const seed of testSeeds(24)) {
     const chance = new Chance(seed, "fields");
-    const rows = Array.from({ length: 1 + seed }, () => drawnRow(chance, 0));
+    const rows = Array.from(
+      { length: 1 + seed % 24 },
+      () => drawnRow(chance, 0),
+    );
     const old = await fileOf(['{"first":1}', ...rows]);
     const style = seed % 3 ? zstd : { compression: "gzip" } as const;
     const { type, bytes } = await fileOf([news[seed % 4]!], old.type, style);

@@ -21,6 +21,7 @@ import {
   snapshotAt,
   text,
 } from "../../../fixtures/consensus/raft_network.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 const ids = [1, 2, 3, 4];
 
@@ -289,7 +290,12 @@ type Ready = ReturnType<Peer["take"]>;
 
 Deno.test("RaftNode keeps the promises of Raft in random runs with faults", () => {
   const total = { crashes: 0, snapshots: 0, leaders: 0, reads: 0 };
-  for (let seed = 1; seed <= 40; seed++) {
+  // Without faults the runs would prove nothing. Some seeds need more runs for that.
+  const isCovered = () =>
+    total.crashes > 100 && total.snapshots > 20 && total.leaders > 200 &&
+    total.reads > 20;
+  for (const [runs, seed] of testSeeds(200).entries()) {
+    if (runs >= 40 && isCovered()) break;
     const run = new RandomRun(seed);
     try {
       run.run(3000);
@@ -300,7 +306,5 @@ Deno.test("RaftNode keeps the promises of Raft in random runs with faults", () =
       total[key] += run.counts[key];
     }
   }
-  // Without faults the runs would prove nothing.
-  assert(total.crashes > 100 && total.snapshots > 20, JSON.stringify(total));
-  assert(total.leaders > 200 && total.reads > 20, JSON.stringify(total));
+  assert(isCovered(), JSON.stringify(total));
 });

@@ -2,12 +2,13 @@ import { assert } from "@std/assert";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { layoutOf } from "../../../../lib/router/dashboard/graph_layout.ts";
 import type { Position } from "../../../../lib/router/dashboard/types.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 /** Half of the thickest line. */
 const margin = 7;
 
 Deno.test("layoutOf() lets no line cross the text of a condition, in either direction", async () => {
-  for (let seed = 1; seed <= 30; seed++) {
+  for (const seed of testSeeds(30)) {
     const random = seededRandom(seed);
     const ids = Array.from({ length: 3 + seed % 5 }, (_, n) => `${n}`);
     const edges = ids.flatMap((to, n) =>
