@@ -84,7 +84,13 @@ function ofStatus(status = 0): Blame | undefined {
   return byStatus.find(([, statuses]) => statuses.includes(status))?.[0];
 }
 
-export function namesQuota({ message = "", sent }: Seen): boolean {
+/** True if a refusal says that its request does not fit, so that no wait for a quota can help. */
+export function namesSize(message: string): boolean {
+  return /memory|\boom\b|too (large|big|long)/i.test(message) &&
+    !namesQuota({ message });
+}
+
+function namesQuota({ message = "", sent }: Seen): boolean {
   const words = message.toLowerCase().match(quotaWords);
   if (!words) return false;
   const text = sent?.().toLowerCase() ?? "";

@@ -288,8 +288,9 @@ export const proofMs = 100;
 export const slowFailureMs = 1_000;
 /** Calls in a row that a service refuses as unavailable before a record may be the cause. */
 export const turnedAwayMax = 10;
-/** Wait for a quota after one bad record has got the same refusal. It shrinks with each further one. */
-export const knownRefusalMs = 10_000;
+/** A test that overtakes n further records of its key needs a wait of n² times this many failed calls, or this time. */
+export const overtakingCalls = 10;
+export const overtakingMsMin = 150;
 /** Lost connections of one batch after which a record of it may crash the service. A single loss is usually a restart. */
 export const crashesBeforeInquiry = 2;
 /** Longest time for which such a record leaves the restarted service to other batches. */

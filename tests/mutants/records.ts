@@ -175,8 +175,17 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "only one record follows",
   edits: [{
     file: "lib/records/flow/stages/inquiry.ts",
-    from: "? 1 : quotaProofs",
-    to: "? quotaProofs : quotaProofs",
+    from: " || outlastsQuota(last, call)",
+    to: "",
+  }],
+}, {
+  name: "flow lets a test overtake any number of records of its key",
+  job: "lib/records/flow/who_is_at_fault",
+  filter: "At no moment of an outage",
+  edits: [{
+    file: "lib/records/flow/stages/test_records.ts",
+    from: "if (depth > reach) continue;",
+    to: "",
   }],
 }, {
   name: "flow reopens a cached record when the rest of its lookup fails",

@@ -125,7 +125,7 @@ export class LaneBatch {
     }
   }
 
-  /** The last record between these positions that has passed at its first attempt. */
+  /** The last record between these positions that has passed. A dead letter keeps its failure. */
   lastPassed(
     from: number,
     end: number,

@@ -1,33 +1,39 @@
 // Pure: no I/O, no clock, no randomness.
 /** Remembers what the answer "busy" has meant at a stage: a quota, or a record that the service cannot take. */
 import { quotaKnownMs } from "./limits.ts";
-import { quotaFillMs } from "./quota/limits.ts";
-import { knownRefusalMs } from "../../limits.ts";
+import { quotaFillMs, tokenWaitMsMax } from "./quota/limits.ts";
 
 export class Refusals {
   /** The last time at which refused records passed after all, and at which a quota held records back. */
   #passedMs = -Infinity;
   #pacedMs = -Infinity;
+  #tokenDueMs = -Infinity;
   /** The words with which the latest bad record was refused, if the service showed no quota then. */
   #ofRecord: string | undefined;
-  /** The bad records in a row that have got these words. */
-  #records = 0;
+  #convictedMs = -Infinity;
 
   /** True if a refused record has ever passed. */
   get hasShownQuota(): boolean {
     return this.#passedMs > -Infinity;
   }
 
-  /** For how long a record with this refusal has the service to itself, before other records are tested. */
-  patienceMs(message: string): number {
-    return this.meansRecord(message)
-      ? knownRefusalMs / this.#records ** 2
-      : quotaFillMs;
+  get passedMs(): number {
+    return this.#passedMs;
   }
 
-  /** True if these words have meant a bad record. */
-  meansRecord(message: string): boolean {
-    return this.#ofRecord === withoutNumbers(message);
+  /** True if these words have meant a bad record since this time. */
+  meansRecord(message: string, sinceMs = -Infinity): boolean {
+    return this.#convictedMs >= sinceMs &&
+      this.#ofRecord === withoutNumbers(message);
+  }
+
+  /** True until twice the time has passed that refused records have just waited for their quota. */
+  expectsToken(nowMs: number): boolean {
+    return nowMs < this.#tokenDueMs;
+  }
+
+  mayHaveQuota(nowMs: number): boolean {
+    return nowMs - this.#passedMs < quotaKnownMs;
   }
 
   isPaced(nowMs: number): boolean {
@@ -45,13 +51,15 @@ export class Refusals {
     const calmMs = refusedMs - this.#passedMs;
     if (calmMs >= 0 && calmMs < quotaFillMs) this.#pacedMs = nowMs;
     this.#passedMs = nowMs;
+    const waitMs = Math.min(tokenWaitMsMax, 2 * (nowMs - refusedMs));
+    this.#tokenDueMs = Math.max(this.#tokenDueMs, nowMs + waitMs);
     this.#ofRecord = undefined;
   }
 
   /** Notes that a refused record was bad. Returns true if the service shows no quota. */
   convicted(message: string, nowMs: number): boolean {
-    const hasQuota = nowMs - this.#passedMs < quotaKnownMs;
-    this.#records = this.meansRecord(message) ? this.#records + 1 : 1;
+    const hasQuota = this.mayHaveQuota(nowMs);
+    this.#convictedMs = nowMs;
     this.#ofRecord = hasQuota ? undefined : withoutNumbers(message);
     return !hasQuota;
   }

@@ -11,7 +11,7 @@ import {
 } from "../failure.ts";
 import { type Blame, blame } from "../../../base/blame.ts";
 import { crashRestMs } from "../../limits.ts";
-import { seenIn, wordsIn } from "./seen_failure.ts";
+import { hintFor, seenIn, wordsIn } from "./seen_failure.ts";
 import { type FailedCall, Inquiry, type Step } from "./inquiry.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 import { type Symptom, symptomOf } from "../scheduling/symptom.ts";
@@ -91,7 +91,8 @@ export class BatchRetries {
 
   /** Handles a successful call, which was removed from the queue. */
   passed(positions: Uint32Array): NextStep {
-    this.#turnedAway.passed(positions);
+    this.#notePassed(positions);
+    if (this.inquiry.testsQuota) this.#service.quotaTestPassed();
     const { late } = this.inquiry;
     if (late !== undefined && this.#isConnector) {
       warnOfLate(this.#stage, this.#batch, late);
@@ -136,10 +137,7 @@ export class BatchRetries {
     const hasNoProof = isOfServer && !error.servesOthers;
     const lastPass = hasNoProof ? undefined : timed.lastPass;
     const how = {
-      // Words alone must not make the last records wait for ever.
-      hint: this.#service.refusals.hasShownQuota
-        ? hint
-        : blame({ ...seen, message: "" }),
+      hint: hintFor(seen, this.#calling),
       symptom,
       lastPass,
       isRefusal: false,
@@ -187,7 +185,7 @@ export class BatchRetries {
       return this.#nonePassed(sorted, call);
     }
     this.#service.succeeded(call, positions.length);
-    this.#turnedAway.passed(this.#calls.take().positions);
+    this.#notePassed(this.#calls.take().positions);
     const step = this.inquiry.passed();
     const { maxAttempts } = this.#stage.settings.retry;
     const isOver = (position: number): boolean =>
@@ -260,6 +258,12 @@ export class BatchRetries {
     );
   }
 
+  #notePassed(positions: Uint32Array): void {
+    const done = this.#batch.positionsWith(positions, RecordStatus.Done);
+    for (const position of done) this.#batch.failures.delete(position);
+    this.#turnedAway.passed(positions);
+  }
+
   /** True if a service has reported the refusal of a quota as the error of this record. */
   #isOfQuota(position: number): boolean {
     const { message } = this.#batch.failures.get(position)!;
@@ -317,11 +321,15 @@ export class BatchRetries {
     this.#service.trouble = withSizeAdvice(failure, settings, call);
     if (this.#service.isGivenUp) return this.withoutService();
     this.#countFailures(positions);
+    const { passedMs, refusals } = this.#service;
     const step = this.inquiry.failed({
       ...how,
       instanceId: instance.id,
       startMs,
       nowMs: run.context.ports.clock.monotonicMs(),
+      passedMs,
+      quotaShownMs: refusals.passedMs,
+      expectsToken: how.hint === "quota" && refusals.expectsToken(startMs),
       isUnordered: this.#neighbours.isUnordered(),
       passedBehind: this.#neighbours.passedBehind,
       isSink: settings.kind === "sink",

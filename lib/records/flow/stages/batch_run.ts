@@ -232,8 +232,9 @@ export class BatchRun {
       return void this.#follow(unaccepted(this.#calling));
     }
     const inquiry = this.#retries?.inquiry;
-    const awaitsRate = choice.kind === "busy" && this.#stage.rate;
-    if (inquiry && awaitsRate) inquiry.wasHeldBack = true;
+    const isPaced = choice.kind === "busy" &&
+      (this.#stage.rate || choice.ms < Infinity);
+    if (inquiry && isPaced) inquiry.wasHeldBack = true;
     return this.#callee.service.waitMsAfter(choice) ??
       void this.#follow(this.#failures.withoutService());
   }

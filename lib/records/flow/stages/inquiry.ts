@@ -23,6 +23,8 @@ import {
   slowFailureMs,
   suspectFirstRounds,
 } from "../../limits.ts";
+import { quotaKnownMs } from "../scheduling/limits.ts";
+import { quotaFillMs } from "../scheduling/quota/limits.ts";
 import type { Pass } from "../scheduling/replica_model.ts";
 import type { Symptom } from "../scheduling/symptom.ts";
 import type { Held } from "./target_keys.ts";
@@ -48,6 +50,11 @@ export interface FailedCall {
   readonly nowMs: number;
   /** The last call in which other records passed at the instance, at the start of this call. */
   readonly lastPass: Pass | undefined;
+  /** When the latest call of the stage has passed, and the latest one with records that had got "busy". */
+  readonly passedMs?: number | undefined;
+  readonly quotaShownMs?: number;
+  /** True if a slow quota explains the refusal so far. A test could take its next token. */
+  readonly expectsToken?: boolean;
   /** The limit for attempts of a record. */
   readonly attemptsMax: number;
   /** Records that wait in all lanes of the stage. */
@@ -81,6 +88,8 @@ export type Step =
 interface LastFailure {
   readonly instanceId: string;
   readonly ms: number;
+  /** Since when the record gets "busy", while no such record has passed. */
+  readonly refusedMs: number | undefined;
   /** How often a test has passed right after a failure of the record. */
   proofs: number;
 }
@@ -95,11 +104,13 @@ export class Inquiry {
   readonly #failures: Map<number, LastFailure> = new Map();
   /** The instance that must get the next call. */
   #instanceId: string | undefined;
+  #suspects: Uint32Array = new Uint32Array(0);
   /** The record that is tested before the suspects. */
   #tested: number | undefined;
   /** Records that are still to be tested in this round. */
   #others: number[] = [];
   #rounds = 0;
+  #firstRoundMs = 0;
   /** True if the suspect is sent again after its successor has passed. */
   #mayBeLate = false;
   #late: number | undefined;
@@ -108,9 +119,11 @@ export class Inquiry {
   #failedInRound: LastFailure[] = [];
   /** The latest suspect, and how often in a row it has crashed its replica. */
   #crashes = { position: -1, count: 0 };
+  /** False if the service shows a quota. Each refused record then gets its own wait. */
+  #mayShareWait = true;
   /** Calls that the suspects still get before the next test. */
   #ownTurns = 0;
-  /** True if the next call has waited for the `rate` of the stage. A proof may then be older. */
+  /** True if the next call has waited for the `rate` or the pace of the stage. A proof may then be older. */
   wasHeldBack = false;
   /** True if the latest suspects got "busy". */
   isOfQuota = false;
@@ -139,9 +152,10 @@ export class Inquiry {
     return this.#tested !== undefined || this.witness !== undefined;
   }
 
-  /** True if the next call tests the service for suspects that got "busy". */
+  /** True if the next call is a test that waits for no quota, as a record of this round has waited in vain. */
   get testsQuota(): boolean {
-    return this.isOfQuota && this.#tested !== undefined;
+    return this.#tested !== undefined &&
+      this.#failedInRound.some(({ refusedMs }) => refusedMs !== undefined);
   }
 
   /** True if a planned record has got "busy" right before a test passed. */
@@ -155,8 +169,8 @@ export class Inquiry {
 
   /** False if the next test could overtake a good suspect for good, merely because a pause has ended. */
   get mayDelayTests(): boolean {
-    return this.#mayBeLate || this.#tested === undefined ||
-      this.#keyOf(this.#tested) !== this.#keyOf(this.#calls.rest[0]!);
+    return this.#tested === undefined ||
+      this.#overtakenBy(this.#tested).length === 0;
   }
 
   /** Notes the instance of the next call. The suspects follow their test there. */
@@ -196,9 +210,8 @@ export class Inquiry {
     }
     const tested = this.#tested;
     this.#tested = undefined;
-    const { positions: suspects } = this.#calls.next;
-    if (this.#mayBeLate && this.#isOvertakenBy(tested, suspects)) {
-      this.#late = suspects[0];
+    if (this.#mayBeLate && this.#isOvertakenBy(tested)) {
+      this.#late = this.#suspects[0];
     }
     const overtaken = new Set(this.#overtakenBy(tested));
     if (overtaken.size === 0) return this.#proved();
@@ -216,7 +229,10 @@ export class Inquiry {
   failed(call: FailedCall): Step {
     const { positions } = this.#calls.next;
     if (this.#tested !== undefined) return this.#testFailed(call);
-    const { instanceId, attemptsMax, symptom } = call;
+    const { instanceId, attemptsMax, symptom, quotaShownMs = -Infinity } = call;
+    this.#mayShareWait = call.nowMs - quotaShownMs >= quotaKnownMs;
+    this.#suspects = positions;
+    if (this.#rounds === 0) this.#firstRoundMs = call.startMs;
     this.isOfQuota = symptom === "busy";
     this.#isUnordered = call.isUnordered === true;
     this.#countCrash(positions[0]!, call);
@@ -242,7 +258,7 @@ export class Inquiry {
         return { kind: "pause", attempts };
       case "test":
         this.#test(instanceId);
-        return attempts < attemptsMax || this.#yieldsToken(call, positions)
+        return attempts < attemptsMax || this.#yieldsToken(call)
           ? { kind: "pause", attempts }
           : send;
       case "wait":
@@ -255,10 +271,9 @@ export class Inquiry {
   }
 
   /** A bad record can use up each token itself. So after many rounds, a test that does no harm waits for one too. */
-  #yieldsToken({ isSink }: FailedCall, suspects: Uint32Array): boolean {
+  #yieldsToken({ isSink }: FailedCall): boolean {
     return this.isOfQuota && this.#rounds >= suspectFirstRounds &&
-      (this.#mayBeLate && !isSink ||
-        !this.#isOvertakenBy(this.#tested!, suspects));
+      this.mayDelayTests && !(isSink && this.#isOvertakenBy(this.#tested!));
   }
 
   /** The longer tests have failed, the rarer the tokens of a quota can be. */
@@ -271,7 +286,8 @@ export class Inquiry {
     if (proofs === quotaProofs) {
       this.#others = this.#calls.rest.slice(0, othersAskedMax);
     }
-    const goesOn = proofs >= quotaProofs && this.#others.length > 0 &&
+    const goesOn = this.#mayShareWait && proofs >= quotaProofs &&
+      this.#others.length > 0 &&
       this.#others.every((at) => this.#overtakenBy(at).length === 0);
     if (!goesOn) return { kind: "pause", attempts: 1 };
     // If the good records pass now, the refused ones can share one wait for the quota.
@@ -279,17 +295,15 @@ export class Inquiry {
     return send;
   }
 
-  /** At the end of a file, only refused records may be left for a second test. Many further refusals then take its place. */
-  get #proofsNeeded(): number {
-    const areLast = this.#calls.rest.every((at) => this.#hasProof(at));
-    return areLast && this.#rounds >= suspectFirstRounds ? 1 : quotaProofs;
-  }
-
   /** True if another record was sent after the last failure and passed recently. This proves that the service works. */
-  #isProven({ instanceId, startMs, lastPass }: FailedCall): boolean {
+  #isProven(call: FailedCall): boolean {
+    const { instanceId, startMs, lastPass } = call;
     const last = this.#failures.get(this.#calls.next.positions[0]!);
-    if (this.isOfQuota) return (last?.proofs ?? 0) >= this.#proofsNeeded;
-    if (!last || !lastPass || lastPass.startMs < last.ms) return false;
+    if (!last) return false;
+    if (this.isOfQuota) {
+      return last.proofs >= quotaProofs || outlastsQuota(last, call);
+    }
+    if (!lastPass || lastPass.startMs < last.ms) return false;
     // A replica can have a new id after its crash.
     if (this.isOfCrash) return true;
     return last.instanceId === instanceId &&
@@ -316,12 +330,11 @@ export class Inquiry {
       this.#calls.next.positions.every((at) => this.#batch.overtaken.has(at));
   }
 
-  #noteFailure(
-    position: number,
-    { instanceId, nowMs: ms }: FailedCall,
-  ): void {
-    const { proofs = 0 } = this.#failures.get(position) ?? {};
-    const failure = { instanceId, ms, proofs };
+  #noteFailure(position: number, call: FailedCall): void {
+    const { instanceId, nowMs: ms, symptom } = call;
+    const last = this.#failures.get(position);
+    const refusedMs = symptom === "busy" ? refusedSince(last, call) : undefined;
+    const failure = { instanceId, ms, refusedMs, proofs: last?.proofs ?? 0 };
     this.#failures.set(position, failure);
     this.#failedInRound.push(failure);
   }
@@ -332,7 +345,7 @@ export class Inquiry {
     const isSlow = nowMs - startMs >= slowFailureMs;
     // An outage often ends during a slow call. A successor would then overtake a good record.
     const keepsOrder = (hint === "unavailable" || this.isOfQuota) &&
-      (isFunction
+      (isFunction || call.expectsToken && !isConnector
         ? !this.#mayBeLate
         : isConnector && (isSlow || !this.#mayBeLate));
     const { kind, positions } = testRecords(this.#calls, {
@@ -342,6 +355,9 @@ export class Inquiry {
       waiting,
       keepsOrder,
       testsFew: isSlow || this.isOfQuota && !this.#mayBeLate,
+      failingMs: nowMs - this.#firstRoundMs,
+      callMs: nowMs - startMs,
+      mayBeLost: (at) => this.#hasKey(at) && !this.#batch.overtaken.has(at),
       mayReorder: this.isOfQuota && this.#mayBeLate,
       isOfQuota: this.isOfQuota,
       isUnordered: this.#isUnordered,
@@ -389,9 +405,10 @@ export class Inquiry {
       others: "none",
     });
     if (verdict === "dead letter") return this.#giveUp(call.attemptsMax, false);
-    const mayRepeat = this.#isUnordered ||
-      !this.#hasKey(this.#calls.next.positions[0]!) && !call.isSink &&
-        !call.isFunction;
+    // A service can keep state for a key, so a repeat is the last resort there.
+    const mayRepeat = this.#isUnordered || !call.isSink && !call.isFunction &&
+        (!this.#hasKey(this.#suspects[0]!) ||
+          this.#rounds >= suspectFirstRounds);
     if (!mayRepeat) return this.#wait();
     this.witness = call.passedBehind?.(this.#calls.next.positions[0]!);
     this.#instanceId = call.instanceId;
@@ -405,10 +422,9 @@ export class Inquiry {
 
   /** The records that must not be sent once this test has passed. A long round has tested those before it in vain. */
   #overtakenBy(test: number): number[] {
-    const { positions } = this.#calls.next;
     const { overtaken, statuses } = this.#batch;
-    const isLost = !this.#mayBeLate && this.#isOvertakenBy(test, positions);
-    const suspects = isLost ? [...positions] : [];
+    const isLost = !this.#mayBeLate && this.#isOvertakenBy(test);
+    const suspects = isLost ? [...this.#suspects] : [];
     const isRefused = statuses[test] === RecordStatus.FailedForGood;
     if (isRefused || !this.#hasKey(test)) return suspects;
     return suspects.concat(
@@ -419,9 +435,10 @@ export class Inquiry {
   }
 
   /** True if the record that has passed is a later one with the key of the one suspect. */
-  #isOvertakenBy(position: number, suspects: Uint32Array): boolean {
-    const [suspect] = suspects;
-    return suspects.length === 1 && !this.#batch.overtaken.has(suspect!) &&
+  #isOvertakenBy(position: number): boolean {
+    const [suspect] = this.#suspects;
+    return this.#suspects.length === 1 &&
+      !this.#batch.overtaken.has(suspect!) &&
       this.#keyOf(position) === this.#keyOf(suspect!);
   }
 
@@ -441,6 +458,24 @@ export class Inquiry {
       isProven,
     };
   }
+}
+
+/** A refused record that passes shows a quota, which also explains the earlier refusals of other records. */
+function refusedSince(last: LastFailure | undefined, call: FailedCall): number {
+  const { nowMs, quotaShownMs = -Infinity } = call;
+  const { refusedMs = nowMs, proofs = 0 } = last ?? {};
+  return proofs > 0 || quotaShownMs < refusedMs ? refusedMs : nowMs;
+}
+
+/**
+ * At the end of a file, no good record may be left for two tests. Then it is enough that any record has passed in
+ * place of the suspect, if the quota has since been unused for twice as long as that record can have waited.
+ */
+function outlastsQuota(last: LastFailure, call: FailedCall): boolean {
+  const { lastPass, nowMs, passedMs = nowMs } = call;
+  const refusedMs = refusedSince(last, call);
+  if (!lastPass || lastPass.startMs < refusedMs) return false;
+  return nowMs - passedMs >= 2 * (quotaFillMs + passedMs - refusedMs);
 }
 
 /** True if a suspect without a key is sent again after its successor has passed. */

@@ -122,7 +122,9 @@ export class Lane implements BatchLane {
     const window = this.#window;
     const at = window.findIndex((it) => it.run === run && it.end > position);
     for (const { run: { batch }, end } of window.slice(at)) {
-      const passed = batch.lastPassed(batch === run.batch ? position : 0, end);
+      const passed = batch === run.batch
+        ? batch.lastPassed(position, batch.count)
+        : batch.lastPassed(0, end);
       if (passed) return passed;
     }
   }

@@ -1,5 +1,5 @@
 /** Collects the facts about a failed call from which `blame` decides. */
-import { blame, type Seen } from "../../../base/blame.ts";
+import { type Blame, blame, type Seen } from "../../../base/blame.ts";
 import {
   Code,
   type ConveyorError,
@@ -39,4 +39,17 @@ export function wordsIn(
   const textAt = (at: number): string =>
     decoder.decode(batch.buffer(at).view.payload(batch.indexes[at]!));
   return { message, sent: () => Array.from(positions, textAt).join() };
+}
+
+/**
+ * The blame for a record that has failed alone. If the service has never shown a quota, neither words alone nor the
+ * refusal that a bad record has just got make the last records wait for ever.
+ */
+export function hintFor(seen: Seen, { stage, service }: CallingBatch): Blame {
+  const { refusals, passedMs } = service;
+  if (refusals.hasShownQuota) return blame(seen);
+  const hint = blame({ ...seen, message: "" });
+  const isAsBefore = hint === "quota" && !stage.settings.selector.hosted &&
+    refusals.meansRecord(seen.message ?? "", passedMs);
+  return isAsBefore ? "either" : hint;
 }

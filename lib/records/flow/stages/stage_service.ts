@@ -309,6 +309,12 @@ export class StageService {
     this.trouble = undefined;
   }
 
+  /** Without a sign of a quota, the pace comes from the refusals of the suspect, and would only delay further tests. */
+  quotaTestPassed(): void {
+    if (this.refusals.mayHaveQuota(this.#nowMs)) return;
+    for (const model of this.scheduler.models) model.acquit(true);
+  }
+
   get #nowMs(): number {
     return this.#stage.run.context.ports.clock.monotonicMs();
   }

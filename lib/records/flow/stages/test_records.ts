@@ -5,8 +5,16 @@
  *
  * Most rounds test the same few records, so that the order is kept when the service comes back. Every fourth round
  * tests more, so that a long row of bad records cannot stop a stage.
+ *
+ * If an outage ends during such a round, the test that passes has overtaken good records. Nothing tells this from the
+ * end of a row of bad records. So a test that can overtake twice as many records must be four times as rare.
  */
-import { othersAskedMax, othersLookedAtMax } from "../../limits.ts";
+import {
+  othersAskedMax,
+  othersLookedAtMax,
+  overtakingCalls,
+  overtakingMsMin,
+} from "../../limits.ts";
 import type { CallQueue } from "./call_queue.ts";
 import type { Evidence } from "./dead_letter_decision.ts";
 
@@ -25,6 +33,11 @@ export interface Round {
   readonly mayReorder: boolean;
   /** True if an outage could well end during a long round, and that would do harm. */
   readonly testsFew: boolean;
+  /** For how long the rounds have failed, and how long the latest call took. */
+  readonly failingMs: number;
+  readonly callMs: number;
+  /** True if this record becomes a dead letter once a later record with its key has passed. */
+  readonly mayBeLost: (position: number) => boolean;
   readonly isOfQuota: boolean;
   readonly isUnordered: boolean;
 }
@@ -51,10 +64,7 @@ export function testRecords(calls: CallQueue, round: Round): TestRecords {
   const { rest } = calls;
   if (rest.length === 0) return none;
   if (further > 0) {
-    const keys = new Set(Array.from(calls.next.positions, keyOf));
-    const others = rest.filter((at) => !keys.has(keyOf(at)));
-    const successors = rest.filter((at) => keys.has(keyOf(at)));
-    const positions = [...others, ...successors].slice(0, further);
+    const positions = withinReach(calls, round).slice(0, further);
     return { kind: "successor", positions };
   }
   if (firsts.length > 0) {
@@ -65,7 +75,9 @@ export function testRecords(calls: CallQueue, round: Round): TestRecords {
     return { kind: "another key", positions: turned.slice(0, asked) };
   }
   // Other lanes have records with other keys, whose results will show whether the service works.
-  if (keepsOrder || round.waiting > calls.count) return none;
+  // But they would empty a quota, which is full in the first round. A costly successor could then be overtaken.
+  const isFull = round.isOfQuota && round.number === 0;
+  if (keepsOrder || round.waiting > calls.count && !isFull) return none;
   return {
     kind: "successor",
     positions: rest.slice(0, round.mayReorder ? othersAskedMax : 1),
@@ -84,6 +96,28 @@ function furtherIn(round: Round, firsts: number): number {
   if (!Number.isInteger(longer)) return 0;
   const least = round.testsFew ? 2 : othersAskedMax;
   return least * (longer & -longer);
+}
+
+/** The first record of each key, then the second ones, and so on, as far as this round may risk. */
+function withinReach(calls: CallQueue, round: Round): number[] {
+  const rounds = round.number + 1;
+  // The time since the last round that was as long as this one.
+  const waitedMs = round.failingMs * (rounds & -rounds) / rounds;
+  const unitMs = Math.max(overtakingMsMin, overtakingCalls * round.callMs);
+  const reach = 2 + Math.sqrt(waitedMs / unitMs);
+  const counts = new Map(
+    Array.from(calls.next.positions, (at) => [round.keyOf(at), 1]),
+  );
+  const byDepth: number[][] = [];
+  for (const position of calls.rest) {
+    const key = round.keyOf(position);
+    const depth = counts.get(key) ?? 0;
+    if (depth > reach) continue;
+    if (round.mayBeLost(position)) counts.set(key, depth + 1);
+    byDepth[depth] ??= [];
+    byDepth[depth].push(position);
+  }
+  return byDepth.flat();
 }
 
 /** The first record of each key that no suspect has. */

@@ -2,7 +2,7 @@
  * Decides whether a failed call only turned its records away, so that they wait and no attempt counts. After many such
  * failures of the same records, one of them may be the cause, and an inquiry begins.
  */
-import { type Blame, namesQuota } from "../../../base/blame.ts";
+import { type Blame, namesSize } from "../../../base/blame.ts";
 import type { ConveyorError } from "../../../base/errors.ts";
 import {
   crashesBeforeInquiry,
@@ -127,15 +127,14 @@ export class TurnedAway {
       this.#filling = { first, sinceMs: nowMs };
     }
     if (passedMs === undefined || this.#filled === first) return false;
+    const isKnown = refusals.meansRecord(message);
+    if (isKnown && namesSize(message)) return false;
     // A quota has the same words for a costly record as for a bad one. So the wait stays whole, but records share it.
     // An open call may just have taken the tokens.
-    const isShared = isolation.calls === 0 && refusals.meansRecord(message) &&
-      namesQuota({ message });
-    const endMs = isShared
-      ? passedMs + quotaFillMs
-      : Math.max(this.#filling.sinceMs, passedMs) +
-        refusals.patienceMs(message);
-    if (nowMs < endMs) return true;
+    const fromMs = isKnown && isolation.calls === 0
+      ? passedMs
+      : Math.max(this.#filling.sinceMs, passedMs);
+    if (nowMs < fromMs + quotaFillMs) return true;
     this.#filled = first;
     return false;
   }

@@ -32,6 +32,18 @@ function has(records: readonly SeenRecord[], sequence: number): boolean {
   return records.some(({ id }) => id.sequenceNumber === BigInt(sequence));
 }
 
+function keyedOrders(count: number, keys: number) {
+  return Array.from(
+    { length: count },
+    (_, at) => order(at + 1, { key: encoder.encode(`${at % keys}`) }),
+  );
+}
+
+/** The good records that a test can overtake at the end of an outage, as the manual states it. */
+function overtakenMax(outageMs: number): number {
+  return 2 + Math.floor(Math.sqrt(outageMs / 150));
+}
+
 Deno.test("Flow makes dead letters only of bad records, and never stops, while a service fails at random", () => {
   for (const seed of testSeeds(seeds)) {
     const days = liveThrough(seed);
@@ -40,7 +52,10 @@ Deno.test("Flow makes dead letters only of bad records, and never stops, while a
     // If all records have the same key, the last record that failed in an outage cannot be tried again without
     // breaking the order.
     const recoveries = days.keys <= 1 ? days.recoveries : 0;
-    const innocentMax = recoveries + (days.wereFew ? 3 : 0);
+    const overtaken = days.keys === 0
+      ? 0
+      : Math.max(0, ...days.endedInCall.map(overtakenMax));
+    const innocentMax = recoveries + overtaken + (days.wereFew ? 3 : 0);
     assert(days.innocent.length <= innocentMax, `${days.innocent}, ${about}`);
     assertEquals(days.late, [], about);
     assert(days.largest[0] <= days.largest[1], `${days.largest}, ${about}`);
@@ -93,14 +108,119 @@ for (
   });
 }
 
-Deno.test("A costly record passes although bad ones have got the same words of a quota", () => {
+Deno.test("A costly record passes although bad ones have got the same refusal", () => {
+  for (const message of ["Rate limit reached", "no", ""]) {
+    const { faults } = runTrouble({
+      ...refusedRows,
+      rows: 80,
+      bad: [3, 8, 13],
+      quota: "uneven",
+      refusal: { error: Code.ResourceExhausted, message },
+    }, 1);
+    assertEquals(faults, [], message);
+  }
+});
+
+Deno.test("Refused records with keys settle within minutes, although few good ones follow", () => {
+  const twenty = Array.from({ length: 20 }, (_, n) => 3 + n);
+  const files = [
+    { rows: 7, keys: 3, bad: [1, 2, 3, 4, 5] },
+    { rows: 7, keys: 3, bad: [2, 3, 4, 5, 6] },
+    { rows: 7, keys: 3, bad: [1, 2, 4, 5, 6] },
+    ...[1, 3, 40].map((keys) => ({ rows: 40, keys, bad: twenty })),
+  ];
+  for (const file of files) {
+    for (const kind of ["transform", "sink"] as const) {
+      for (const parallelism of [1, 8]) {
+        const trouble = { ...refusedRows, ...file, kind, parallelism };
+        const { faults, ms } = runTrouble(trouble, 1);
+        assertEquals(faults, [], JSON.stringify(trouble));
+        assert(ms < 20 * 60_000, `${ms} ms for ${JSON.stringify(trouble)}`);
+      }
+    }
+  }
+});
+
+Deno.test("No test takes a rare token from an earlier record with its key", () => {
+  for (const [seed, keys] of [[34, 3], [105, 1], [195, 1]] as const) {
+    const trouble = { ...drawTrouble(seed), keys };
+    assertEquals(trouble.quota, "rare");
+    assertEquals(runTrouble(trouble, seed).faults, []);
+  }
+});
+
+Deno.test("A costly record behind a bad one with its key is tested while the quota is full", () => {
+  const trouble = { ...drawTrouble(204), keys: 3 };
+  assertEquals([trouble.quota, trouble.bad], ["uneven", [3, 4, 5]]);
+  assertEquals(runTrouble(trouble, 204).faults, []);
+});
+
+Deno.test("The refusals of a bad record do not slow down its tests", () => {
+  const { faults, ms } = runTrouble({ ...refusedRows, rows: 40, bad: [5] }, 1);
+  assertEquals(faults, []);
+  assert(ms < 90_000, `${ms} ms`);
+});
+
+Deno.test("Bad records at the end of a file do not hold the result of another key", () => {
   const { faults } = runTrouble({
     ...refusedRows,
-    rows: 80,
-    bad: [3, 8, 13],
-    quota: "uneven",
+    rows: 9,
+    keys: 9,
+    bad: [1, 2, 3, 4, 5, 6, 7, 8],
+    refusal: { error: Code.Unknown, message: "no such user" },
   }, 1);
   assertEquals(faults, []);
+});
+
+Deno.test("A bad record is found although its tests are refused as busy", () => {
+  for (const seed of [685, 775]) assertEquals(liveThrough(seed).stuck, []);
+});
+
+Deno.test("A quota that is used up for a quarter of an hour at a time blames no record", () => {
+  const windowMs = 900_000;
+  for (
+    const [keys, parallelism] of [[1, 1], [3, 8], [12, 1], [12, 8]] as const
+  ) {
+    const world = new FlowWorld();
+    let used = 0;
+    world.serve("archive", (records) => {
+      // The first window ends early.
+      const windows = Math.ceil(world.time.monotonicMs() / windowMs + 0.85);
+      if (used + records.length > 3 * windows) {
+        return { error: Code.ResourceExhausted };
+      }
+      used += records.length;
+      return writesAll(records);
+    }, { firstRecords: 1 });
+    world.flow.setPipeline(straight({ parallelism }));
+    const source = world.source();
+    source.push(keyedOrders(10, keys));
+    assert(world.time.runUntil(() => source.acks.length === 10, 4 * windowMs));
+    assertEquals(world.deadSequences, [], `${keys} keys`);
+    assertEquals(used, 10);
+    world.flow.close();
+  }
+});
+
+Deno.test("At no moment of an outage does a test overtake more records than the manual states", () => {
+  const world = new FlowWorld();
+  const startMs = world.time.monotonicMs();
+  const tooDeep: number[] = [];
+  let deepest = 0;
+  world.serve("archive", (records) => {
+    const depth = Number(records[0]!.id.sequenceNumber) - 1;
+    if (depth > overtakenMax(world.time.monotonicMs() - startMs)) {
+      tooDeep.push(depth);
+    }
+    deepest = Math.max(deepest, depth);
+    return { error: Code.Unknown };
+  });
+  world.flow.setPipeline(straight());
+  world.source().push(keyedOrders(300, 1));
+  world.time.pass(600_000);
+  assertEquals(tooDeep, []);
+  assert(deepest > 40, `${deepest}`);
+  world.flow.close();
 });
 
 Deno.test("Two refused records do not hold the one good record behind them for ever", () => {

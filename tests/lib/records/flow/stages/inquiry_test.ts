@@ -108,7 +108,7 @@ Deno.test("Inquiry tests no successor at a connector without an answer, if the c
 });
 
 Deno.test("Inquiry makes all records wait if no other one passes, and sometimes tests more records", () => {
-  const scene = new Scene(...Array(40).fill("a"));
+  const scene = new Scene(...Array(40).fill(""));
   const asked: number[] = [];
   for (let round = 1; round <= 8; round++) {
     let count = -1;

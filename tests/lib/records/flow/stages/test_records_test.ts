@@ -22,6 +22,9 @@ function tested(keys: string, more: Partial<Round> = {}): readonly number[] {
     waiting: keys.length,
     keepsOrder: false,
     testsFew: false,
+    failingMs: 0,
+    callMs: 1,
+    mayBeLost: () => true,
     mayReorder: false,
     isOfQuota: false,
     isUnordered: false,
@@ -43,6 +46,15 @@ Deno.test("testRecords() takes the successor only if nothing else can show that 
 });
 
 Deno.test("testRecords() takes records of all keys in every fourth round", () => {
-  assertEquals(tested("aabbc", { number: 3 }), [2, 3, 4, 1]);
-  assertEquals(tested("aabbc", { number: 3, testsFew: true }), [2, 3]);
+  assertEquals(tested("aabbc", { number: 3 }), [2, 4, 1, 3]);
+  assertEquals(tested("aabbc", { number: 3, testsFew: true }), [2, 4]);
+});
+
+Deno.test("testRecords() overtakes more records of a key after a longer wait, and fewer if calls are slow", () => {
+  const count = (more: Partial<Round>): number =>
+    tested("a".repeat(200), { number: 31, failingMs: 60_000, ...more }).length;
+  assertEquals(count({}), 22);
+  assertEquals(count({ failingMs: 240_000 }), 42);
+  assertEquals(count({ callMs: 60 }), 12);
+  assertEquals(count({ mayBeLost: () => false }), 128);
 });
