@@ -32,10 +32,6 @@ export class Refusals {
     return nowMs < this.#tokenDueMs;
   }
 
-  mayHaveQuota(nowMs: number): boolean {
-    return nowMs - this.#passedMs < quotaKnownMs;
-  }
-
   isPaced(nowMs: number): boolean {
     return nowMs - this.#pacedMs < quotaFillMs;
   }
@@ -58,7 +54,7 @@ export class Refusals {
 
   /** Notes that a refused record was bad. Returns true if the service shows no quota. */
   convicted(message: string, nowMs: number): boolean {
-    const hasQuota = this.mayHaveQuota(nowMs);
+    const hasQuota = nowMs - this.#passedMs < quotaKnownMs;
     this.#convictedMs = nowMs;
     this.#ofRecord = hasQuota ? undefined : withoutNumbers(message);
     return !hasQuota;

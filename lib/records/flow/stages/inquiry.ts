@@ -180,8 +180,12 @@ export class Inquiry {
 
   /** Notes that the instance takes no calls. If the suspect has crashed it, the test goes first at any other. */
   lostInstance(): void {
-    if (this.isOfCrash) this.#instanceId = undefined;
-    else this.end();
+    this.#instanceId = undefined;
+    if (this.isOfCrash) return;
+    // The test can be the cause, so the next round must not be the same.
+    const rounds = this.isTesting && !this.isOfQuota ? this.#rounds + 1 : 0;
+    this.end();
+    this.#rounds = rounds;
   }
 
   witnessed(hasPassed: boolean): Step {

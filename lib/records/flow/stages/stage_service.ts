@@ -309,9 +309,8 @@ export class StageService {
     this.trouble = undefined;
   }
 
-  /** Without a sign of a quota, the pace comes from the refusals of the suspect, and would only delay further tests. */
+  /** Forgets the pace. It comes from the refusals of a suspect, and would only delay the other records. */
   quotaTestPassed(): void {
-    if (this.refusals.mayHaveQuota(this.#nowMs)) return;
     for (const model of this.scheduler.models) model.acquit(true);
   }
 

@@ -173,7 +173,9 @@ Deno.test("Bad records at the end of a file do not hold the result of another ke
 });
 
 Deno.test("A bad record is found although its tests are refused as busy", () => {
-  for (const seed of [685, 775]) assertEquals(liveThrough(seed).stuck, []);
+  for (const seed of [685, 775, 5395]) {
+    assertEquals(liveThrough(seed).stuck, []);
+  }
 });
 
 Deno.test("A quota that is used up for a quarter of an hour at a time blames no record", () => {
