@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /** Remembers what the answer "busy" has meant at a stage: a quota, or a record that the service cannot take. */
-import { quotaKnownMs } from "./limits.ts";
-import { quotaFillMs, tokenWaitMsMax } from "./quota/limits.ts";
+import { quotaKnownMs, tokenWaitMsMax } from "./limits.ts";
+import { quotaFillMs } from "./quota/limits.ts";
 
 export class Refusals {
   /** The last time at which refused records passed after all, and at which a quota held records back. */

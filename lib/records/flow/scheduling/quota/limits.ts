@@ -31,5 +31,3 @@ export const quotaUnusedMs = 90_000;
 export const smallCallsTrialMs = 15 * 60_000;
 /** Time in which a usual quota fills. A costly record can need all of it. */
 export const quotaFillMs = 60_000;
-/** Longest time for which no test overtakes a refused record, because a slow quota may still fill. */
-export const tokenWaitMsMax = 15 * 60_000;
