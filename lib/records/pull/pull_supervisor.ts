@@ -411,7 +411,10 @@ export class PullSupervisor {
     this.#stopping.add(pull);
     const cancel = this.#parts.scheduler.after(
       pullLeaveMs,
-      () => void pull.close(),
+      () => {
+        // A stop has its own drain timeout, after which it calls `close`.
+        if (!this.#leaving) void pull.close();
+      },
     );
     const ending = pull.drain().then(() => {
       cancel();

@@ -69,3 +69,41 @@ edges: [in -> ask -> out]`);
   assertEquals(sink.requests.length, rows);
   assert(api.requests.length < 1.3 * rows, `${api.requests.length} requests`);
 });
+
+Deno.test("a router with a longer drain timeout repeats nothing behind a slow request", async () => {
+  const rows = 50;
+  await using api: LoopbackApi = new LoopbackApi(async () => {
+    if (api.requests.length > 1) return new Response();
+    await until(() => api.requests.length >= rows);
+    await new Promise((go) => setTimeout(go, 1.5 * drainTimeoutMs));
+    return new Response();
+  });
+  const args = ["--drain-timeout-ms", "120000"];
+  await using router = await HostedRouter.start({ args });
+  const path = `${router.folder}/in.jsonl`;
+  await Deno.writeTextFile(path, "{}\n".repeat(rows));
+  await router.apply(`
+id: p
+enabled: true
+stages:
+  - { id: in, connector: { file: { path: in.jsonl } } }
+  - id: ask
+    function:
+      hosts: ["${api.host}"]
+      concurrency: 4
+      timeout: 1m
+      code: "export default (r) => fetch('${api.url}').then(() => r)"
+  - { id: out, connector: log }
+edges: [in -> ask -> out]`);
+  await until(() => api.requests.length >= rows);
+  const first = router.process;
+  await router.restart(
+    "SIGTERM",
+    () => Deno.writeTextFile(path, '{"isLast":true}\n', { append: true }),
+  );
+  await until(() => router.logged.some((text) => text.includes("isLast")));
+  assertEquals([HostedRouter.logged(first).length, api.requests.length], [
+    rows,
+    rows + 1,
+  ]);
+});
