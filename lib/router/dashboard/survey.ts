@@ -23,6 +23,7 @@ const pauseMsPer = { place: 100, pipeline: 0.5, reportedStage: 5 };
 export interface SurveyParts {
   readonly state: {
     readonly pipelines: Pick<PipelinesView, "get" | "size" | "withRenames">;
+    readonly sidecars: { readonly size: number };
   };
   readonly places: () => readonly Place[];
   readonly clock: Clock;
@@ -58,9 +59,11 @@ export class Survey {
   /** A large cluster is surveyed less often, and only while a browser watches. */
   isDue(isWatched: boolean): boolean {
     const passedMs = this.#parts.clock.monotonicMs() - this.#lastMs;
-    return isWatched
-      ? passedMs >= this.watchedPauseMs
-      : passedMs >= pointMs && this.#pauseMs <= pointMs;
+    if (isWatched) return passedMs >= this.watchedPauseMs;
+    // Hundreds of sidecars can have started since the last survey.
+    const sidecarsMs = pauseMsPer.place * this.#parts.state.sidecars.size;
+    return passedMs >= pointMs &&
+      Math.max(this.#pauseMs, sidecarsMs) <= pointMs;
   }
 
   /** While a browser watches, the routers also measure the lag of their sources more often. */

@@ -9,8 +9,9 @@ Deno.test("Survey names an older router, and spares a large cluster", async () =
     get: () => undefined,
     withRenames: new Set<string>(),
   };
+  const sidecars = { size: 0 };
   const survey = new Survey({
-    state: { pipelines },
+    state: { pipelines, sidecars },
     clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
     places: () => [{
       name: "router 2",
@@ -24,6 +25,9 @@ Deno.test("Survey names an older router, and spares a large cluster", async () =
   };
   assertEquals(await dueAfter(2_000), { watched: true, alone: false });
   assertEquals(await dueAfter(10_000), { watched: true, alone: true });
+  sidecars.size = 1_000;
+  assertEquals([survey.isDue(true), survey.isDue(false)], [true, false]);
+  sidecars.size = 0;
   pipelines.size = 100_000;
   assertEquals(await dueAfter(10_000), { watched: false, alone: false });
   assertEquals(await dueAfter(30_000), { watched: true, alone: false });
