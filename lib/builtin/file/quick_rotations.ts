@@ -300,7 +300,7 @@ function isArchive({ real }: FoundFile): boolean {
   return !!compressionOfName(real);
 }
 
-/** The listed folders, and those that links lead to. */
+/** The listed folders, and the folders of linked files. */
 function foldersOf(
   { listing: { folders, targets } }: RotationScan,
 ): Iterable<Omit<Listing["folders"][number], "steps">> {
