@@ -48,6 +48,8 @@ export const stalledRunFactor = 2;
 export const runLookMs = 30_000;
 /** A process is overloaded while its event loop is mostly later than this. */
 export const overloadedLagMs = 100;
+/** A source can seem alive for this long after its death. A service that registers meanwhile is its successor. */
+export const lateSignOfLifeMs = 2 * problemLookMs;
 /** Lost sources of one stage that the cluster remembers. Further ones are not named. */
 export const lostSourcesMax = 100;
 /** The least time between two stored occurrences of an omission. Each router looks for stored ones as often. */

@@ -8,7 +8,11 @@
  *   "eu" or "eu-2" registers       nothing is lost
  */
 import type { SourceReplica } from "../../metadata/state/source_presence.ts";
-import { lostSourcesMax, sourceReturnMs } from "../../monitor/limits.ts";
+import {
+  lateSignOfLifeMs,
+  lostSourcesMax,
+  sourceReturnMs,
+} from "../../monitor/limits.ts";
 
 export interface LostSource
   extends Pick<SourceReplica, "sourceId" | "shares" | "family"> {
@@ -39,14 +43,14 @@ export function lostSources(
 
   const lost = new Map(before.map((it) => [it.sourceId, it]));
   for (const replica of failing.filter((it) => !isServed(it))) {
-    const { sourceId, shares, family, leaseMs } = replica;
+    const { sourceId, shares, family } = replica;
     const isDead = replica.presence === "expired";
     const known = lost.get(sourceId);
     if (known) {
       lost.set(sourceId, { ...known, isDead: isDead || known.isDead });
     } else if (lost.size < lostSourcesMax) {
       const aliveMs = isDead
-        ? Math.max(nowMs - leaseMs, committedMs(sourceId))
+        ? lastAliveMs(replica, nowMs, committedMs(sourceId))
         : nowMs;
       const familySize = familySizeAt(aliveMs, replica, replicas, before);
       const dueMs = isDead ? nowMs : nowMs + sourceReturnMs;
@@ -71,6 +75,20 @@ export function lostSources(
 
 function isAlive({ presence }: SourceReplica): boolean {
   return presence === "working" || presence === "pushing";
+}
+
+/**
+ * The leader sees an expiry late, and the last records of a dead source are committed after its death. A quick
+ * successor registers before both. But services that have started together are no successors of each other.
+ */
+function lastAliveMs(
+  { leaseMs, registeredMs }: SourceReplica,
+  nowMs: number,
+  committedMs: number,
+): number {
+  const signMs = Math.max(nowMs - leaseMs, committedMs);
+  const isYoung = signMs - registeredMs < sourceReturnMs;
+  return isYoung ? signMs : signMs - lateSignOfLifeMs;
 }
 
 /** A service that has registered after `atMs` is a successor, and does not count. */

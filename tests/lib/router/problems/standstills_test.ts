@@ -216,6 +216,20 @@ Deno.test("a takeover, a rolling update and a scale-down lose no source", () => 
   }
 });
 
+Deno.test("a quick successor counts although the leader sees the expiry late", () => {
+  for (const [agedMinutes, isSibling] of [[60, false], [0, true]] as const) {
+    const cluster = new Cluster();
+    cluster.register("a");
+    cluster.isMissingAfter(agedMinutes);
+    // "a" dies just after a heartbeat. Its lease lasts 15 s, and the next look comes 2 s later.
+    cluster.atMs += 300;
+    cluster.register("b");
+    cluster.atMs += 16_700;
+    cluster.expire("a");
+    assertEquals(cluster.isMissingAfter(dayMinutes), isSibling);
+  }
+});
+
 Deno.test("a dead pod is missed beyond its lease, unless its source pushed", () => {
   for (const localEndpoint of ["http://localhost:1", "push"]) {
     const cluster = new Cluster();
