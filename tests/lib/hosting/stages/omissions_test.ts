@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { nextTurn } from "../../../../lib/base/pause.ts";
 import type { Omission } from "../../../../lib/base/problem.ts";
+import { warnedNamesMax } from "../../../../lib/connector/limits.ts";
 import { Omissions } from "../../../../lib/hosting/stages/omissions.ts";
 import { VanishedColumns } from "../../../../lib/sql/vanished_columns.ts";
 import { stageOf } from "../../../fixtures/drivers/direct_stage.ts";
@@ -67,6 +68,16 @@ Deno.test("another router knows a lasting omission, and can end it", async () =>
   assertEquals(await first.openAfter(0), ["b"]);
   first.cluster.edit();
   assertEquals(await first.openAfter(0), []);
+});
+
+Deno.test("many complete tables do not hide an omission", async () => {
+  const router = new Router();
+  const kind = "vanished_column";
+  for (let table = 0; table < warnedNamesMax; table++) {
+    const end = { kind, part: `${table}`, isOver: true } as const;
+    router.omissions.note(router, stage, end, "");
+  }
+  assertEquals(await router.note(kind, { part: "a" }), ["a"]);
 });
 
 Deno.test("the last notes of a disabled pipeline open no problem", async () => {
