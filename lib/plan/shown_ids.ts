@@ -63,8 +63,9 @@ export function withStages(
 
 /** The router names the subject of a message before it quotes anybody. */
 const subjectStage =
-  /(?<=(?:^Stage|^Cannot compare stage|^(?:Gap: |\d+ gaps, the latest: )?A write of stage) ")[^"]+(?=")/;
-const subjectPipeline = /(?<=^Cannot (?:verify|cut over) pipeline )"[^"]+"/;
+  /(?<=(?:^Stage|^Cannot compare stage|(?:^|Gap: |gaps, the latest: )A write of stage) ")[^"]+(?=")/;
+const subjectPipeline =
+  /(?<=(?:^Cannot verify|^Cannot cut over|Cannot store another dead letter of) pipeline )"[^"]+"/g;
 /** Captures the command and its first argument. */
 const advisedCommand =
   /\b((?:[Rr]un|See|again):? "?conveyor (?:gaps accept|offsets reset|recopy|verify|cutover|status|enable|delete) )('(?:[^']|'\\'')*'|[^\s"]*[^\s".,;])/;
@@ -114,14 +115,19 @@ export class Ids {
 
   /** For a message of the router. Only its subject and its advised commands change, because the rest can quote a user. */
   readonly text = (message: string): string =>
-    message.replace(subjectStage, this.stage).replace(
-      subjectPipeline,
-      (id) => id === quote(this.#from) ? quote(this.pipelineId) : id,
-    ).replace(
+    this.withPipeline(message.replace(subjectStage, this.stage)).replace(
       commandOrForeignText,
       (found, command: string | undefined, word: string) =>
         command ? command + this.#argument(word) : found,
     );
+
+  /** For a message that can come from a service. Only the pipeline in the router's own refusals changes. */
+  withPipeline(message: string): string {
+    return message.replace(
+      subjectPipeline,
+      (id) => id === quote(this.#from) ? quote(this.pipelineId) : id,
+    );
+  }
 
   /** For the advice of a problem. It quotes no user, so a stage in mid-sentence changes too. */
   advice(advice: string): string {

@@ -110,11 +110,13 @@ export function shownStatus(
   const ids = Ids.showing(plan.config);
   const stages = { ...status.stageStatuses };
   for (const [id, stage] of Object.entries(stages)) {
+    if (!stage?.trouble) continue;
     const options = plan.stages.find((each) => each.id === id)?.options;
-    // The router advises a command at a mirror or a gap. Other trouble has the words of a service or a function.
-    if (stage?.trouble && (isMirror(options) || status.gaps?.[id])) {
-      stages[id] = { ...stage, trouble: ids.text(stage.trouble) };
-    }
+    // The router advises a command at a mirror or a gap. Other trouble can have the words of a service or a function.
+    const trouble = isMirror(options) || status.gaps?.[id]
+      ? ids.text(stage.trouble)
+      : ids.withPipeline(stage.trouble);
+    stages[id] = { ...stage, trouble };
   }
   return shownAnswer(ids, {
     ...status,

@@ -41,6 +41,7 @@ Deno.test("Ids changes the router's words, and keeps the words that a message qu
   const messages = (pipeline: string, stage: string) => [
     `Stage "${stage}" cannot work: The ingest pipeline "old" does not exist`,
     `Cannot verify pipeline "${pipeline}": Stage "a" of the deal is closed`,
+    `The mirror waits. Gap: A write of stage "${stage}" may have arrived`,
     `2 gaps, the latest: A write of stage "${stage}" may have arrived`,
     `The key {"id":"run conveyor status old"} fails, so run "conveyor recopy ${pipeline} a.b". ` +
     `Or run "conveyor verify ${pipeline}". The server says: no.\nRun: conveyor status old`,

@@ -50,3 +50,14 @@ Deno.test("a rename changes the advice at a mirror or a gap, but not the error o
   assertEquals(stageStatuses, { in: advised, copy: advised, mail: status });
   assertEquals(gaps, { in: { summary: shown } });
 });
+
+Deno.test("a full store of dead letters names the renamed pipeline", () => {
+  const full = (id: string) => ({
+    trouble:
+      `RESOURCE_EXHAUSTED: Cannot store another dead letter of pipeline "${id}": it has 5, which is its limit`,
+  });
+  const { stageStatuses } = shownStatus(plan, {
+    stageStatuses: { copy: full("old"), send: full("old") },
+  });
+  assertEquals(stageStatuses, { copy: full("p"), mail: full("p") });
+});
