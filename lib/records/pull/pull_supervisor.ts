@@ -188,11 +188,11 @@ export class PullSupervisor {
     this.changed(sourceId);
   }
 
-  /** Stops reading. Resolves when all records read are settled and acknowledged. */
-  async leave(): Promise<void> {
+  /** Stops reading. Resolves when all records read are settled and acknowledged, or given up. A stop can allow them more time. */
+  async leave(timeoutMs = pullLeaveMs): Promise<void> {
     this.#leaving = true;
     this.#cancelLook?.();
-    for (const [key, pull] of this.#pulls) this.#end(key, pull);
+    for (const [key, pull] of this.#pulls) this.#end(key, pull, timeoutMs);
     await Promise.all(this.#ending);
   }
 
@@ -406,15 +406,12 @@ export class PullSupervisor {
     return pull;
   }
 
-  #end(key: string, pull: SourcePull): void {
+  #end(key: string, pull: SourcePull, timeoutMs = pullLeaveMs): void {
     this.#pulls.delete(key);
     this.#stopping.add(pull);
     const cancel = this.#parts.scheduler.after(
-      pullLeaveMs,
-      () => {
-        // A stop has its own drain timeout, after which it calls `close`.
-        if (!this.#leaving) void pull.close();
-      },
+      Math.max(timeoutMs, pullLeaveMs),
+      () => void pull.close(),
     );
     const ending = pull.drain().then(() => {
       cancel();
