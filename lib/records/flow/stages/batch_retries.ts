@@ -363,7 +363,9 @@ export class BatchRetries {
       return callsAnyApi && hint === "quota" ? "busy" : undefined;
     }
     if (call.isLeft) return "timeout";
-    const { longestMs } = call.model.size;
+    // A proxy can get a lower limit, so longer calls of the past soon prove nothing.
+    const isOutdated = hint !== "quota" && this.#turnedAway.count > 1;
+    const longestMs = isOutdated ? 0 : call.model.size.longestMs;
     return symptomOf(
       error,
       hint,

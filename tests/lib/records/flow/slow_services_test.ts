@@ -288,6 +288,16 @@ Deno.test("A size that the user has set counts again after an outage that cuts c
   assertEquals(sizes.slice(-4), [100, 100, 100, 100]);
 });
 
+Deno.test("Calls soon get smaller if a proxy begins to cut a size that has passed", () => {
+  const model: Model = { recordMs: 20, callMs: 50 };
+  const job = one(400, model, {
+    changes: [[4_500, () => model.proxyMs = 720]],
+  });
+  const run = new SlowRun(job).finish();
+  checkRows(job, run);
+  assert(run.work < 2 * job.rows, `work ${run.work}`);
+});
+
 for (const fault of ["down", "hangs"] as const) {
   Deno.test(`A replica gets its share again after it has failed and was ${fault === "down" ? fault : "hung"}`, () => {
     const third: Model = { recordMs: 100 };
