@@ -12,7 +12,9 @@ export function callOrder(
     return { kind: "go on", lacksTests: feed.lacksTests() };
   }
   if (borrows !== undefined && feed?.goesOn()) {
-    return { kind: "go on", loan: { request: feed.lend(borrows)?.toBase64() } };
+    const request = feed.lend(borrows)?.toBase64();
+    const { mayRepeatPosts } = feed;
+    return { kind: "go on", loan: { request, mayRepeatPosts } };
   }
   if (!feed || feed.isRated) {
     return { kind: hasResults ? "finish soon" : "go on" };

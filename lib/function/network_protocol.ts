@@ -50,7 +50,10 @@ export interface CallOrder {
   /** Answers `hasFailed`. See Feed. */
   readonly lacksTests?: boolean;
   /** Answers `borrows`, if the stage allows a probe. The request is Base64, and is absent if no such record waits. */
-  readonly loan?: { readonly request: string | undefined };
+  readonly loan?: {
+    readonly request: string | undefined;
+    readonly mayRepeatPosts: boolean;
+  };
   /** If set, a record that meets an outage may run again within the call. */
   readonly retry?: Required<RetryPolicy>;
 }

@@ -154,7 +154,7 @@ export async function startRecords(
     release: releaseBytes,
     // A router without ports sends no messages, and has no flag for their size.
     messageBytesMax: options.local ? Infinity : dial.messageBytesMax,
-    isStrict: options.local !== undefined,
+    isOnce: options.local !== undefined,
     isClosure: (name) => options.local?.instances?.has(name) ?? false,
     spans: spans && started.add(spans),
   }, options.flow);

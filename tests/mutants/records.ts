@@ -509,4 +509,12 @@ export const recordMutants: readonly Mutant[] = [{
     from: "facts.listens !== undefined",
     to: "false",
   }],
+}, {
+  name: "a probe repeats the write of a finished key",
+  job: "connectors/function/probes",
+  edits: [{
+    file: "lib/records/flow/stages/function_feed.ts",
+    from: "isOnce && batch",
+    to: "batch",
+  }],
 }];

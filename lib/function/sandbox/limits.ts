@@ -50,7 +50,5 @@ export const failureProofs = 2;
 export const lentProbeRounds = 4;
 /** A finished record is repeated as a probe until it has passed so often. */
 export const witnessPassesMax = 9;
-/** After a slower failure, no probe repeats the write of another key. */
-export const promptFailureMsMax = 1_000;
 /** A function keeps to a server's limit of open requests for so many times its `Retry-After`. Then it tries more. */
 export const openLimitPauses = 20;

@@ -72,8 +72,8 @@ export interface FlowPorts {
   readonly release: (bytes: Uint8Array) => void;
   /** A larger record of a connector becomes a dead letter. @default no limit */
   readonly messageBytesMax?: number;
-  /** True if a condition that uses a text as another value is no filter, as in `once`. @default false */
-  readonly isStrict?: boolean;
+  /** True under `once`. Its routes are strict (see Router), and no other router writes the keys of its records. */
+  readonly isOnce?: boolean;
   /** True for a transform that is a closure of the calling program. It answers as a function does. */
   readonly isClosure?: (serviceName: string) => boolean;
   /** The parts by which the target of a stage replaces records, if more is known than its `targetKey` says. */

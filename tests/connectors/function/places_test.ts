@@ -103,6 +103,7 @@ function fed({ host, url }: LoopbackApi, timeoutMs = 60_000) {
       goesOn,
       takeMore: () => true,
       isRated: false,
+      mayRepeatPosts: false,
       lacksTests: () => false,
       lend: () => undefined,
     };

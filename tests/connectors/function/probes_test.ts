@@ -1,6 +1,12 @@
 /** Goal: a bad record is found although no record of another key follows it, and an outage still costs no record. */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { DeadLetterClient, SourceClient } from "@conveyor/grpc";
+import {
+  answeredIn,
+  askingFolder,
+  numberIn,
+  numbersTo,
+} from "../../fixtures/drivers/asking_folder.ts";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -14,8 +20,15 @@ function usualAnswer({ pathname }: URL): Response {
   return new Response("fine", pathname.includes("broken") ? { headers } : {});
 }
 
-for (const [method, rate] of [["POST", ""], ["PUT", "rate: 500"]]) {
-  Deno.test(`probes find the bad records of a function with ${method} ${rate}`, async (t) => {
+const variants = [
+  { method: "GET", option: "rate: 500", repeats: true },
+  { method: "POST", option: "replaces_by: nothing", repeats: true },
+  { method: "POST", option: "", repeats: false },
+  { method: "PUT", option: "", repeats: false },
+];
+
+for (const { method, option, repeats } of variants) {
+  Deno.test(`probes find the bad records of a function with ${method} ${option}`, async (t) => {
     await using api = new LoopbackApi(usualAnswer);
     await using router = await HostedRouter.start();
     await router.apply(`
@@ -25,7 +38,7 @@ stages:
   - { id: in, source: in }
   - id: ask
     retry: { max_attempts: 2, initial_backoff: 1ms, max_backoff: 2ms }
-    ${rate}
+    ${option}
     function:
       hosts: ["${api.host}"]
       code: |
@@ -59,21 +72,26 @@ edges: [in -> ask -> out]`);
       "the first record of each key",
       () => send("a-bad b-bad a3 b3"),
     );
-    await t.step("the last records", () => send("a4 a-bad a-bad"));
-    await t.step("a broken answer", () => send("a5 a-broken", "Cannot reach"));
+    if (repeats) {
+      await t.step("the last records", () => send("a4 a-bad c-bad"));
+      await t.step(
+        "a broken answer",
+        () => send("a5 a-broken", "Cannot reach"),
+      );
+    }
 
-    await t.step("only a POST of another key is repeated", async () => {
-      await send("b6");
-      if (method === "POST") return await send("c-bad");
-      api.answer = () => api.requests.length > 40 ? new Response() : failure();
-      await send("c6");
-      assert(!api.requests.includes("/b6"));
-    });
-
-    await t.step("an outage at the last record", async () => {
-      api.answer = () => api.requests.length > 60 ? new Response() : failure();
-      await send("c7");
-    });
+    await t.step(
+      "an outage at the last record repeats no write that can replace",
+      async () => {
+        await send("b6");
+        api.answer = () =>
+          api.requests.length > 40 ? new Response() : failure();
+        for (const text of ["c6", "c7"]) {
+          await send(text);
+          assertEquals(new Set(api.requests).size, repeats ? 2 : 1);
+        }
+      },
+    );
 
     await t.step("an outage behind a cache", async () => {
       api.answer = ({ pathname }) =>
@@ -89,3 +107,14 @@ edges: [in -> ask -> out]`);
     });
   });
 }
+
+Deno.test("once finds a bad last record, although its POST has a key", async () => {
+  await using api = new LoopbackApi((url) =>
+    numberIn(url) === 5 ? failure() : new Response("fine")
+  );
+  const stage = { retry: { max_backoff: "100ms" } };
+  using folder = askingFolder(api, { rows: 6, keys: 1, stage, method: "POST" });
+  const { stdout, stderr } = await folder.run("once p.yaml");
+  assertEquals(answeredIn(folder), numbersTo(5), stderr);
+  assertStringIncludes(stdout + stderr, "while others passed");
+});

@@ -61,7 +61,7 @@ export class ConcurrentBatches {
     };
     const probe = (origin: string) => {
       const ports = { ask, run: runProbe, effect: pool.requests.effect };
-      return this.#probes.run({ job: jobs[0]!, batch }, origin, ports);
+      return this.#probes.run(jobs[0]!, origin, ports);
     };
     return { jobs, run, ask, probe };
   }

@@ -5,13 +5,11 @@
  *   5 fails, 4 passes.   4 is the witness: it has passed before, so it overtakes nothing when an outage ends.
  *   5 fails, 6 passes.   The stage has lent 6. The server can have 4 in a cache, so a new record is the better proof.
  *   5 fails.             It becomes a dead letter, and 6 runs in its turn.
+ *
+ * The stage no longer holds a witness, and cannot repair its late write. So a witness must replace nothing.
  */
 import { BatchView } from "../../../data/batch_view.ts";
-import {
-  lentProbeRounds,
-  promptFailureMsMax,
-  witnessPassesMax,
-} from "../limits.ts";
+import { lentProbeRounds, witnessPassesMax } from "../limits.ts";
 import type { Steering } from "../../network_protocol.ts";
 import type { Effect } from "../../../records/pipeline/types.ts";
 import { type Job, jobAt } from "./jobs.ts";
@@ -56,17 +54,17 @@ export class Probes {
 
   /** Resolves with the job of a probe that has run. Undefined if no record may run now. */
   async run(
-    suspect: JobRecord,
+    suspect: Job,
     origin: string,
     { ask, run, effect }: ProbePorts,
   ): Promise<Job | undefined> {
-    const search = this.#searches.get(suspect.job) ??
+    const search = this.#searches.get(suspect) ??
       { skipped: 0, rounds: 0, isUp: false };
-    this.#searches.set(suspect.job, search);
+    this.#searches.set(suspect, search);
     const { loan } = ask({ borrows: search.skipped });
     if (!loan) return undefined;
-    const { request } = loan;
-    const witness = this.#witnessFor(suspect, origin, effect, !request);
+    const { request, mayRepeatPosts } = loan;
+    const witness = this.#witnessFor(origin, effect, mayRepeatPosts);
     // A witness can fail merely because it is a repeat. So some rounds do without it.
     const isTurn = search.rounds++ % lentProbeRounds === (witness ? 1 : 0);
     const batch = request && (search.isUp || isTurn)
@@ -83,27 +81,15 @@ export class Probes {
   }
 
   #witnessFor(
-    suspect: JobRecord,
     origin: string,
     effect: Effect,
-    isLast: boolean,
+    mayRepeatPosts: boolean,
   ): BatchView | undefined {
     if (!this.#witness || this.#witnessPasses >= witnessPassesMax) return;
     const { job: { key, servedBy }, batch } = this.#witness;
     if (!servedBy?.includes(origin)) return undefined;
-    if (effect === "reads") return batch;
-    // Another partition can have moved to another router, which writes newer records.
-    if (partitionOf(batch) !== partitionOf(suspect.batch)) return undefined;
-    if (key === "" || key === suspect.job.key) return batch;
-    // The stage would not repair a late write of this key.
-    const { startMs, endMs } = suspect.job.failure!;
-    const mayRepeat = effect === "writes" && isLast &&
-      endMs - startMs < promptFailureMsMax;
+    const mayRepeat = effect === "reads" ||
+      effect === "writes" && (key === "" || mayRepeatPosts);
     return mayRepeat ? batch : undefined;
   }
-}
-
-function partitionOf(batch: BatchView): string {
-  const { sourceId, partition } = batch.id(0);
-  return `${sourceId}:${partition}`;
 }

@@ -117,6 +117,10 @@ export class LaneBatch {
     return ends[this.indexes[position]!]! - starts[this.indexes[position]!]!;
   }
 
+  hasKey(position: number): boolean {
+    return this.buffer(position).view.key(this.indexes[position]!).length > 0;
+  }
+
   /** The buffer and the index of each record from this position on that the stage has not finished. */
   *unfinished(from = 0): Iterable<readonly [RecordBuffer, number]> {
     for (let position = from; position < this.count; position++) {

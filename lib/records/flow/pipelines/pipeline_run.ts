@@ -57,7 +57,7 @@ export class PipelineRun implements PipelineScope {
   ) {
     this.context = context;
     this.pipeline = pipeline;
-    this.#router = new Router(pipeline, context.ports.isStrict);
+    this.#router = new Router(pipeline, context.ports.isOnce);
     this.stages = pipeline.stages.map((stage) => {
       const known = counters.get(stage.id) ?? new StageCounters();
       counters.set(stage.id, known);
@@ -305,7 +305,7 @@ export class PipelineRun implements PipelineScope {
     const { replays, ports } = this.context;
     const routed = this.#router.route(stage, view, records);
     // Only a router without ports gives its replays a goal.
-    if (!ports.isStrict || replays.size === 0) return routed;
+    if (!ports.isOnce || replays.size === 0) return routed;
     const goalOf = (i: number) => replays.get(slots[i]!)?.goal;
     return towardGoals(this.pipeline, stage, routed, view.count, goalOf);
   }

@@ -18,21 +18,29 @@ export function feedOf(
   take: () => boolean,
 ): Feed | undefined {
   const { stage, batch, calls } = calling;
-  const { selector: { hosted }, retry } = stage.settings;
+  const { selector: { hosted }, retry, targetKey } = stage.settings;
   if (hosted?.kind !== "function" || !hosted.network) return;
   const { concurrency } = hosted.network;
   // A batch is split only after a failure, whose cause further records would hide.
   const isWhole = calls.count === calls.next.positions.length;
-  const { clock } = stage.run.context.ports;
+  const { tracker, ports: { clock, isOnce = false } } = stage.run.context;
   const lateMs = clock.monotonicMs() + functionEndingMsMax;
   const isLate = () => stage.run.endsSoon && clock.monotonicMs() > lateMs;
+  // Only the fences of this call would learn of a lost write.
+  const isCovered = (at: number): boolean =>
+    tracker.fencesOf(batch.slots, Uint32Array.of(at))
+      .every((fence) => fences.includes(fence));
   return {
     retry,
     isRated: stage.rate !== undefined,
+    // The warning about a lost write needs a key in the call.
+    mayRepeatPosts: targetKey === undefined ||
+      isOnce && batch.hasKey(calls.next.positions[0]!),
     lacksTests: () => lacksTests(calling),
     lend: (skipped) => {
       if (calls.count <= skipped + 1) take();
-      const position = [...calls.next.positions, ...calls.rest][skipped + 1];
+      const position = [...calls.next.positions, ...calls.rest]
+        .filter(isCovered)[skipped + 1];
       if (position === undefined) return undefined;
       const join = new RecordJoin();
       batch.joinTo(join, Uint32Array.of(position));
@@ -58,7 +66,7 @@ function lacksTests({ stage, batch, calls }: CallingBatch): boolean {
   const attempts = batch.attempts[positions[0]!]!;
   if (attempts < stage.settings.retry.maxAttempts) return false;
   const keys = [...positions, ...calls.rest]
-    .filter((at) => batch.buffer(at).view.key(batch.indexes[at]!).length > 0)
+    .filter((at) => batch.hasKey(at))
     .map((at) => batch.orderHash(at));
   return calls.count <= givenUpInARowMax || new Set(keys).size < keys.length;
 }

@@ -248,7 +248,7 @@ export class Inquiry {
     const attempts = this.isOfQuota
       ? attemptsMax
       : this.#batch.attemptsOf(positions);
-    this.#mayBeLate = allowsLate(call) && !this.#hasKey(positions[0]!);
+    this.#mayBeLate = allowsLate(call) && !this.#batch.hasKey(positions[0]!);
     const others = attempts < attemptsMax - 1
       ? "none"
       : this.#lookForOthers(call);
@@ -361,7 +361,8 @@ export class Inquiry {
       testsFew: isSlow || this.isOfQuota && !this.#mayBeLate,
       failingMs: nowMs - this.#firstRoundMs,
       callMs: nowMs - startMs,
-      mayBeLost: (at) => this.#hasKey(at) && !this.#batch.overtaken.has(at),
+      mayBeLost: (at) =>
+        this.#batch.hasKey(at) && !this.#batch.overtaken.has(at),
       mayReorder: this.isOfQuota && this.#mayBeLate,
       isOfQuota: this.isOfQuota,
       isUnordered: this.#isUnordered,
@@ -373,11 +374,6 @@ export class Inquiry {
   /** Records with the same number keep their order. */
   #keyOf(position: number): number {
     return this.#isUnordered ? position : this.#batch.orderHash(position);
-  }
-
-  #hasKey(position: number): boolean {
-    const { view } = this.#batch.buffer(position);
-    return view.key(this.#batch.indexes[position]!).length > 0;
   }
 
   #test(instanceId: string): void {
@@ -411,7 +407,7 @@ export class Inquiry {
     if (verdict === "dead letter") return this.#giveUp(call.attemptsMax, false);
     // A service can keep state for a key, so a repeat is the last resort there.
     const mayRepeat = this.#isUnordered || !call.isSink && !call.isFunction &&
-        (!this.#hasKey(this.#suspects[0]!) ||
+        (!this.#batch.hasKey(this.#suspects[0]!) ||
           this.#rounds >= suspectFirstRounds);
     if (!mayRepeat) return this.#wait();
     this.witness = call.passedBehind?.(this.#calls.next.positions[0]!);
@@ -430,7 +426,7 @@ export class Inquiry {
     const isLost = !this.#mayBeLate && this.#isOvertakenBy(test);
     const suspects = isLost ? [...this.#suspects] : [];
     const isRefused = statuses[test] === RecordStatus.FailedForGood;
-    if (isRefused || !this.#hasKey(test)) return suspects;
+    if (isRefused || !this.#batch.hasKey(test)) return suspects;
     return suspects.concat(
       this.#calls.rest.filter((at) =>
         at < test && !overtaken.has(at) && this.#keyOf(at) === this.#keyOf(test)
