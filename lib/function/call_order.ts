@@ -13,8 +13,11 @@ export function callOrder(
   }
   if (borrows !== undefined && feed?.goesOn()) {
     const request = feed.lend(borrows)?.toBase64();
-    const { mayRepeatPosts } = feed;
-    return { kind: "go on", loan: { request, mayRepeatPosts } };
+    const { mayRepeatPosts, replacesNothing } = feed;
+    return {
+      kind: "go on",
+      loan: { request, mayRepeatPosts, replacesNothing },
+    };
   }
   if (!feed || feed.isRated) {
     return { kind: hasResults ? "finish soon" : "go on" };

@@ -53,6 +53,7 @@ export interface CallOrder {
   readonly loan?: {
     readonly request: string | undefined;
     readonly mayRepeatPosts: boolean;
+    readonly replacesNothing: boolean;
   };
   /** If set, a record that meets an outage may run again within the call. */
   readonly retry?: Required<RetryPolicy>;

@@ -50,6 +50,8 @@ export interface Feed {
   readonly isRated: boolean;
   /** True if a probe may repeat the POST of a finished record with a key. */
   readonly mayRepeatPosts: boolean;
+  /** True if the stage has `replaces_by: nothing`. */
+  readonly replacesNothing: boolean;
   /** True if the first record has used up its attempts, and the stage may never find a record to test the server. */
   lacksTests(): boolean;
   /** A ProcessBatchRequest with the record behind the first one, after skipping so many. The record stays unfinished. */

@@ -104,6 +104,7 @@ function fed({ host, url }: LoopbackApi, timeoutMs = 60_000) {
       takeMore: () => true,
       isRated: false,
       mayRepeatPosts: false,
+      replacesNothing: false,
       lacksTests: () => false,
       lend: () => undefined,
     };

@@ -64,15 +64,15 @@ edges: [in -> ask -> out]`);
       await letters.discard({ pipelineId: "p" });
     };
 
-    await t.step("the first records of the only key", async () => {
-      await send("a-bad a-bad a1 a2");
-      assertEquals(api.requests.slice(-2), ["/a1", "/a2"]);
-    });
-    await t.step(
-      "the first record of each key",
-      () => send("a-bad b-bad a3 b3"),
-    );
     if (repeats) {
+      await t.step("the first records of the only key", async () => {
+        await send("a-bad a-bad a1 a2");
+        assertEquals(api.requests.slice(-2), ["/a1", "/a2"]);
+      });
+      await t.step(
+        "the first record of each key",
+        () => send("a-bad b-bad a3 b3"),
+      );
       await t.step("the last records", () => send("a4 a-bad c-bad"));
       await t.step(
         "a broken answer",
@@ -80,6 +80,10 @@ edges: [in -> ask -> out]`);
       );
     }
 
+    await t.step(
+      "a bad record before another key",
+      () => send("a-bad a6 b5 c5"),
+    );
     await t.step(
       "an outage at the last record repeats no write that can replace",
       async () => {
@@ -104,6 +108,8 @@ edges: [in -> ask -> out]`);
         api.requests.slice(-texts.length),
         texts.map((text) => `/${text}`),
       );
+      // No write has overtaken an earlier write of its key.
+      if (!repeats) assertEquals(api.requests, api.requests.toSorted());
     });
   });
 }

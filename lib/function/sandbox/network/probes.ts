@@ -7,6 +7,7 @@
  *   5 fails.             It becomes a dead letter, and 6 runs in its turn.
  *
  * The stage no longer holds a witness, and cannot repair its late write. So a witness must replace nothing.
+ * Neither may a lent record: if an outage has just ended, 5 arrives after it.
  */
 import { BatchView } from "../../../data/batch_view.ts";
 import { lentProbeRounds, witnessPassesMax } from "../limits.ts";
@@ -63,7 +64,9 @@ export class Probes {
     this.#searches.set(suspect, search);
     const { loan } = ask({ borrows: search.skipped });
     if (!loan) return undefined;
-    const { request, mayRepeatPosts } = loan;
+    const { mayRepeatPosts, replacesNothing } = loan;
+    const mayOvertake = effect === "reads" || replacesNothing;
+    const request = mayOvertake ? loan.request : undefined;
     const witness = this.#witnessFor(origin, effect, mayRepeatPosts);
     // A witness can fail merely because it is a repeat. So some rounds do without it.
     const isTurn = search.rounds++ % lentProbeRounds === (witness ? 1 : 0);

@@ -36,6 +36,7 @@ export function feedOf(
     // The warning about a lost write needs a key in the call.
     mayRepeatPosts: targetKey === undefined ||
       isOnce && batch.hasKey(calls.next.positions[0]!),
+    replacesNothing: targetKey === undefined,
     lacksTests: () => lacksTests(calling),
     lend: (skipped) => {
       if (calls.count <= skipped + 1) take();
