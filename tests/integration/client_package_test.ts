@@ -6,6 +6,7 @@ import { installClient, nodeOf } from "../fixtures/package/installed_client.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
 
 const arrived =
   '5000 {"card":"*","id":9007199254740993,"price":1.10,"rate":0.12345678901234567890} InvalidArgument\n';
@@ -30,6 +31,29 @@ testOrSkip(
           assertEquals(packages[own].hasInstallScript, undefined);
         },
       );
+      await t.step("the program of its README serves a transform", async () => {
+        const readme = await user.output(
+          "cat node_modules/@conveyor/client/README.md",
+        );
+        const port = String(freePort());
+        const program = /```ts\n(.*?)```/s.exec(readme)![1]!.replace(
+          "50061",
+          port,
+        );
+        const caller = `
+          import { TransformClient } from "@conveyor/client";
+          const client = await TransformClient.connect("http://127.0.0.1:${port}", "upper");
+          const records = [{ id: { sourceId: "s", sequenceNumber: 1n }, text: "tea" }];
+          const { results } = await client.processBatch({ records });
+          console.log(new TextDecoder().decode(results[0].outputRecords[0].payload));
+          process.exit();`;
+        assertEquals(
+          await user.output(
+            `${node} --input-type=module <<'END'\n${program}${caller}\nEND`,
+          ),
+          "TEA\n",
+        );
+      });
       await t.step("it has the license of each bundled package", async () => {
         const path = "node_modules/@conveyor/client/LICENSES.txt";
         const text = await user.output(`cat ${path}`);
