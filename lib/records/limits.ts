@@ -291,6 +291,8 @@ export const turnedAwayMax = 10;
 /** A test that overtakes n further records of its key needs a wait of n² times this many failed calls, or this time. */
 export const overtakingCalls = 10;
 export const overtakingMsMin = 150;
+/** A test can overtake so many records without that wait, because a few bad records in a row are common. */
+export const shortRowMax = 8;
 /** Lost connections of one batch after which a record of it may crash the service. A single loss is usually a restart. */
 export const crashesBeforeInquiry = 2;
 /** Longest time for which such a record leaves the restarted service to other batches. */

@@ -14,6 +14,7 @@ import {
   othersLookedAtMax,
   overtakingCalls,
   overtakingMsMin,
+  shortRowMax,
 } from "../../limits.ts";
 import type { CallQueue } from "./call_queue.ts";
 import type { Evidence } from "./dead_letter_decision.ts";
@@ -104,7 +105,7 @@ function withinReach(calls: CallQueue, round: Round): number[] {
   // The time since the last round that was as long as this one.
   const waitedMs = round.failingMs * (rounds & -rounds) / rounds;
   const unitMs = Math.max(overtakingMsMin, overtakingCalls * round.callMs);
-  const reach = 2 + Math.sqrt(waitedMs / unitMs);
+  const reach = Math.max(shortRowMax, 2 + Math.sqrt(waitedMs / unitMs));
   const counts = new Map(
     Array.from(calls.next.positions, (at) => [round.keyOf(at), 1]),
   );

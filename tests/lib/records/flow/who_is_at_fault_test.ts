@@ -41,7 +41,7 @@ function keyedOrders(count: number, keys: number) {
 
 /** The good records that a test can overtake at the end of an outage, as the manual states it. */
 function overtakenMax(outageMs: number): number {
-  return 2 + Math.floor(Math.sqrt(outageMs / 150));
+  return Math.max(8, 2 + Math.floor(Math.sqrt(outageMs / 150)));
 }
 
 Deno.test("Flow makes dead letters only of bad records, and never stops, while a service fails at random", () => {

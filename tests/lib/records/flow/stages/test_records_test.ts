@@ -53,6 +53,7 @@ Deno.test("testRecords() takes records of all keys in every fourth round", () =>
 Deno.test("testRecords() overtakes more records of a key after a longer wait, and fewer if calls are slow", () => {
   const count = (more: Partial<Round>): number =>
     tested("a".repeat(200), { number: 31, failingMs: 60_000, ...more }).length;
+  assertEquals(count({ failingMs: 0 }), 8);
   assertEquals(count({}), 22);
   assertEquals(count({ failingMs: 240_000 }), 42);
   assertEquals(count({ callMs: 60 }), 12);
