@@ -135,14 +135,18 @@ Deno.test("a batch transform can return a copy of another input that it has chan
   await using server = await serveTransform({
     transformBatch([first, second]) {
       first!.json.total += second!.json.total;
-      return Promise.resolve([null, { ...first! }]);
+      const copies = [{ ...first! }, { ...first!, id: second!.id }];
+      return Promise.resolve([null, copies]);
     },
   }, at);
   await using client = await TransformClient.connect(server.url, "t");
   const { results } = await client.processBatch({
     records: [{ id, text }, { id: { ...id, sequenceNumber: 2n }, text }],
   });
-  assertEquals(results[1]!.outputRecords[0]!.text, '{"total":6}');
+  assertEquals(
+    results[1]!.outputRecords.map(({ text }) => text),
+    ['{"total":6}', '{"total":6}'],
+  );
 });
 
 Deno.test("a client notices an ignored change in a copy of a closure's input", async () => {
