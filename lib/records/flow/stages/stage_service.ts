@@ -309,6 +309,13 @@ export class StageService {
     this.trouble = undefined;
   }
 
+  /** The service answers again, so an earlier failure is past. A stage that has stood for longer than a quota needs keeps its trouble. */
+  quotaFills(): void {
+    const isRecent = this.#nowMs - (this.passedMs ?? -Infinity) < quotaFillMs;
+    const { onUnavailable } = this.#stage.settings;
+    if (isRecent && onUnavailable === "block") this.trouble = undefined;
+  }
+
   /** Forgets the pace. It comes from the refusals of a suspect, and would only delay the other records. */
   quotaTestPassed(): void {
     for (const model of this.scheduler.models) model.acquit(true);

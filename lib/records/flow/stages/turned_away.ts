@@ -110,6 +110,7 @@ export class TurnedAway {
     const fills = blame === "quota" && mayFill &&
       (retryDelayMs ?? 0) <= quotaFillMs;
     if (fills && !isUsual) refusals.waited(nowMs);
+    if (fills) service.quotaFills();
     const isCalm = settings.onUnavailable === "block"
       ? fills || learns && isUsual
       : blame === "quota" && model.failures < usualRefusalsMax;

@@ -247,7 +247,11 @@ Deno.test("A quota of tokens convicts no costly record", () => {
 
 /** The seconds of the first 100 in which the stage shows trouble. */
 function troubledSeconds(quota: Partial<Quota>): number[] {
-  const run = new SlowRun(one(25, limited(9, { isWindow: true, ...quota })));
+  return troubledSecondsOf(one(25, limited(9, { isWindow: true, ...quota })));
+}
+
+function troubledSecondsOf(job: Job): number[] {
+  const run = new SlowRun(job);
   const { time, flow } = run.world, seconds: number[] = [];
   for (const second of rowsTo(100)) {
     time.after(1_000 * second, () => {
@@ -264,6 +268,24 @@ Deno.test("A quota is trouble only if it does not fill within a minute", () => {
   assertEquals(troubledSeconds({ ms: 60_000, message: "quota" }), []);
   assert(troubledSeconds({ ms: 60_000 }).length < 58);
   assert(troubledSeconds({ ms: 120_000, message: "quota" }).includes(80));
+});
+
+Deno.test("A failure is past once the service answers with its quota again", () => {
+  const failures: Partial<Model>[] = [
+    { fault: "down" },
+    { refuses: [1, Code.Internal] },
+  ];
+  for (const failure of failures) {
+    const model = limited(9, { isWindow: true, ms: 60_000, message: "quota" });
+    const seconds = troubledSecondsOf(one(25, model, {
+      changes: [
+        [1_000, () => void Object.assign(model, failure)],
+        [5_000, () => model.fault = model.refuses = undefined],
+      ],
+    }));
+    assert(seconds.length > 0);
+    assertEquals(seconds.filter((second) => second > 20), []);
+  }
 });
 
 Deno.test("A fast service that is busy by chance stays fast", () => {
