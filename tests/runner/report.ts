@@ -18,7 +18,7 @@ export function resultLine(result: Result): string {
   const { ignored } = testsOf(result);
   const column = (value: number) => value.toFixed().padStart(4);
   const verdict = isSkipped(result) ? "NONE" : passed ? "ok" : "FAILED";
-  return `${verdict.padEnd(6)}${column(seconds)} s ${
+  return `${verdict.padEnd(7)}${column(seconds)} s ${
     column(cpuSeconds)
   } s CPU  ${name}${ignored > 0 ? ` (${ignored} skipped)` : ""}`;
 }
