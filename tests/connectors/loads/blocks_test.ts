@@ -68,7 +68,8 @@ class Side implements AsyncDisposable {
       // Two threads can warn in any order.
       report: timeless(stdout).split(/,?\n/).sort(),
       said: timeless(stderr).split("\n").sort(),
-      letters: letters.map(timeless),
+      // The order of letters depends on where batches end, and the two ways cut them differently.
+      letters: letters.map(timeless).sort(),
     };
   }
 
