@@ -117,6 +117,8 @@ export class KafkaBroker implements AsyncDisposable {
   async restartWith(setting: string): Promise<void> {
     const file = `${this.#folder}/server.properties`;
     await Deno.writeTextFile(file, `\n${setting}`, { append: true });
+    // ZooKeeper keeps the id of a killed broker until its session ends, and refuses the new one.
+    if (isOld) await this.#process?.kill("SIGTERM");
     await this.restart();
   }
 
