@@ -271,6 +271,39 @@ edges: [in -> ask -> out]`;
   assertEquals([(await letters.stats()).count, other.requests], [0n, []]);
 });
 
+Deno.test("a failure of a function's server is past once it answers with its quota", async () => {
+  let status = 503;
+  const headers = { "retry-after": "1" };
+  await using api = new LoopbackApi(() =>
+    new Response("fine", { status, headers })
+  );
+  await using router = await HostedRouter.start();
+  await router.apply(`
+id: p
+enabled: true
+stages:
+  - { id: in, source: in }
+  - id: ask
+    function:
+      hosts: ["${api.host}"]
+      code: 'export default async () => ({ text: await (await fetch("${api.url}")).text() })'
+  - { id: out, connector: log }
+edges: [in -> ask -> out]`);
+  const trouble = async () => (await router.stage("p", "ask"))?.trouble;
+  await using source = await SourceClient.connect(router.url, "in");
+  const pushed = source.push([{ text: "a" }]);
+  try {
+    await until(async () => (await trouble())?.includes("answered 503"));
+    status = 429;
+    await until(async () => await trouble() === "");
+  } finally {
+    status = 200;
+    await pushed;
+  }
+  await until(() => router.logged.length > 0);
+  assertEquals(router.logged, ["fine"]);
+});
+
 Deno.test("a function makes no further request after the lease of its router has ended", async () => {
   let requests = 0, leftMs = 20;
   const answer = Promise.withResolvers<Response>();

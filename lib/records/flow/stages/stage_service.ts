@@ -290,6 +290,7 @@ export class StageService {
     if (this.#failures >= unavailableAfterFailures) this.#kept.leave();
     if (this.#awaitsFunctionQuota(failure, leastMs)) {
       this.awaitedQuota = failure;
+      this.trouble = undefined;
     } else this.trouble = failure;
   }
 
