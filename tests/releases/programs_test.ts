@@ -23,11 +23,12 @@ const permissions = [
   "--allow-net=127.0.0.1,localhost",
   ...["read", "write", "env", "run", "sys"].map((name) => `--allow-${name}`),
 ];
+const run = ["run", ...permissions];
 
-/** Runs a program with the package in `home`. */
+/** Runs Deno with the package in `home`. */
 async function assertRuns(home: string, ...args: string[]): Promise<void> {
   const { success, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", ...permissions, ...args],
+    args: ["--quiet", ...args],
     cwd: home,
   }).output();
   assert(success, new TextDecoder().decode(stderr));
@@ -45,7 +46,8 @@ for (
   ] as const
 ) {
   const path = `${root}tests/releases/${program}`;
-  Deno.test(`${program} runs with this version`, () => assertRuns(root, path));
+  Deno.test(`${program} runs with this version`, () =>
+    assertRuns(root, ...run, path));
 
   if (!Deno.args.includes("long")) continue;
   testOrSkip(
@@ -54,7 +56,9 @@ for (
     async () => {
       const home = await packageOf(release);
       await Deno.copyFile(path, home + program);
-      await assertRuns(home, "--check", program);
+      // With `run --check`, a release would check the types of a Worker within the time limit of its first call.
+      await assertRuns(home, "check", program);
+      await assertRuns(home, ...run, program);
     },
   );
 }
