@@ -7,6 +7,7 @@ import { Worker as NodeWorker } from "node:worker_threads";
 import { messageOf } from "../../base/errors.ts";
 import { memoryBounds } from "../../base/memory_limit.ts";
 import { pollVariables } from "../../base/poll.ts";
+import { threadUrl } from "../../base/thread_url.ts";
 import { workerHeapMibMax, workerYoungMib } from "./limits.ts";
 
 export interface ThreadSetup {
@@ -31,9 +32,7 @@ export function startThread(
 ): Thread {
   if (hosts) return startWithHosts(setup, hosts, failed);
   const entry = new URL("./worker.ts", import.meta.url);
-  // Such a thread cannot start from a remote URL, but it can import one.
-  const program = encodeURIComponent(`import ${JSON.stringify(entry)};`);
-  const thread = new NodeWorker(new URL(`data:text/javascript,${program}`), {
+  const thread = new NodeWorker(threadUrl(entry), {
     name: setup.name,
     // If the parent is a Worker, Deno would hold its first message for 0.5 s.
     workerData: setup.port,

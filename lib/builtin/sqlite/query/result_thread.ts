@@ -4,6 +4,7 @@
  */
 import { MessageChannel, Worker } from "node:worker_threads";
 import { Code, ConveyorError, messageOf } from "../../../base/errors.ts";
+import { threadUrl } from "../../../base/thread_url.ts";
 import { sqliteThreadYoungMib } from "../limits.ts";
 import type { Answer, Call, Result, ThreadData } from "./result.ts";
 
@@ -18,10 +19,8 @@ export class ResultThread {
 
   constructor() {
     const entry = new URL("./result.ts", import.meta.url);
-    // Such a thread cannot start from a remote URL, but it can import one.
-    const program = encodeURIComponent(`import ${JSON.stringify(entry)};`);
     const { port1, port2: port } = this.#channel;
-    const worker = new Worker(new URL(`data:text/javascript,${program}`), {
+    const worker = new Worker(threadUrl(entry), {
       env: {},
       workerData: { port, stop: this.#stop } satisfies ThreadData,
       transferList: [port],
