@@ -289,11 +289,11 @@ stages:
       code: 'export default async () => ({ text: await (await fetch("${api.url}")).text() })'
   - { id: out, connector: log }
 edges: [in -> ask -> out]`);
-  const trouble = async () => (await router.stage("p", "ask"))?.trouble;
+  const trouble = async () => (await router.stage("p", "ask"))!.trouble;
   await using source = await SourceClient.connect(router.url, "in");
   const pushed = source.push([{ text: "a" }]);
   try {
-    await until(async () => (await trouble())?.includes("answered 503"));
+    await until(async () => (await trouble()).includes("answered 503"));
     status = 429;
     await until(async () => await trouble() === "");
   } finally {

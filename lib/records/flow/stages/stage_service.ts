@@ -310,7 +310,10 @@ export class StageService {
     this.trouble = undefined;
   }
 
-  /** The service answers again, so an earlier failure is past. A stage that has stood for longer than a quota needs keeps its trouble. */
+  /**
+   * The service answers again, so an earlier failure is past. A stage keeps its trouble if it has stood for longer
+   * than a quota needs, or if it can go on without its service: dead letters take the trouble as their reason.
+   */
   quotaFills(): void {
     const isRecent = this.#nowMs - (this.passedMs ?? -Infinity) < quotaFillMs;
     const { onUnavailable } = this.#stage.settings;

@@ -288,6 +288,22 @@ Deno.test("A failure is past once the service answers with its quota again", () 
   }
 });
 
+Deno.test("A quota does not end the trouble of a stage that has stood for over a minute", () => {
+  const model = {
+    ...limited(2, { isWindow: true, ms: 120_000, message: "quota" }),
+    recordMs: 600,
+  };
+  const seconds = troubledSecondsOf(one(25, model, {
+    stage: batches(1),
+    changes: [
+      [1_000, () => model.fault = "down"],
+      [65_000, () => model.fault = undefined],
+    ],
+  }));
+  const isLate = (second: number) => second > 20;
+  assertEquals(seconds.filter(isLate), rowsTo(100).filter(isLate));
+});
+
 Deno.test("A fast service that is busy by chance stays fast", () => {
   const model: Model = {
     recordMs: 0.01,
