@@ -42,7 +42,7 @@ function assertPrints(output: string, page: string): void {
 }
 
 function rowsOf(path: string, table: string): unknown[][] {
-  using database = new DatabaseSync(path);
+  using database = new DatabaseSync(path, { timeout: 30_000 });
   return database.prepare(`select * from ${table}`).all().map(Object.values);
 }
 

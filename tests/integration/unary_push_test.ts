@@ -97,7 +97,7 @@ stages:
         on_conflict: nothing
 edges: [in -> out]`);
   return () => {
-    using database = new DatabaseSync(path);
+    using database = new DatabaseSync(path, { timeout: 30_000 });
     return database.prepare("select n from events order by n").all().map((
       { n },
     ) => n);

@@ -16,7 +16,7 @@ testOrSkip(
     await using nats = await NatsServer.start();
     await using redis = await RedisServer.start();
     await using router = await HostedRouter.start();
-    using db = new DatabaseSync(`${router.folder}/a.db`);
+    using db = new DatabaseSync(`${router.folder}/a.db`, { timeout: 30_000 });
     db.exec(
       "pragma journal_mode = wal; create table a (n integer primary key)",
     );

@@ -80,7 +80,7 @@ export async function mysqlSite(server: MySqlServer): Promise<Site> {
 export function sqliteSite(folder: string): Promise<Site> {
   const url = `${folder}/${newName()}.db`;
   const query = (sql: string) => {
-    using file = new DatabaseSync(url);
+    using file = new DatabaseSync(url, { timeout: 30_000 });
     return Promise.resolve(file.prepare(sql).all());
   };
   return Promise.resolve({
