@@ -145,6 +145,8 @@ async function move(by: "--founders" | "--peers"): Promise<void> {
   for (const router of routers.slice(1)) {
     await router.line("Joined the cluster");
   }
+  // The first router was alone until now. It must not begin a file of its own.
+  await pushText(await routers[0]!.url(), "kept", "joined");
   for (const router of routers) await router.url();
   await until(async () =>
     (await after.nodes(1)).filter(({ healthy, role }) =>
@@ -183,7 +185,7 @@ async function move(by: "--founders" | "--peers"): Promise<void> {
   await pushText(after.pod(1).url, "kept", "after");
   assertEquals(
     await Deno.readTextFile(`${cwdOf(2)}/kept/rows.log`),
-    "before\nafter\n",
+    "before\njoined\nafter\n",
   );
 
   // The offset has stayed, so the routers drop the first thirty numbers.

@@ -60,7 +60,9 @@ export interface Placed {
   isRunning: boolean;
   /** False until the first look at the pipeline has ended. A new version inherits it. */
   isKnown: boolean;
-  /** Set during the first look at this version. */
+  /** True for a new version, and after a look of a router alone. In a cluster, calls then wait for a look. */
+  needsLook: boolean;
+  /** Set during that look. */
   looking?: Promise<void> | undefined;
   /** The surroundings before the last look, if that has left nothing open. Only other ones need a new look. */
   settledIn?: string | undefined;
@@ -128,18 +130,26 @@ export class StagePlaces {
       stages,
       isRunning: true,
       isKnown,
+      needsLook: true,
     };
     this.#placed.set(pipeline.id, placed);
     this.#restricted.add(pipeline.id);
     for (const { selector } of pipeline.stages) {
       this.#bySelector.set(selector, placed);
     }
-    if (!this.#isAlone) {
+    this.neededLook(placed);
+    this.changed();
+  }
+
+  /** Starts or returns the look that calls must wait for. A router that has just joined may have a stage's files. */
+  neededLook(placed: Placed | undefined): Promise<void> | undefined {
+    if (placed?.needsLook && !placed.looking && !this.#isAlone) {
+      placed.needsLook = false;
       placed.looking = this.#look(placed).then(() =>
         placed.looking = undefined
       );
     }
-    this.changed();
+    return placed?.looking;
   }
 
   remove(pipelineId: string): void {
@@ -219,6 +229,7 @@ export class StagePlaces {
 
   async #look(placed: Placed): Promise<void> {
     const { pipeline, stored, stages } = placed;
+    placed.needsLook ||= this.#isAlone;
     const changes = await Promise.all(
       stages.values().map(async (own) => {
         const { exclusion: before, isElsewhere } = own;

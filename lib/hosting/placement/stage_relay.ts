@@ -69,9 +69,8 @@ export class StageRelay implements Placement {
     here: () => Promise<Uint8Array>,
   ): Promise<Uint8Array> {
     const placed = this.#places.versionOf(stage.selector);
-    if (placed?.looking) {
-      return placed.looking.then(() => this.call(stage, request, limits, here));
-    }
+    const look = this.#places.neededLook(placed);
+    if (look) return look.then(() => this.call(stage, request, limits, here));
     const own = placed?.stages.get(stage.stageId);
     if (own === undefined) return here();
     if (own.exclusion === undefined) {
@@ -96,7 +95,7 @@ export class StageRelay implements Placement {
     let hasLostAnswer = false;
     try {
       const placed = this.#places.latest(pipelineId);
-      await placed?.looking;
+      await this.#places.neededLook(placed);
       const own = placed?.stages.get(stageId);
       if (!own || digestOf(own) !== settings || own.placing.role === "source") {
         throw unsent("it has another version of the stage");
