@@ -3,6 +3,7 @@ import {
   fifthRelease,
   fourthRelease,
   secondRelease,
+  seventhRelease,
   sixthRelease,
   thirdRelease,
 } from "../fixtures/releases/released_source.ts";
@@ -13,3 +14,4 @@ await testSettingLevels(thirdRelease, 3, "lib/connector/host");
 await testSettingLevels(fourthRelease, 4, "lib/connector");
 await testSettingLevels(fifthRelease, 5, "lib/connector");
 await testSettingLevels(sixthRelease, 6, "lib/builtin");
+await testSettingLevels(seventhRelease, 7, "lib/builtin");

@@ -4,6 +4,7 @@ import { encodeCommand } from "../../lib/metadata/state/command.ts";
 import { State } from "../../lib/metadata/state/state.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
+  eighthRelease,
   fifthRelease,
   firstRelease,
   fourthRelease,
@@ -45,6 +46,7 @@ for (
     fifthRelease,
     sixthRelease,
     seventhRelease,
+    eighthRelease,
   ]
 ) {
   testOrSkip(

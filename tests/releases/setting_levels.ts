@@ -21,6 +21,8 @@ import {
   releaseMissing,
 } from "../fixtures/releases/released_source.ts";
 
+const levelsFile = "lib/plan/pipeline_level.ts";
+
 const stageTypes = {
   source: StageType.Source,
   sink: StageType.Sink,
@@ -157,7 +159,11 @@ export async function testSettingLevels(
           ? []
           : `${each.name} ${each.role} has level ${own}: ${each.options}`;
       });
-      assertEquals(wrong, []);
+      assertEquals(
+        wrong,
+        [],
+        `Give each new connector or option \`since: ${commandLevel}\`: see ${levelsFile}`,
+      );
 
       const known = fieldsOf(
         (await import(`${root}proto/proto_files.ts`)).parseContract(),
@@ -168,6 +174,7 @@ export async function testSettingLevels(
             level
         ),
         [],
+        `Give each new field level ${commandLevel} in ${levelsFile}, and a sample in laterFields`,
       );
     },
   );

@@ -11,6 +11,7 @@ import { setTimeout } from "node:timers/promises";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import type { ServerProcessOptions } from "../../fixtures/process/server_process.ts";
 import {
+  eighthRelease,
   fifthRelease,
   fourthRelease,
   packageOf,
@@ -46,6 +47,7 @@ const checksOf: Record<
   [fifthRelease]: fifthChecks,
   [sixthRelease]: sixthChecks,
   [seventhRelease]: seventhChecks,
+  [eighthRelease]: seventhChecks,
 };
 
 /** The numbers that are sent at a time. */

@@ -4,19 +4,19 @@ import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { chain } from "../../fixtures/releases/pipelines.ts";
 import {
-  lastRelease,
   packageOf,
   releaseMissing,
+  seventhRelease,
 } from "../../fixtures/releases/released_source.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 
 testOrSkip(
-  await releaseMissing(lastRelease),
-  "a Basic login waits for the update of all routers, and ends the way back",
+  await releaseMissing(seventhRelease),
+  "a Basic login waits for the update of all routers",
   async () => {
     const present = { deno: onLoopback };
-    const released = { ...present, package: await packageOf(lastRelease) };
+    const released = { ...present, package: await packageOf(seventhRelease) };
     await using routers = await RouterCluster.start(
       2,
       (id) => id === 1 ? present : released,
@@ -44,9 +44,7 @@ testOrSkip(
     assertEquals((await routers.ctl("list", "-o", "json")).stdout.trim(), "[]");
 
     await routers.restart(routers.nodes.slice(1), present);
-    await apply({ token: "secret" });
-    assertMatch((await routers.ctl("nodes")).stderr, /is possible/);
     await apply(login);
-    assertMatch((await routers.ctl("nodes")).stderr, /needs a backup.*"hooks"/);
+    assertMatch((await routers.ctl("nodes")).stderr, /is possible/);
   },
 );
