@@ -13,11 +13,8 @@ export function callOrder(
   }
   if (borrows !== undefined && feed?.goesOn()) {
     const request = feed.lend(borrows)?.toBase64();
-    const { mayRepeatPosts, replacesNothing } = feed;
-    return {
-      kind: "go on",
-      loan: { request, mayRepeatPosts, replacesNothing },
-    };
+    const { replacesNothing } = feed;
+    return { kind: "go on", loan: { request, replacesNothing } };
   }
   if (!feed || feed.isRated) {
     return { kind: hasResults ? "finish soon" : "go on" };

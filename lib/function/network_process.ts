@@ -1,4 +1,5 @@
 /** The process of a function with `hosts` or `every`. Deno permits it these hosts, also for each redirect. */
+import { blame } from "../base/blame.ts";
 import { Code, ConveyorError, UnansweredError } from "../base/errors.ts";
 import { permittedVariable } from "../base/permissions.ts";
 import { viewOf } from "../data/byte_writer.ts";
@@ -95,11 +96,17 @@ export class NetworkProcess extends FunctionProcess {
     this.#output.raiseEffect(reply.note.effect);
     if (reply.note.isLost) this.#lostAnswer();
     if (!reply.note.failure) return reply;
-    const { message, isOutage, retryDelayMs, isStuck, servesOthers } =
+    const { message, isOutage, retryDelayMs, isStuck, servesOthers, status } =
       reply.note.failure;
     if (isStuck) await this.close();
     if (servesOthers !== undefined) {
-      throw new ServerFailure(`${message}`, servesOthers === true);
+      const isPlainError = status !== undefined &&
+        blame({ status }) === "either";
+      throw new ServerFailure(
+        `${message}`,
+        servesOthers === true,
+        isPlainError,
+      );
     }
     throw isOutage
       ? new UnansweredError("refused", Code.Unavailable, `${message}`, {

@@ -52,7 +52,6 @@ export interface CallOrder {
   /** Answers `borrows`, if the stage allows a probe. The request is Base64, and is absent if no such record waits. */
   readonly loan?: {
     readonly request: string | undefined;
-    readonly mayRepeatPosts: boolean;
     readonly replacesNothing: boolean;
   };
   /** If set, a record that meets an outage may run again within the call. */
@@ -68,6 +67,8 @@ export interface Note {
     readonly message: string;
     /** False if the function of a source is at fault. */
     readonly isOutage: boolean;
+    /** The HTTP status, if the server has answered. */
+    readonly status?: number | undefined;
     readonly retryDelayMs: number;
     /** True if only a new process can succeed. */
     readonly isStuck: boolean;

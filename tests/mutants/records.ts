@@ -514,7 +514,7 @@ export const recordMutants: readonly Mutant[] = [{
   job: "connectors/function/probes",
   edits: [{
     file: "lib/records/flow/stages/function_feed.ts",
-    from: "isOnce && batch",
-    to: "batch",
+    from: "replacesNothing: targetKey === undefined",
+    to: "replacesNothing: true",
   }],
 }];

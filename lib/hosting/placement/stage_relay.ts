@@ -219,7 +219,11 @@ function stageError(error: ConveyorError): MessageInit<StageError> {
     message,
     retryDelayMs,
     ...error instanceof UnansweredError && { noAnswer: error.reason },
-    ...error instanceof ServerFailure && { servesOthers: error.servesOthers },
+    ...error instanceof ServerFailure && {
+      servesOthers: error.servesOthers,
+      // Older routers always send UNAVAILABLE here, and do not read the code.
+      code: error.isPlainError ? Code.Unknown : code,
+    },
   };
 }
 
@@ -228,7 +232,7 @@ function errorOf(
   { code, message, noAnswer, retryDelayMs, servesOthers }: StageError,
 ): ConveyorError {
   if (servesOthers !== undefined) {
-    return new ServerFailure(message, servesOthers);
+    return new ServerFailure(message, servesOthers, code === Code.Unknown);
   }
   if (!noAnswer) return new ConveyorError(code, message, { retryDelayMs });
   const text = `On router ${nodeId}: ${message}`;

@@ -52,10 +52,13 @@ export function failureOf(error: ConveyorError): Failure {
 export class ServerFailure extends ConveyorError {
   /** True if the server has served another record since its previous failure. */
   readonly servesOthers: boolean;
+  /** True if the server has answered with a status that names no outage, such as 500. */
+  readonly isPlainError: boolean;
 
-  constructor(message: string, servesOthers: boolean) {
+  constructor(message: string, servesOthers: boolean, isPlainError: boolean) {
     super(Code.Unavailable, message);
     this.servesOthers = servesOthers;
+    this.isPlainError = isPlainError;
   }
 }
 

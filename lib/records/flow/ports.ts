@@ -48,8 +48,6 @@ export interface Feed {
   takeMore(): boolean;
   /** True if no request may outlive its call. The rate of the stage would count an open record again and again. */
   readonly isRated: boolean;
-  /** True if a probe may repeat the POST of a finished record with a key. */
-  readonly mayRepeatPosts: boolean;
   /** True if the stage has `replaces_by: nothing`. */
   readonly replacesNothing: boolean;
   /** True if the first record has used up its attempts, and the stage may never find a record to test the server. */

@@ -1,6 +1,12 @@
 /** Goal: a record at which a function's server always fails stops no other, and an outage costs no record. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { DeadLetterClient, SourceClient } from "@conveyor/grpc";
+import {
+  answeredIn,
+  askingFolder,
+  numberIn,
+  numbersTo,
+} from "../../fixtures/drivers/asking_folder.ts";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -102,4 +108,14 @@ edges: [in -> ask -> out]`);
       await assertEnd(texts);
     });
   }
+});
+
+Deno.test("a 500 for one record is no outage for on_unavailable", async () => {
+  await using api = new LoopbackApi((url) =>
+    numberIn(url) === 5 ? answering(500)() : echo(url)
+  );
+  const stage = { on_unavailable: "dead_letter" };
+  using folder = askingFolder(api, { rows: 60, stage, method: "POST" });
+  const { stderr } = await folder.run("once p.yaml");
+  assertEquals(answeredIn(folder), numbersTo(60).toSpliced(5, 1), stderr);
 });

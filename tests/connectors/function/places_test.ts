@@ -103,7 +103,6 @@ function fed({ host, url }: LoopbackApi, timeoutMs = 60_000) {
       goesOn,
       takeMore: () => true,
       isRated: false,
-      mayRepeatPosts: false,
       replacesNothing: false,
       lacksTests: () => false,
       lend: () => undefined,

@@ -114,13 +114,32 @@ edges: [in -> ask -> out]`);
   });
 }
 
-Deno.test("once finds a bad last record, although its POST has a key", async () => {
+Deno.test("once finds a bad last record, if its POST replaces nothing", async () => {
   await using api = new LoopbackApi((url) =>
     numberIn(url) === 5 ? failure() : new Response("fine")
   );
-  const stage = { retry: { max_backoff: "100ms" } };
+  const stage = { retry: { max_backoff: "100ms" }, replaces_by: "nothing" };
   using folder = askingFolder(api, { rows: 6, keys: 1, stage, method: "POST" });
   const { stdout, stderr } = await folder.run("once p.yaml");
   assertEquals(answeredIn(folder), numbersTo(5), stderr);
   assertStringIncludes(stdout + stderr, "while others passed");
 });
+
+for (const keys of [0, 1]) {
+  Deno.test(`a failing last record repeats no finished POST, with ${keys} keys`, async () => {
+    let failuresLeft = 30;
+    await using api = new LoopbackApi((url) =>
+      numberIn(url) === 5 && failuresLeft-- > 0
+        ? failure()
+        : new Response("sent")
+    );
+    const stage = { retry: { initial_backoff: "1ms", max_backoff: "2ms" } };
+    using folder = askingFolder(api, { rows: 6, keys, stage, method: "POST" });
+    const { stderr } = await folder.run("once p.yaml");
+    assertEquals(
+      api.requests.filter((path) => path !== "/5").sort(),
+      numbersTo(5).map((n) => `/${n}`),
+    );
+    assertEquals(answeredIn(folder), numbersTo(6), stderr);
+  });
+}

@@ -43,6 +43,7 @@ export class Outage extends Error {
     return {
       message: this.description,
       isOutage: true,
+      status: this.status,
       retryDelayMs: ms,
       isStuck,
     };

@@ -6,8 +6,9 @@
  *   5 fails, 6 passes.   The stage has lent 6. The server can have 4 in a cache, so a new record is the better proof.
  *   5 fails.             It becomes a dead letter, and 6 runs in its turn.
  *
- * The stage no longer holds a witness, and cannot repair its late write. So a witness must replace nothing.
- * Neither may a lent record: if an outage has just ended, 5 arrives after it.
+ * A probe repeats a request, and can overtake 5 if an outage has just ended. So a function gets probes only if it
+ * merely reads, or if its stage has `replaces_by: nothing`. The stage no longer holds a witness, and cannot repair its
+ * late write. So a request that replaces, such as a PUT, is never a witness.
  */
 import { BatchView } from "../../../data/batch_view.ts";
 import { lentProbeRounds, witnessPassesMax } from "../limits.ts";
@@ -64,10 +65,9 @@ export class Probes {
     this.#searches.set(suspect, search);
     const { loan } = ask({ borrows: search.skipped });
     if (!loan) return undefined;
-    const { mayRepeatPosts, replacesNothing } = loan;
-    const mayOvertake = effect === "reads" || replacesNothing;
-    const request = mayOvertake ? loan.request : undefined;
-    const witness = this.#witnessFor(origin, effect, mayRepeatPosts);
+    if (effect !== "reads" && !loan.replacesNothing) return undefined;
+    const { request } = loan;
+    const witness = this.#witnessFor(origin, effect);
     // A witness can fail merely because it is a repeat. So some rounds do without it.
     const isTurn = search.rounds++ % lentProbeRounds === (witness ? 1 : 0);
     const batch = request && (search.isUp || isTurn)
@@ -86,13 +86,12 @@ export class Probes {
   #witnessFor(
     origin: string,
     effect: Effect,
-    mayRepeatPosts: boolean,
   ): BatchView | undefined {
     if (!this.#witness || this.#witnessPasses >= witnessPassesMax) return;
-    const { job: { key, servedBy }, batch } = this.#witness;
+    const { job: { servedBy }, batch } = this.#witness;
     if (!servedBy?.includes(origin)) return undefined;
     const mayRepeat = effect === "reads" ||
-      effect === "writes" && (key === "" || mayRepeatPosts);
+      effect === "writes";
     return mayRepeat ? batch : undefined;
   }
 }

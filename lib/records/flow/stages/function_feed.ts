@@ -23,7 +23,7 @@ export function feedOf(
   const { concurrency } = hosted.network;
   // A batch is split only after a failure, whose cause further records would hide.
   const isWhole = calls.count === calls.next.positions.length;
-  const { tracker, ports: { clock, isOnce = false } } = stage.run.context;
+  const { tracker, ports: { clock } } = stage.run.context;
   const lateMs = clock.monotonicMs() + functionEndingMsMax;
   const isLate = () => stage.run.endsSoon && clock.monotonicMs() > lateMs;
   // Only the fences of this call would learn of a lost write.
@@ -33,9 +33,6 @@ export function feedOf(
   return {
     retry,
     isRated: stage.rate !== undefined,
-    // The warning about a lost write needs a key in the call.
-    mayRepeatPosts: targetKey === undefined ||
-      isOnce && batch.hasKey(calls.next.positions[0]!),
     replacesNothing: targetKey === undefined,
     lacksTests: () => lacksTests(calling),
     lend: (skipped) => {

@@ -65,6 +65,7 @@ export class TurnedAway {
     failure: Failure,
     call: ServiceCall,
   ): boolean {
+    if (error instanceof ServerFailure && error.isPlainError) return false;
     const { stage, service } = this.#calling;
     const { retryDelayMs } = error, { startMs, endMs } = call.timed;
     const isSlow = endMs - startMs >= slowFailureMs;
