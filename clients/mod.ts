@@ -190,6 +190,7 @@ export type {
 } from "../proto/messages/cluster.ts";
 export {
   ClusterHealth,
+  ErrorPolicy,
   LoadBalanceStrategy,
   LookupMissPolicy,
   NodeRole,

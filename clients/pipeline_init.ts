@@ -53,6 +53,7 @@ export async function requireSupport(
   const has = (test: (stage: typeof stages[number]) => unknown): boolean =>
     stages.some((stage) => stage && test(stage));
   const needs: readonly [isUsed: unknown, level: number, what: string][] = [
+    [has((it) => it.onError), 9, 'a stage that has "on_error"'],
     [config?.was || has((it) => it.was), 7, '"was"'],
     [has((it) => it.rate), 7, 'a stage that has "rate"'],
     [has((it) => it.function?.cron ?? it.function?.timeZone), 7, '"cron"'],

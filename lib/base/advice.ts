@@ -75,6 +75,10 @@ export const advice = {
       "Raise the limit of the service: grpc.max_receive_message_length in Python, grpc.MaxRecvMsgSize in Go, " +
       "maxInboundMessageSize in Java, or messageBytesMax in TypeScript",
   },
+  blocked: {
+    text:
+      'Mend the code or the server, or set "on_error: dead_letter" on the stage to go on without the record',
+  },
 } as const satisfies Record<string, Advice>;
 
 const rows: readonly Advice[] = Object.values(advice);

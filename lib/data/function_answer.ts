@@ -3,7 +3,7 @@
  * and each record has one output unless an exception says otherwise.
  *
  * The bytes are the outputs as a RecordBatch, then `[tried, exceptions]` as JSON, then the length of
- * that JSON in four bytes.
+ * that JSON in four bytes. A Halt is a third element of that JSON.
  */
 import { decodeUtf8 } from "../../proto/utf8.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
@@ -13,11 +13,19 @@ import { type ByteWriter, viewOf } from "./byte_writer.ts";
 export type Outcome = number | string;
 export type Exception = readonly [index: number, outcome: Outcome];
 
+/** The failure of the record behind the last outcome. The stage's `on_error` decides about it, so no later record has run. */
+export interface Halt {
+  readonly message: string;
+  /** Set if the code has said that its server is away or busy: the least time to wait. */
+  readonly waitMs?: number;
+}
+
 export interface FunctionAnswer {
   /** A serialized RecordBatch, at the start of the answer. */
   readonly outputs: Uint8Array;
   /** By record. The function has not tried the records behind the last outcome. */
   readonly outcomes: readonly Outcome[];
+  readonly halt?: Halt;
 }
 
 /** Ends an answer whose outputs are in `out`. */
@@ -25,9 +33,11 @@ export function endAnswer(
   out: ByteWriter,
   tried: number,
   exceptions: readonly Exception[],
+  halt?: Halt,
 ): Uint8Array {
   const start = out.length;
-  out.text(JSON.stringify([tried, exceptions])).reserve(4);
+  const parts = halt ? [tried, exceptions, halt] : [tried, exceptions];
+  out.text(JSON.stringify(parts)).reserve(4);
   out.view.setUint32(out.length, out.length - start, true);
   out.length += 4;
   return out.written;
@@ -38,7 +48,7 @@ export function readAnswer(bytes: Uint8Array, count: number): FunctionAnswer {
   try {
     const end = bytes.length - 4;
     const start = end - viewOf(bytes).getUint32(end, true);
-    const [tried, exceptions] = JSON.parse(
+    const [tried, exceptions, halt] = JSON.parse(
       decodeUtf8(bytes, checked(start, end), end)!,
     );
     const outcomes: Outcome[] = Array(checked(tried, count)).fill(1);
@@ -47,7 +57,10 @@ export function readAnswer(bytes: Uint8Array, count: number): FunctionAnswer {
         ? outcome.toWellFormed()
         : checked(outcome, start);
     }
-    return { outputs: bytes.subarray(0, start), outcomes };
+    const answer = { outputs: bytes.subarray(0, start), outcomes };
+    if (halt === undefined) return answer;
+    checked(tried, count - 1);
+    return { ...answer, halt: checkedHalt(halt) };
   } catch (cause) {
     throw malformedAnswer(cause);
   }
@@ -59,6 +72,13 @@ export function malformedAnswer(cause?: unknown): ConveyorError {
     "the function's process sent a malformed answer",
     { cause },
   );
+}
+
+function checkedHalt({ message, waitMs }: Halt): Halt {
+  return {
+    message: message.toWellFormed(),
+    ...waitMs !== undefined && { waitMs: Number(waitMs) || 0 },
+  };
 }
 
 function checked(value: number, max: number): number {

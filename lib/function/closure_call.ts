@@ -9,6 +9,7 @@ import { functionBatchBytesMax, functionBatchMsMax } from "./sandbox/limits.ts";
 import { outputsOf } from "../data/output_rules.ts";
 import type { ViewedRecord } from "../data/payload_views.ts";
 import { asFunctionOutput } from "../data/plain_views.ts";
+import { haltFor } from "./sandbox/halts.ts";
 import { configOf, RecordCodec } from "./sandbox/record_codec.ts";
 
 type Closure = (
@@ -21,6 +22,7 @@ export async function callClosure(
   closure: Closure,
   request: Uint8Array,
   signal: AbortSignal,
+  hasOnError = false,
 ): Promise<Uint8Array> {
   const batch = BatchView.ofRequest(request), codec = new RecordCodec(batch);
   const context = { config: configOf(request), signal };
@@ -43,6 +45,8 @@ export async function callClosure(
       if (reason && tried === 0) throw reason;
       // The earlier records keep their results, and the next call begins with this one.
       if (reason) break;
+      const halt = hasOnError && haltFor(error, messageOf(error));
+      if (halt) return endAnswer(out, tried, exceptions, halt);
       exceptions.push([tried, messageOf(error)]);
     }
     tried++;

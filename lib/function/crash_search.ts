@@ -20,6 +20,7 @@ type Running = () => Promise<FunctionProcess>;
 export async function runOneByOne(
   request: Uint8Array,
   running: Running,
+  hasOnError = false,
 ): Promise<Uint8Array> {
   const batch = BatchView.ofRequest(request);
   const endMs = systemClock.monotonicMs() + functionSearchMsMax;
@@ -27,10 +28,12 @@ export async function runOneByOne(
   const exceptions: Exception[] = [];
   let i = 0;
   while (i < batch.count && out.length <= functionBatchBytesMax) {
-    const { outputs, outcomes } = await runAlone(
+    const { outputs, outcomes, halt } = await runAlone(
       requestFor(request, batch, i),
       running,
+      hasOnError,
     );
+    if (halt) return endAnswer(out, i, exceptions, halt);
     out.raw(outputs);
     exceptions.push([i++, outcomes[0]!]);
     if (systemClock.monotonicMs() > endMs) break;
@@ -41,6 +44,7 @@ export async function runOneByOne(
 async function runAlone(
   request: Uint8Array,
   running: Running,
+  hasOnError: boolean,
 ): Promise<FunctionAnswer> {
   for (;;) {
     const process = await running();
@@ -49,7 +53,11 @@ async function runAlone(
     if (answer instanceof Uint8Array) return readAnswer(answer, 1);
     // In a used process, earlier records can have filled the memory.
     if (answer.isTimeout || isFresh) {
-      return { outputs: new Uint8Array(0), outcomes: [answer.message] };
+      const outputs = new Uint8Array(0);
+      const { message } = answer;
+      return hasOnError
+        ? { outputs, outcomes: [], halt: { message } }
+        : { outputs, outcomes: [message] };
     }
   }
 }

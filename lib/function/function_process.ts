@@ -19,7 +19,11 @@ import {
 } from "./sandbox/limits.ts";
 import type { FunctionConsole } from "./function_console.ts";
 import type { Steering } from "./network_protocol.ts";
-import { type FunctionSecrets, LimitExit } from "./sandbox/protocol.ts";
+import {
+  type FunctionSecrets,
+  LimitExit,
+  type WorkerSetup,
+} from "./sandbox/protocol.ts";
 import { watchProgram, workerProgram } from "./sandbox_bundle.ts";
 
 /** Up to this size, a copy of a message costs less than a write or a read of its own for its length. */
@@ -41,16 +45,19 @@ export interface ProcessKind {
   readonly silenceMs: number;
 }
 
-const plain: ProcessKind = {
-  frames: [workerProgram],
-  flags: [],
-  env: {},
-  silenceMs: functionSilenceMsMax,
-};
+function plain({ hasOnError }: WorkerSetup): ProcessKind {
+  return {
+    frames: [workerProgram, JSON.stringify({ hasOnError })],
+    flags: [],
+    env: {},
+    silenceMs: functionSilenceMsMax,
+  };
+}
 
 type Settings =
   & Pick<FunctionSettings, "code" | "timeoutMs" | "memoryMib">
-  & FunctionSecrets;
+  & FunctionSecrets
+  & WorkerSetup;
 
 export class FunctionProcess {
   readonly #settings: Settings;
@@ -73,7 +80,7 @@ export class FunctionProcess {
   constructor(
     settings: Settings,
     output: FunctionConsole,
-    kind: ProcessKind = plain,
+    kind: ProcessKind = plain(settings),
   ) {
     // Only the default follows the memory limit, above which the kernel could end the router with the function.
     const memoryMib = settings.memoryMib === functionMemoryMib

@@ -1,7 +1,7 @@
 /**
  * The function of a stage, as a transform. It runs in child processes that can reach only its `hosts`. If it
- * throws, returns nonsense or exceeds a limit, the record is at fault. If no process can load it,
- * the call is unsent, so the records wait.
+ * throws, returns nonsense or exceeds a limit, the record is at fault, unless `on_error` decides. If no
+ * process can load it, the call is unsent, so the records wait.
  */
 import { abortable } from "../base/abortable.ts";
 import { systemClock } from "../base/clock.ts";
@@ -76,6 +76,8 @@ export class HostedFunction implements TransformPort {
   readonly #calls: Set<CallLimits> = new Set();
   /** True if such a write was seen between two calls. */
   #hasLostAnswer = false;
+  /** The longest pause before the retry of a record that `on_error` decides. */
+  #retryPauseMs = 0;
   #isClosed = false;
 
   /** `name` is `pipeline/stage`. No process starts before the first call. */
@@ -164,6 +166,9 @@ export class HostedFunction implements TransformPort {
   ): Promise<Uint8Array> {
     runner.pending++;
     runner.cancelIdle?.();
+    if (this.#settings.hasOnError && limits.feed) {
+      this.#retryPauseMs = limits.feed.retry.maxBackoffMs;
+    }
     const answer = runner.last.then(() => this.#run(runner, request, limits));
     const end = (pauseMs = 0): void => {
       if (--runner.pending > 0 || this.#isClosed) return;
@@ -197,11 +202,11 @@ export class HostedFunction implements TransformPort {
     for (const { lostAnswer } of this.#calls) lostAnswer?.();
   }
 
-  /** A process is not idle during a pause that its server has asked for, as it has results to keep. */
+  /** A process is not idle during a pause before a retry, as it has results to keep. */
   #endWhenIdle(runner: Runner, pauseMs = 0): void {
     if (this.#isClosed) return;
     runner.cancelIdle = systemScheduler.after(
-      this.#idleMs + pauseMs,
+      this.#idleMs + Math.max(pauseMs, this.#retryPauseMs),
       () => runner.process?.close(),
     );
   }
@@ -246,7 +251,7 @@ export class HostedFunction implements TransformPort {
       function: this.#name,
       reason: answer.message,
     });
-    return await runOneByOne(request, running);
+    return await runOneByOne(request, running, this.#settings.hasOnError);
   }
 
   async #startWithBackoff(): Promise<FunctionProcess> {
@@ -301,7 +306,7 @@ export class HostedFunction implements TransformPort {
   }
 
   #granted(): NetworkSetup {
-    const { network, standIns } = this.#settings;
+    const { network, standIns, hasOnError } = this.#settings;
     for (const host of standIns ? [] : network!.hosts) {
       if (!this.#grants) {
         throw new ConveyorError(
@@ -311,7 +316,7 @@ export class HostedFunction implements TransformPort {
       }
       this.#grants.requireHost(host);
     }
-    return { ...network!, standIns, isSource: false };
+    return { ...network!, standIns, hasOnError, isSource: false };
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * What the router and the Worker of a function with `hosts` or `every` agree on. The frames are those of
- * sandbox/protocol.ts, with a NetworkSetup before the code. A request is a ProcessBatchRequest, or a
+ * sandbox/protocol.ts, with a NetworkSetup as the setup. A request is a ProcessBatchRequest, or a
  * PageRequest for a source. Each reply is a body, a Note as JSON, and the length of that JSON in four bytes.
  * A reply with a `state` is a question during a call, and the next request is its CallOrder as JSON.
  */
@@ -10,8 +10,9 @@ import type {
   NetworkSettings,
 } from "../records/pipeline/types.ts";
 import type { RetryPolicy } from "../base/retry.ts";
+import type { WorkerSetup } from "./sandbox/protocol.ts";
 
-export interface NetworkSetup extends NetworkSettings {
+export interface NetworkSetup extends NetworkSettings, WorkerSetup {
   readonly isSource: boolean;
   readonly standIns?: readonly FetchStandIn[] | undefined;
 }

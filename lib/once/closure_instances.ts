@@ -20,8 +20,8 @@ export function transformInstance(
   id: string,
   closure: RecordFunction,
 ): ServiceInstance<"transform"> {
-  const call = limited((request, { signal }) =>
-    callClosure(closure, request, signal)
+  const call = limited((request, { signal }, hasOnError) =>
+    callClosure(closure, request, signal, hasOnError)
   );
   return { id, port: { call } };
 }
@@ -49,9 +49,13 @@ export function sinkInstance(
 
 /** Ends a call at its timeout, and when its answer is no longer needed. */
 function limited(
-  answer: (request: Uint8Array, call: CallContext) => Promise<Uint8Array>,
+  answer: (
+    request: Uint8Array,
+    call: CallContext,
+    hasOnError?: boolean,
+  ) => Promise<Uint8Array>,
 ): TransformPort["call"] {
-  return async (request, { timeoutMs, signal: unwanted }) => {
+  return async (request, { timeoutMs, signal: unwanted, hasOnError }) => {
     const call = new AbortController(), { signal } = call;
     const abort = (): void => call.abort();
     const cancel = timeoutMs && systemScheduler.after(timeoutMs, () => {
@@ -63,7 +67,7 @@ function limited(
     try {
       const timeLeftMs = timeoutMs ?? Infinity;
       const context = { signal, metadata: {}, peer: "", timeLeftMs };
-      return await abortable(answer(request, context), signal);
+      return await abortable(answer(request, context, hasOnError), signal);
     } catch (error) {
       throw asConveyorError(error);
     } finally {

@@ -55,6 +55,7 @@ export function compileWithFacts(
           hosted: {
             ...hosted,
             ...untyped.has(stage.index) && { lacksTypes: true },
+            ...stage.onError && { hasOnError: true },
             ...hosted.network && targetKey && targetKey.from === "stage" &&
               { network: { ...hosted.network, isReplacing: true } },
           },

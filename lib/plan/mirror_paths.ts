@@ -148,6 +148,13 @@ function checkStage(stage: CompiledStage, why: string, faults: Faults): void {
       isAuto ? "auto" : parallelism,
     );
   }
+  if (stage.onError) {
+    faults.add(
+      `${at}.on_error`,
+      `must not be set ${why}, which needs every change and so stops even at a bad record`,
+      stage.onError,
+    );
+  }
   if (onUnavailable !== "block") {
     faults.add(
       `${at}.on_unavailable`,

@@ -36,6 +36,8 @@ const rateLevel = 7;
 const partitionLevel = 7;
 /** The level from which routers know `cron`, and answer a trigger with a run. */
 export const scheduleLevel = 7;
+/** The level from which routers know `on_error`. */
+const onErrorLevel = 9;
 
 export function pipelineLevel({ running }: Plan): number {
   const own = running.reading.letterSink ? letterSinkLevel : 0;
@@ -61,6 +63,7 @@ function stageLevel({ config: stage, spec, facts }: PlannedStage): number {
     stage.replacesBy?.length ? replacesByLevel : 0,
     stage.address || stage.autoParallelism !== undefined ? addressLevel : 0,
     stage.function?.cron || stage.function?.timeZone ? scheduleLevel : 0,
+    stage.onError === undefined ? 0 : onErrorLevel,
     stage.rate ? rateLevel : 0,
     routesByPartition(stage) ? partitionLevel : 0,
     facts.level ?? 0,

@@ -241,6 +241,11 @@ export interface Stage {
    */
   rate?: number | undefined;
   /**
+   * What happens to a record whose failure says neither that it is bad, nor
+   * that the server is away or busy. Absent: ERROR_TEST.
+   */
+  onError?: ErrorPolicy | undefined;
+  /**
    * A connector that the router hosts. It is a source if no edge leads to it.
    * Otherwise it is a lookup if the stage has `lookup`, and else a sink.
    */
@@ -606,6 +611,16 @@ export enum UnavailablePolicy {
   DeadLetter = 1,
   /** They are dropped: settled here, and counted. */
   Drop = 2,
+}
+
+/** What happens to a record that keeps failing. */
+export enum ErrorPolicy {
+  /** It becomes a dead letter if a test shows that other records pass. */
+  Test = 0,
+  /** It becomes a dead letter after retry.max_attempts. */
+  DeadLetter = 1,
+  /** It is retried until it passes, and the records behind it wait. */
+  Block = 2,
 }
 
 /** What to do with a record that matches no edge and no rule. */

@@ -110,6 +110,7 @@ const laterFields: Readonly<Record<string, object>> = {
   "Stage.autoParallelism": { autoParallelism: true },
   "Stage.was": { was: "a" },
   "Stage.shownId": { shownId: "a" },
+  "Stage.onError": { onError: 1 },
   "Stage.rate": { rate: 5 },
   "Stage.routers": { routers: [1] },
   "Stage.replacesBy": { replacesBy: ["key"] },

@@ -1,32 +1,42 @@
 /** Sends one request for each record of a batch, within the time of the call. */
 import { systemClock } from "../../base/clock.ts";
+import { hasCode } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { Failure, WriteCall } from "../contract.ts";
+import { unknownFault } from "../sink/unknown_fault.ts";
 import { asRefusal, failureAt } from "../sink/write_encoded.ts";
 
 /**
  * `send` throws InvalidArgument to refuse record `i`. After another error, or after half of the time,
  * the remaining records are not tried. So the router does not repeat the requests that have succeeded.
+ * With `reportsFaults`, a record whose request has failed for an unknown cause gets that error, and is not "not tried".
  */
 export async function sendEach(
   { count }: Pick<BatchView, "count">,
   { signal, timeoutMs, deadlineMs }: WriteCall,
   concurrency: number,
   send: (i: number) => Promise<void>,
+  reportsFaults = false,
 ): Promise<readonly Failure[]> {
   const failures: Failure[] = [];
   const outages: unknown[] = [];
   let next = 0;
+  let hasFailed = false;
   // The first record is always tried. Otherwise a slow record never would be.
   const hasTime = (): boolean =>
     next === 0 || systemClock.monotonicMs() <= deadlineMs - timeoutMs / 2;
   const sendNext = async (): Promise<void> => {
-    while (next < count && !outages.length && !signal.aborted && hasTime()) {
+    while (next < count && !hasFailed && !signal.aborted && hasTime()) {
       const i = next++;
       try {
         const refusal = await Promise.try(send, i).catch(asRefusal);
         if (refusal) failures.push(failureAt(i, refusal));
       } catch (error) {
+        hasFailed = true;
+        if (reportsFaults && hasCode(error, unknownFault)) {
+          failures.push(failureAt(i, error));
+          return;
+        }
         outages.push(error);
         failures.push(failureAt(i));
       }

@@ -2,10 +2,15 @@
  * What the router and the two threads of a function's process agree on.
  *
  * They exchange frames on standard input and output: a length of four bytes, then the message. The
- * first message is the program of the Worker. Then come the function's code and its FunctionSecrets. Their answer is an
- * error text or empty. All others are ProcessBatchRequests, each with a FunctionAnswer. The function's
+ * first message is the program of the Worker. Then come its WorkerSetup, the function's code and its FunctionSecrets.
+ * Their answer is an error text or empty. All others are ProcessBatchRequests, each with a FunctionAnswer. The function's
  * console is standard error. The arguments of the process are `timeoutMs` and `memoryMib`.
  */
+
+export interface WorkerSetup {
+  /** True if the stage states `on_error`. An answer then ends with a Halt at a record that may run again. */
+  readonly hasOnError?: boolean | undefined;
+}
 
 /** What a function gets as `context.secrets`, and the values that must not leave its process in a message. */
 export interface FunctionSecrets {

@@ -1,6 +1,6 @@
 /**
  * The Worker of a function's process. It calls the function for each record of a batch, in order.
- * Every failure is that of its record.
+ * Every failure is that of its record, unless the stage states `on_error`.
  */
 import { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
@@ -23,7 +23,8 @@ import {
   loadFunction,
   prepareGlobals,
 } from "./load_function.ts";
-import { Shared } from "./protocol.ts";
+import { haltFor } from "./halts.ts";
+import { readFrame, Shared, type WorkerSetup } from "./protocol.ts";
 import { configOf, RecordCodec } from "./record_codec.ts";
 import {
   receiveFrame,
@@ -42,6 +43,9 @@ startWorker(serve);
 
 async function serve(timeoutMs: number): Promise<void> {
   await prepareGlobals();
+  const { hasOnError }: WorkerSetup = JSON.parse(
+    new TextDecoder().decode(readFrame()),
+  );
   let transform: LoadedFunction;
   try {
     transform = await loadFunction(receive(functionLoadTimeoutMs));
@@ -51,7 +55,7 @@ async function serve(timeoutMs: number): Promise<void> {
   }
   send();
   for (let turnMs = 0;;) {
-    await runBatch(transform, timeoutMs);
+    await runBatch(transform, timeoutMs, hasOnError);
     // Timers and rejections that the function left behind would pile up without the event loop.
     if (msSince(turnMs) >= functionBatchMsMax) {
       turnMs = msSince(0);
@@ -68,6 +72,7 @@ async function serve(timeoutMs: number): Promise<void> {
 async function runBatch(
   transform: LoadedFunction,
   timeoutMs: number,
+  hasOnError = false,
 ): Promise<void> {
   // In the caller, the request would still be alive during the collection.
   const request = receive(timeoutMs);
@@ -94,6 +99,8 @@ async function runBatch(
     } catch (error) {
       const message = describeError(error);
       out.length = start;
+      const halt = hasOnError && haltFor(error, message);
+      if (halt) return void endAnswer(out, tried, exceptions, halt);
       bytesMax -= message.length;
       exceptions.push([tried, message]);
     }

@@ -102,7 +102,7 @@ export class StageRelay implements Placement {
       }
       if (own.exclusion) throw unsent(own.exclusion.reason);
       await this.#noted(own);
-      const { selector } = placed!.pipeline.stages.find(({ id }) =>
+      const { selector, onError } = placed!.pipeline.stages.find(({ id }) =>
         id === stageId
       )!;
       const { records, timeoutMs, leaseId: id } = limits;
@@ -114,6 +114,7 @@ export class StageRelay implements Placement {
           records,
           timeoutMs,
           signal,
+          hasOnError: onError !== undefined,
           lostAnswer: () => hasLostAnswer = true,
           ...id && { lease: { id, leftMs: () => leaseLeftMs(id) } },
         },

@@ -1,6 +1,7 @@
 /** A hosted connector as the sink or the lookup of a stage. */
 import { WriteStatus } from "../../../proto/messages/sink.ts";
 import { freeSpare, keepBuffer, keepSpare } from "../../base/byte_pool.ts";
+import { systemClock } from "../../base/clock.ts";
 import {
   asConveyorError,
   Code,
@@ -12,7 +13,7 @@ import { onBeat } from "../../base/scheduler.ts";
 import { hasBlocks } from "../../data/block_wire.ts";
 import type { Draft } from "../../connector/contract.ts";
 import type { CallLimits } from "../../records/flow/ports.ts";
-import { attemptTimeoutMs } from "../../records/limits.ts";
+import { attemptTimeoutMs, writeTimeoutShare } from "../../records/limits.ts";
 import { HostedConnector } from "./hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "./remote_driver.ts";
 
@@ -41,6 +42,7 @@ export class HostedSink {
   }
 
   async call(bytes: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
+    const startMs = systemClock.monotonicMs();
     try {
       const request = {
         id: ++this.#requests,
@@ -48,6 +50,7 @@ export class HostedSink {
         timeoutMs: limits.timeoutMs ?? attemptTimeoutMs,
         leaseId: limits.lease?.id,
         hasReplacesBy: limits.hasReplacesBy ?? false,
+        hasOnError: limits.hasOnError ?? false,
       };
       if (this.#isLookup) {
         return await this.#connector.call("lookUp", request, limits);
@@ -69,6 +72,7 @@ export class HostedSink {
       const { code, message, retryDelayMs } = asConveyorError(thrown);
       // The stage halves a batch that timed out. A single record waits, and is tested against others much later.
       if (code === Code.DeadlineExceeded && limits.records === 1) {
+        if (limits.hasOnError && hasTimedOut(limits, startMs)) throw thrown;
         throw new ConveyorError(Code.Unavailable, message);
       }
       if (!outages.has(code)) throw thrown;
@@ -114,4 +118,12 @@ export class HostedSink {
     this.#cancelFree?.();
     freeSpare();
   }
+}
+
+/** An earlier DeadlineExceeded is the answer of a gateway, or the end of an attempt to connect. */
+function hasTimedOut(
+  { timeoutMs = attemptTimeoutMs }: CallLimits,
+  startMs: number,
+): boolean {
+  return systemClock.monotonicMs() - startMs >= writeTimeoutShare * timeoutMs;
 }

@@ -28,6 +28,8 @@ export interface CallLimits {
   readonly isRated?: boolean;
   /** True if the stage says that its target replaces records. */
   readonly hasReplacesBy?: boolean;
+  /** True if the stage states `on_error`. It then needs to know which record has failed, and counts each attempt. */
+  readonly hasOnError?: boolean;
   /** A connector calls it before its call ends, if its server may still apply a request of that call. */
   readonly lostAnswer?: () => void;
   /**

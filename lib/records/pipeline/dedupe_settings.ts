@@ -49,6 +49,7 @@ function refuseCallSettings(stage: Stage, path: string, faults: Faults): void {
     rate: stage.rate,
     batch: stage.batch,
     retry: stage.retry,
+    on_error: stage.onError !== undefined,
     on_unavailable: stage.onUnavailable,
     queue_records: stage.queueRecords,
     config: Object.keys(stage.config).length,

@@ -38,6 +38,7 @@ type WithoutRoutes<S> = S extends StageSettings ? Omit<S, "routes"> : never;
 
 const kinds = [undefined, "source", "transform", "sink", "lookup"] as const;
 const unavailablePolicies = ["block", "dead_letter", "drop"] as const;
+const errorPolicies = ["test", "dead_letter", "block"] as const;
 
 /** Label of a sink stage whose records are pulled. */
 const deliveryLabel = "conveyor/delivery";
@@ -86,6 +87,7 @@ export function stageSettings(
     ...rateSetting(stage, kind, `${path}.rate`, faults),
     ...queueSettings(stage, path, read, faults),
     retry: retrySettings(stage.retry, `${path}.retry`, read, faults),
+    ...errorSetting(stage, kind, `${path}.on_error`, read, faults),
     onUnavailable: read.choice(
       `${path}.on_unavailable`,
       stage.onUnavailable,
@@ -183,6 +185,23 @@ function rateSetting(
   }
   // The field has 32 bits, so 0.1 arrives as 0.10000000149.
   return { rate: Number(rate.toPrecision(7)) };
+}
+
+function errorSetting(
+  { onError }: Stage,
+  kind: CompiledStage["kind"] | undefined,
+  path: string,
+  read: SettingReader,
+  faults: Faults,
+): Pick<StageSettings, "onError"> {
+  if (onError === undefined) return {};
+  const policy = read.choice(path, onError, errorPolicies);
+  if (kind === "source") {
+    const rule =
+      "must not be set on a source stage, which gets no records: set it on the stage that can fail";
+    faults.add(path, rule, policy);
+  }
+  return policy === "test" ? {} : { onError: policy };
 }
 
 function followsReplicas(

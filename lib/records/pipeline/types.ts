@@ -49,6 +49,8 @@ export interface StageSettings {
   readonly batch: BatchSettings;
   readonly retry: RetrySettings;
   readonly onUnavailable: "block" | "dead_letter" | "drop";
+  /** Undefined if the stage tests whether a failing record or its server is at fault. */
+  readonly onError?: "dead_letter" | "block";
   /** True if a failed record stops the stage until it passes. It is never overtaken, and never a dead letter. */
   readonly stopsAtFailure?: boolean;
   /** True for a sink that does not know the errors of its server. The stage then reads their words. */
@@ -158,6 +160,8 @@ export interface FunctionSettings {
   readonly network?: NetworkSettings;
   /** True for the first function behind a source without `types`. */
   readonly lacksTypes?: boolean;
+  /** True if the stage states `on_error`, which then decides about the function's exceptions. */
+  readonly hasOnError?: boolean;
   /** For a test: these answer the requests of the function, which then has no network. */
   readonly standIns?: readonly FetchStandIn[];
 }

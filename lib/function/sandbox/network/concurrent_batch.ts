@@ -4,7 +4,11 @@
  */
 import { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import { endAnswer, type Exception } from "../../../data/function_answer.ts";
+import {
+  endAnswer,
+  type Exception,
+  type Halt,
+} from "../../../data/function_answer.ts";
 import type { Note, Reply } from "../../network_protocol.ts";
 import { configOf } from "../record_codec.ts";
 import { copyAt, failedResult, type Job, KeptJobs } from "./jobs.ts";
@@ -77,8 +81,10 @@ export class ConcurrentBatches {
     }
     const hasFailed = await new PoolCall(this.#pool, call).run();
     if (!hasFailed) return undefined;
-    refused.failed(first!);
-    await this.#probeFailure(call);
+    if (!this.#pool.requests.hasOnError) {
+      refused.failed(first!);
+      await this.#probeFailure(call);
+    }
     return first!.result ? undefined : first!.failure!.outage;
   }
 
@@ -108,17 +114,19 @@ export class ConcurrentBatches {
     const out = new ByteWriter();
     const exceptions: Exception[] = [];
     let tried = 0;
+    let halt: Halt | undefined;
     jobs.forEach((job, i) => {
       const { result, failure } = job;
       if (result && i === tried) {
         out.raw(result.outputs);
         if (result.outcome !== 1) exceptions.push([i, result.outcome]);
         tried++;
-      } else if (result || failure || this.#pool.running.has(job)) {
+      } else if (job.halt && i === tried) halt = job.halt;
+      else if (result || failure || job.halt || this.#pool.running.has(job)) {
         this.#kept.keep(batch, i, job);
       }
     });
-    return endAnswer(out, tried, exceptions);
+    return endAnswer(out, tried, exceptions, halt);
   }
 
   #failure(
@@ -136,6 +144,7 @@ export class ConcurrentBatches {
 
   /** Undefined if the stage need not find out whether the record is the cause. */
   #servesOthers({ origin, isRefusal }: Outage): boolean | undefined {
+    if (this.#pool.requests.hasOnError) return undefined;
     const hasServed = this.#suspect?.origin === origin && !this.#isInDoubt;
     this.#suspect = undefined;
     if (origin === undefined || isRefusal) return undefined;

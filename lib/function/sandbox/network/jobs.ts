@@ -1,6 +1,6 @@
 /** Tracks the outcome of each record. If an answer leaves a record out, the router sends that record again. */
 import { BatchView } from "../../../data/batch_view.ts";
-import type { Outcome } from "../../../data/function_answer.ts";
+import type { Halt, Outcome } from "../../../data/function_answer.ts";
 import { functionKeptBytesMax } from "../limits.ts";
 import type { Outage } from "./outage.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
@@ -14,6 +14,8 @@ export interface Job {
   /** Empty if the record has no key. */
   readonly key: string;
   result?: Result | undefined;
+  /** A failure for `on_error` to decide. The record runs again only after an answer has reported it. */
+  halt?: Halt | undefined;
   /** The servers that have answered during its latest run with a result. Empty if the function threw. */
   servedBy?: readonly (string | undefined)[];
   /** The latest run that met an outage, and the number of such runs. */

@@ -1,4 +1,5 @@
 /** The error of a request after which its record waits. */
+import { blame } from "../../../base/blame.ts";
 import { systemClock } from "../../../base/clock.ts";
 import type { Note } from "../../network_protocol.ts";
 
@@ -12,6 +13,8 @@ export interface OutageFacts {
   readonly origin?: string | undefined;
   /** True if the server has turned the request away, for a quota or by asking for a pause. */
   readonly isRefusal?: boolean;
+  /** True if the request got no answer in time. */
+  readonly isTimeout?: boolean;
   /** The start of the server's answer. */
   readonly reason?: string;
 }
@@ -22,6 +25,7 @@ export class Outage extends Error {
   readonly untilMs: number;
   readonly origin: string | undefined;
   readonly isRefusal: boolean;
+  readonly isTimeout: boolean;
   readonly reason: string;
 
   constructor(message: string, facts: OutageFacts) {
@@ -30,7 +34,15 @@ export class Outage extends Error {
     this.untilMs = facts.untilMs ?? 0;
     this.origin = facts.origin;
     this.isRefusal = facts.isRefusal ?? false;
+    this.isTimeout = facts.isTimeout ?? false;
     this.reason = facts.reason ?? "";
+  }
+
+  /** False for a timeout, and for a status such as 500, which one record can cause. */
+  get isAwayOrBusy(): boolean {
+    const { status } = this;
+    if (status === undefined) return !this.isTimeout;
+    return this.isRefusal || blame({ status }) !== "either";
   }
 
   /** The message with the server's own words. */

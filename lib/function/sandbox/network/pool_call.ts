@@ -7,6 +7,7 @@
  *   The next call has 2 to 8. 2 still runs, 3 and 4 have their results, and 5 starts.
  *
  * No new record starts while one waits after an outage, so that record gets the next token of a quota.
+ * Neither does a record start behind one that has halted.
  */
 import { systemClock } from "../../../base/clock.ts";
 import { backoffMs } from "../../../base/retry.ts";
@@ -40,6 +41,8 @@ export class PoolCall {
   readonly #running: Map<Job, number> = new Map();
   /** The records that have met an outage in this call, and wait. */
   readonly #failed: Set<number> = new Set();
+  /** The first record with a Halt. */
+  #halted = Infinity;
   #resultBytes = 0;
   #order: CallOrder = { kind: "go on" };
   #askMs = this.#startMs + functionAskMs;
@@ -59,7 +62,8 @@ export class PoolCall {
       if (last !== undefined) job.result = undefined;
       this.#resultBytes += sizeOf(job);
       if (job.result) return;
-      if (pool.running.has(job)) this.#running.set(job, i);
+      if (job.halt) this.#halted = Math.min(this.#halted, i);
+      else if (pool.running.has(job)) this.#running.set(job, i);
       else if (last === undefined) this.#ready.push(i);
       else this.#successors.set(last, i);
       if (job.key !== "") lastOfKey.set(job.key, i);
@@ -99,6 +103,7 @@ export class PoolCall {
     if (this.#last?.size === 0 || this.#pool.isFull) return undefined;
     if (this.#failed.size > 0) return Math.min(...this.#failed);
     const next = this.#ready.at(-1);
+    if (next === undefined || next > this.#halted) return undefined;
     const hasRoom = next === 0 || this.#resultBytes < functionKeptBytesMax;
     return hasRoom ? next : undefined;
   }
@@ -137,6 +142,10 @@ export class PoolCall {
     if (i === undefined) return;
     this.#running.delete(job);
     this.#last?.delete(job);
+    if (job.halt) {
+      this.#halted = Math.min(this.#halted, i);
+      return;
+    }
     if (!job.result) return void this.#failed.add(i);
     this.#resultBytes += sizeOf(job);
     const next = this.#successors.get(i);
@@ -166,7 +175,7 @@ export class PoolCall {
   /** If most records wait for their key, further ones would only wait too. */
   get #hasRoom(): boolean {
     return !this.#pool.isFull && this.#ready.length + this.#failed.size === 0 &&
-      this.#resultBytes < functionKeptBytesMax &&
+      this.#halted === Infinity && this.#resultBytes < functionKeptBytesMax &&
       2 * this.#successors.size <= this.#call.jobs.length;
   }
 

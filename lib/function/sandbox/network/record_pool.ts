@@ -4,7 +4,9 @@ import { systemClock } from "../../../base/clock.ts";
 import type { BatchView } from "../../../data/batch_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import { JsonDigits, type Roundable } from "../../../data/json_digits.ts";
-import { describeError, type LoadedFunction } from "../load_function.ts";
+import type { Halt } from "../../../data/function_answer.ts";
+import { haltFor } from "../halts.ts";
+import { describeError, hide, type LoadedFunction } from "../load_function.ts";
 import { RecordCodec } from "../record_codec.ts";
 import { failedResult, type Job, type Result } from "./jobs.ts";
 import { writeOutputs } from "./outputs.ts";
@@ -97,7 +99,8 @@ export class RecordPool {
       if (end.status === tooManyRequests) {
         this.#pace.refused(startMs, endMs, this.running.size);
       }
-    } else {
+    } else if ("message" in end) job.halt = end;
+    else {
       job.result ??= end;
       job.servedBy = typeof end.outcome === "string"
         ? []
@@ -122,7 +125,7 @@ export class RecordPool {
   async #resultOf(
     batch: BatchView,
     context: object,
-  ): Promise<Result | Outage> {
+  ): Promise<Result | Outage | Halt> {
     const codec = new RecordCodec(batch);
     const record = codec.read(0);
     const before = this.requests.lastOutage;
@@ -135,8 +138,25 @@ export class RecordPool {
       const outcome = writeOutputs(out, codec, returned, record);
       return { outputs: out.written, outcome };
     } catch (error) {
-      return this.requests.outageOf(error, before) ??
-        failedResult(describeError(error));
+      return this.#failureOf(error, before);
     }
+  }
+
+  /** `before` was the last outage when the record began. */
+  #failureOf(
+    error: unknown,
+    before: Outage | undefined,
+  ): Result | Outage | Halt {
+    const { requests } = this;
+    const outage = requests.outageOf(error, before);
+    if (!outage) {
+      const message = describeError(error);
+      const halt = requests.hasOnError && haltFor(error, message);
+      return halt || failedResult(message);
+    }
+    // Without a new outage, the function has kept a rejected promise, and needs a new process.
+    const waits = !requests.hasOnError || outage.isAwayOrBusy ||
+      requests.lastOutage === before;
+    return waits ? outage : { message: hide(outage.description) };
   }
 }

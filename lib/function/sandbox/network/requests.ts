@@ -38,6 +38,8 @@ export interface RecordRequests {
   idleSinceMs: number;
   /** The text of the record. */
   readonly sent?: () => string;
+  /** Of the latest one that failed. */
+  outage?: Outage;
 }
 
 export class Requests {
@@ -101,7 +103,7 @@ export class Requests {
       const response = await this.#send(request, origin, isStream);
       return await this.#checked(response, origin);
     } catch (error) {
-      if (error instanceof Outage) this.lastOutage = error;
+      if (error instanceof Outage) this.#note(error);
       throw error;
     } finally {
       this.pending--;
@@ -138,8 +140,10 @@ export class Requests {
     if (this.writes.hasSockets && unansweredCodes.has(code)) this.writes.lose();
     if (blamesRecord(error)) return undefined;
     if (error instanceof Outage) return error;
-    if (this.lastOutage !== before) return this.lastOutage;
     const reason = reasonToWait(error);
+    const own = this.hasOnError && this.#ofRecord.getStore()?.outage;
+    if (own && !reason) return own;
+    if (this.waitsSince(before)) return this.lastOutage;
     // Many packages use `node:http` in place of `fetch`.
     if (!reason && !isTemporary(status) && !networkCodes.has(code)) {
       return undefined;
@@ -155,7 +159,24 @@ export class Requests {
     });
   }
 
+  get hasOnError(): boolean {
+    return this.#setup.hasOnError === true;
+  }
+
+  /** True if a request has met an outage after `before`, and records wait for that outage. */
+  waitsSince(before: Outage | undefined): boolean {
+    if (this.lastOutage === before) return false;
+    return !this.hasOnError || this.lastOutage!.isAwayOrBusy;
+  }
+
+  #note(outage: Outage): void {
+    this.lastOutage = outage;
+    const own = this.#ofRecord.getStore();
+    if (own) own.outage = outage;
+  }
+
   #isQuota(status: number | undefined, message: string): boolean {
+    if (this.hasOnError) return blame({ status }) === "quota";
     const sent = this.#ofRecord.getStore()?.sent;
     return blame({ status, message, sent }) === "quota";
   }
@@ -224,7 +245,10 @@ export class Requests {
             ? `no answer within the timeout of ${this.#timeoutMs} ms`
             : reason.replace(/^error sending request.*?\): /, "")
         }`,
-        { origin: isSent ? origin : undefined },
+        {
+          origin: isSent ? origin : undefined,
+          isTimeout: late.signal.aborted || request.signal.aborted,
+        },
       );
     } finally {
       clearTimeout(timer);
@@ -271,10 +295,10 @@ export class Requests {
     }
     // The function can renew its token, or handle a quota. If it throws instead, the record is not at fault.
     const reason = status === 403 ? await this.#reasonIn(response) : "";
-    if (status === 401) this.lastOutage = new Outage(message, { status });
+    if (status === 401) this.#note(new Outage(message, { status }));
     else if (reason && this.#isQuota(status, reason)) {
       const facts = { status, origin, reason, isRefusal: true };
-      this.lastOutage = new Outage(message, facts);
+      this.#note(new Outage(message, facts));
     } else this.#countAnswer(origin);
     // Some packages set their own `json`.
     return Object.defineProperty(response, "json", {

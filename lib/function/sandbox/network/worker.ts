@@ -100,7 +100,7 @@ async function watched(
   const timer = setInterval(() => {
     const { pending, lastOutage } = requests;
     if (pending > 0) return progress();
-    if (lastOutage === before) return;
+    if (!requests.waitsSince(before)) return;
     // A library can sleep before its own retry. The outage is then at fault, and not the record.
     Atomics.add(shared, Shared.step, 1);
     if (systemClock.monotonicMs() - progressMs <= timeoutMs) return;

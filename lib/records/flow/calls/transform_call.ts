@@ -3,6 +3,7 @@
  * Calls a transform. Each record gets one result, which is found by the record's id. The records in a result replace
  * the original one and share its ack. They are not decoded. A function answers by position instead.
  */
+import { Code, ConveyorError } from "../../../base/errors.ts";
 import { malformedAnswer, readAnswer } from "../../../data/function_answer.ts";
 import { replicasKeptMax } from "../../limits.ts";
 import { callIds, joinTagged, tagOf } from "./equal_ids.ts";
@@ -149,10 +150,16 @@ export class TransformCall implements StageCall {
   #decodeFunction(answer: Uint8Array): MadeRecords {
     const batch = this.#batch;
     const { positions } = this;
-    const { outputs: { length }, outcomes } = readAnswer(
+    const { outputs: { length }, outcomes, halt } = readAnswer(
       answer,
       positions.length,
     );
+    const waits = halt?.waitMs !== undefined;
+    // After earlier results, the next call begins with the waiting record.
+    if (waits && outcomes.length === 0) {
+      const options = { retryDelayMs: halt.waitMs || undefined };
+      throw new ConveyorError(Code.Unavailable, halt.message, options);
+    }
     const view = this.#views.take().reset(answer);
     const outputs = view.outputs.addBatch(0, length);
     let count = 0;
@@ -171,7 +178,10 @@ export class TransformCall implements StageCall {
     for (let n = 0, start = 0; n < positions.length; n++) {
       const position = positions[n]!;
       const outcome = outcomes[n];
-      if (outcome === undefined) batch.markNotTried(position);
+      if (halt && !waits && n === outcomes.length) {
+        const failure = { code: "UNKNOWN", message: halt.message };
+        batch.fail(position, RecordStatus.Failed, failure);
+      } else if (outcome === undefined) batch.markNotTried(position);
       else if (typeof outcome === "string") {
         batch.fail(position, RecordStatus.FailedForGood, {
           code: "INVALID_ARGUMENT",

@@ -2,7 +2,7 @@
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 import type { MadeRecords, WrittenRecords } from "../calls/stage_call.ts";
 import { countEnded } from "./ended_records.ts";
-import type { NextStep } from "./batch_retries.ts";
+import type { NextStep } from "./retries.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { outputBuffer } from "./output_buffer.ts";
 

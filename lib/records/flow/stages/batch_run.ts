@@ -9,10 +9,11 @@ import {
   RecordStatus,
 } from "../calls/lane_batch.ts";
 import type { CallResult, PlanCall, StageCall } from "../calls/stage_call.ts";
+import { type Failure, unreadableAnswer } from "../failure.ts";
 import type { ServedKind, ServiceInstance } from "../ports.ts";
 import type { ChosenCall } from "../scheduling/scheduler.ts";
 import { BatchOutcomes } from "./batch_outcomes.ts";
-import { BatchRetries, type NextStep, type Pause } from "./batch_retries.ts";
+import { BatchRetries } from "./batch_retries.ts";
 import { CallQueue } from "./call_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import {
@@ -21,6 +22,13 @@ import {
   nextCall,
   unaccepted,
 } from "./next_call.ts";
+import {
+  type NextStep,
+  notAllTaken,
+  type Pause,
+  type Retries,
+} from "./retries.ts";
+import { StatedRetries } from "./stated_retries.ts";
 import type { ServiceCall, StageService } from "./stage_service.ts";
 import type { Held } from "./target_keys.ts";
 import { callWitness } from "./witness.ts";
@@ -69,7 +77,7 @@ export class BatchRun {
   readonly #calling: CallingBatch;
   readonly #outcomes: BatchOutcomes;
   /** Defined once a call has failed. */
-  #retries: BatchRetries | undefined;
+  #retries: Retries | undefined;
   #done = 0;
   #hasGivenBack = false;
   #state: "ready" | "calling" | "finished" | "closed" = "finished";
@@ -92,6 +100,11 @@ export class BatchRun {
   /** Number of unfinished records that failed while a later record of the same call passed. */
   get overtaken(): number {
     return this.#calls.countIn(this.batch.overtaken);
+  }
+
+  /** The failure of a record that `on_error: block` holds. */
+  get blocked(): Failure | undefined {
+    return this.#retries?.blocked;
   }
 
   get busy(): boolean {
@@ -142,7 +155,7 @@ export class BatchRun {
   skip(slots: ReadonlySet<number>): void {
     const isSkipped = (at: number) => slots.has(this.batch.slots[at]!);
     if (this.#state !== "ready" || !this.#calls.some(isSkipped)) return;
-    this.#retries?.inquiry.end();
+    this.#retries?.inquiry?.end();
     const skipped = Uint32Array.from(this.#calls.takeOut(isSkipped));
     this.#state = "calling";
     this.#outcomes.skip(skipped);
@@ -154,7 +167,7 @@ export class BatchRun {
     if (this.#state !== "ready") return;
     const { batch } = this;
     this.#hasGivenBack = true;
-    this.#retries?.inquiry.end();
+    this.#retries?.inquiry?.end();
     const left = Uint32Array.from(this.#calls.takeOut(() => true)).sort();
     for (const at of left.toReversed()) {
       this.#stage.putBack(batch.buffer(at), batch.indexes.slice(at, at + 1));
@@ -226,7 +239,7 @@ export class BatchRun {
 
   #withoutCall(choice: Exclude<NextCall, ChosenCall>): number | undefined {
     if (choice.kind === "gone") {
-      return void this.#failures.inquiry.lostInstance();
+      return void this.#failures.inquiry?.lostInstance();
     }
     if (choice.kind === "unaccepted") {
       return void this.#follow(unaccepted(this.#calling));
@@ -254,7 +267,7 @@ export class BatchRun {
       return this.#follow(this.#read(undefined, call, cached));
     }
     const { count } = this.batch;
-    const feed = this.#retries?.inquiry.instanceId
+    const feed = this.#retries?.inquiry?.instanceId
       ? undefined
       : feedOf(this.#calling, fences, () => this.#lane.extend(this));
     service.call(instance, request, {
@@ -288,7 +301,7 @@ export class BatchRun {
   #callWitness(instance: ServiceInstance, witness: Held): void {
     this.#state = "calling";
     callWitness(this.#stage, this.#callee, instance, witness, (hasPassed) => {
-      if (this.busy) this.#ended(this.#failures.witnessed(hasPassed));
+      if (this.busy) this.#ended(this.#failures.witnessed?.(hasPassed));
     });
   }
 
@@ -306,7 +319,7 @@ export class BatchRun {
     try {
       result = call.decode(answer, ended.timed.endMs);
     } catch (error) {
-      return this.#failures.unreadable(error, ended);
+      return this.#failures.failed(unreadableAnswer(error), ended);
     }
     if (ended.isUnanswered) {
       counters.repeated +=
@@ -316,7 +329,7 @@ export class BatchRun {
     if (result.kind === "made") this.#outcomes.keep(result);
     else {
       this.#outcomes.settleWritten(result, call.positions);
-      if (result.left) return this.#failures.notAllTaken(result.left, ended);
+      if (result.left) return notAllTaken(this.#calling, result.left, ended);
     }
     if (
       mayBeOpen && batch.statuses[call.positions[0]!] === RecordStatus.NotTried
@@ -331,7 +344,10 @@ export class BatchRun {
   }
 
   /** Created when the first call fails. */
-  get #failures(): BatchRetries {
+  get #failures(): Retries {
+    if (this.#stage.settings.onError) {
+      return this.#retries ??= new StatedRetries(this.#calling);
+    }
     const lane = this.#lane;
     return this.#retries ??= new BatchRetries(this.#calling, {
       takeMore: () => lane.takeMore(this, this.#calls.rest.length),

@@ -31,6 +31,21 @@ export class CallQueue {
     this.#calls.push({ positions, grouped });
   }
 
+  /** Plans these positions before all others, in their order. Each that `isAlone` gets a call of its own. */
+  putApart(
+    positions: Uint32Array,
+    isAlone: (position: number) => boolean,
+  ): void {
+    let end = positions.length;
+    for (let n = end - 1; n >= 0; n--) {
+      if (n > 0 && !isAlone(positions[n]!) && !isAlone(positions[n - 1]!)) {
+        continue;
+      }
+      this.put(positions.subarray(n, end));
+      end = n;
+    }
+  }
+
   /** Plans one call for a new batch. */
   begin(positions: Uint32Array): void {
     this.#appended.length = 0;

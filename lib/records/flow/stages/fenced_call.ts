@@ -66,6 +66,7 @@ export function fencedCall(
     feed: limits.feed,
     isRated: endRated !== undefined,
     hasReplacesBy: stage.settings.targetKey?.from === "stage",
+    hasOnError: stage.settings.onError !== undefined,
     lostAnswer: () => isLost = true,
     progressed: () => {
       hasProgressed = true;

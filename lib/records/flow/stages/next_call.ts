@@ -4,7 +4,7 @@ import { busyPauseMs } from "../../limits.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 import type { Choice, ChosenCall } from "../scheduling/scheduler.ts";
-import type { NextStep } from "./batch_retries.ts";
+import type { NextStep } from "./retries.ts";
 import type { CallQueue } from "./call_queue.ts";
 import { isByKey, isByPartition } from "./lane_rules.ts";
 import type { LaneStage } from "./lane_stage.ts";

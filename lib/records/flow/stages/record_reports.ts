@@ -1,4 +1,5 @@
 /** Names a single record of a batch in the status or the log, and says what its error alone does not show. */
+import { advice, withAdvice } from "../../../base/advice.ts";
 import { log } from "../../../base/log.ts";
 import { shownKeyBytesMax } from "../../limits.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
@@ -42,6 +43,14 @@ export function noteOvertaken({ failures }: LaneBatch, position: number): void {
       `${failure.message}. The next record passed, so this one was not sent again, as it could overwrite that one. ` +
       "If an outage ended just then, this record is sound",
   });
+}
+
+/** For a record that `on_error: block` holds. */
+export function blockedAt(batch: LaneBatch, position: number): Failure {
+  const failure = batch.failures.get(position)!;
+  const name = nameOf(batch, position);
+  const text = `${failure.message}. "on_error: block" holds ${name}`;
+  return { ...failure, message: withAdvice(text, advice.blocked) };
 }
 
 export function warnOfLate(

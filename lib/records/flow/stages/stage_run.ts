@@ -139,7 +139,8 @@ export class StageRun implements LaneStage, FlushedStage {
   /** Why the stage waits. Undefined if it does not wait. */
   get trouble(): Failure | undefined {
     return this.deadLetters.trouble ?? this.#service?.trouble ??
-      this.flusher?.trouble;
+      this.flusher?.trouble ??
+      this.#working.find(({ blocked }) => blocked)?.blocked;
   }
 
   get awaitedQuota(): Failure | undefined {

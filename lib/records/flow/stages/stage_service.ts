@@ -301,6 +301,13 @@ export class StageService {
     this.trouble = failure;
   }
 
+  /** Notes a failure that `on_error` decides, so the service is not away. Another pod may pass a blocked record. */
+  recordFailed(isBlocked: boolean): void {
+    this.#outages = this.#failures = 0;
+    this.trouble = this.awaitedQuota = undefined;
+    if (isBlocked) this.#kept.leave();
+  }
+
   /** Notes that records were at fault and not the service. `unproven` is the number of records without proof. `refusal` is their "busy". */
   recordsAtFault(unproven: number, refusal: Failure | undefined): void {
     const hasNoQuota = refusal !== undefined &&
