@@ -3,6 +3,7 @@
  * waited for it would always reach its timeout. Received requests are answered. Then the stream
  * fails with Unavailable, and the router sends the rest to another instance.
  */
+import { abortable } from "../base/abortable.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
 import type { Method, MethodTypes, Service } from "../../proto/service.ts";
@@ -50,11 +51,9 @@ async function* untilDraining<T>(
   draining: AbortSignal,
 ): AsyncGenerator<T, void, void> {
   const iterator = items[Symbol.asyncIterator]();
-  const { promise: drained, reject } = Promise.withResolvers<never>();
-  // The promise that loses the race may reject later, and nobody awaits it.
-  drained.catch(() => {});
+  const drained = new AbortController();
   const onDrain = (): void =>
-    reject(
+    drained.abort(
       new ConveyorError(
         Code.Unavailable,
         "Stream ended: the server is draining",
@@ -64,7 +63,8 @@ async function* untilDraining<T>(
   else draining.addEventListener("abort", onDrain);
   try {
     while (true) {
-      const { done, value } = await Promise.race([iterator.next(), drained]);
+      // A race with one lasting promise would keep each item until the stream ends.
+      const { done, value } = await abortable(iterator.next(), drained.signal);
       if (done) return;
       yield value;
     }

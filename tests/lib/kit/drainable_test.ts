@@ -1,5 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
+import { pause } from "../../../lib/base/pause.ts";
+import { trimHeap } from "../../../lib/cli/heap_trim.ts";
 import { drainable } from "../../../lib/kit/drainable.ts";
 import { Loopback } from "../../../lib/net/rpc/loopback.ts";
 import type { SourceServiceMethods } from "../../../proto/messages/source.ts";
@@ -66,4 +68,30 @@ Deno.test("drainable() lets unary calls finish", async () => {
   const { message } = await new Loopback().add(transformService, handlers)
     .unary(transformService.methods.getCapabilities, {});
   assertEquals(message.transformId, "identity");
+});
+
+Deno.test("drainable() keeps no message that an open stream has passed on", async () => {
+  const sent: WeakRef<object>[] = [];
+  const handlers = drainable(source, {
+    async *pullRecords() {
+      while (true) {
+        const batch = { batchId: `${sent.length}` };
+        sent.push(new WeakRef(batch));
+        yield await Promise.resolve(batch);
+      }
+    },
+  }, new AbortController().signal);
+  const batches = new Loopback().add(source, handlers).stream(
+    source.methods.pullRecords,
+    ReadableStream.from([{ sourceId: "s" }]),
+  );
+  for (let n = 0; n < 100; n++) {
+    assertEquals((await batches.next()).value?.batchId, `${n}`);
+  }
+  // A WeakRef holds its target until the current turn ends.
+  await pause(0);
+  trimHeap();
+  const kept = sent.slice(0, 90).filter((batch) => batch.deref());
+  await batches.return?.();
+  assertEquals(kept.length, 0);
 });
