@@ -12,6 +12,11 @@ export function rssOf(pid: number): number {
   return memoryOf(pid, "VmRSS");
 }
 
+/** Resident memory in bytes, without the pages of files. */
+export function anonymousOf(pid: number): number {
+  return memoryOf(pid, "RssAnon");
+}
+
 /** The peak of the resident memory in bytes. */
 export function rssMaxOf(pid: number): number {
   return memoryOf(pid, "VmHWM");
