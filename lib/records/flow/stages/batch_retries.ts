@@ -441,7 +441,7 @@ export class BatchRetries {
         if (this.inquiry.isOfQuota) this.#turnedAway.reset();
         for (const model of this.#hung) model.recover();
         this.#hung.clear();
-        if (step.isOvertaken && this.#isConnector) {
+        if (step.isOvertaken) {
           for (const at of step.positions) noteOvertaken(this.#batch, at);
         }
         // The other records may pass without the bad ones.

@@ -219,6 +219,7 @@ export class Inquiry {
     }
     const overtaken = new Set(this.#overtakenBy(tested));
     if (overtaken.size === 0) return this.#proved();
+    if (!this.isOfQuota) this.#proved();
     this.#calls.takeOut((at) => overtaken.has(at));
     this.end();
     return {
@@ -307,6 +308,8 @@ export class Inquiry {
     if (this.isOfQuota) {
       return last.proofs >= quotaProofs || outlastsQuota(last, call);
     }
+    // The test of a function can pass without a request, and a crash can be that of another call.
+    if (last.proofs > 0 && !call.isFunction && !this.isOfCrash) return true;
     if (!lastPass || lastPass.startMs < last.ms) return false;
     // A replica can have a new id after its crash.
     if (this.isOfCrash) return true;
@@ -351,7 +354,7 @@ export class Inquiry {
     const keepsOrder = (hint === "unavailable" || this.isOfQuota) &&
       (isFunction || call.expectsToken && !isConnector
         ? !this.#mayBeLate
-        : isConnector && (isSlow || !this.#mayBeLate));
+        : isSlow || isConnector && !this.#mayBeLate);
     const { kind, positions } = testRecords(this.#calls, {
       number: this.#rounds,
       keyOf: (position) => this.#keyOf(position),
@@ -405,11 +408,8 @@ export class Inquiry {
       others: "none",
     });
     if (verdict === "dead letter") return this.#giveUp(call.attemptsMax, false);
-    // A service can keep state for a key, so a repeat is the last resort there.
-    const mayRepeat = this.#isUnordered || !call.isSink && !call.isFunction &&
-        (!this.#batch.hasKey(this.#suspects[0]!) ||
-          this.#rounds >= suspectFirstRounds);
-    if (!mayRepeat) return this.#wait();
+    // A service that gets its records in order can keep state, which a repeat would spoil.
+    if (!this.#isUnordered) return this.#wait();
     this.witness = call.passedBehind?.(this.#calls.next.positions[0]!);
     this.#instanceId = call.instanceId;
     return this.witness ? send : this.#wait();
@@ -483,7 +483,5 @@ function allowsLate(call: FailedCall): boolean {
   if (call.isFunction) return true;
   if (call.overwrites) return false;
   if (call.isConnector) return true;
-  return call.isSink
-    ? call.symptom === "busy" && call.hint !== "unavailable"
-    : call.symptom !== undefined;
+  return !call.isSink || call.symptom === "busy" && call.hint !== "unavailable";
 }
