@@ -35,7 +35,7 @@ const bugs: readonly Bug[] = [
     "waits for good records that have all passed",
     "have passed them",
     "stages/inquiry",
-    "if (!this.#isUnordered) return this.#wait();",
+    "if (!this.#round.isUnordered) return this.#wait();",
     "return this.#wait();",
   ],
   [

@@ -3,8 +3,8 @@
  * Finds out whether the failing records of a batch or their service are at fault. The suspects are the records of the
  * next call. Another record is sent before them, alone and to the same instance. If possible it has another key, as
  * records with the same key keep their order. Otherwise it is the record behind the suspect. If that one passes, the
- * suspect is not sent again. An outage may just have ended, so a connector or a function gets it once more if it has no
- * key and cannot overwrite the other.
+ * suspect is not sent again. An outage may just have ended, so it gets one more call if it has no key and cannot
+ * overwrite the other. See `allowsLate`.
  *
  * If the other records fail too, the round ends and all records wait.
  *
@@ -28,8 +28,20 @@ import { quotaFillMs } from "../scheduling/quota/limits.ts";
 import type { Pass } from "../scheduling/replica_model.ts";
 import type { Symptom } from "../scheduling/symptom.ts";
 import type { Held } from "./target_keys.ts";
-import { type TestRecords, testRecords } from "./test_records.ts";
+import {
+  noTestRecords,
+  type TestRecords,
+  testRecords,
+} from "./test_records.ts";
 import type { CallQueue } from "./call_queue.ts";
+import {
+  checkTransition,
+  type InquiryRound,
+  type InquiryState,
+  isTest,
+  type LastFailure,
+  type Testing,
+} from "./inquiry_state.ts";
 import { judge } from "./dead_letter_decision.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 
@@ -85,16 +97,8 @@ export type Step =
     readonly isOvertaken?: boolean;
   };
 
-interface LastFailure {
-  readonly instanceId: string;
-  readonly ms: number;
-  /** Since when the record gets "busy", while no such record has passed. */
-  readonly refusedMs: number | undefined;
-  /** How often a test has passed right after a failure of the record. */
-  proofs: number;
-}
-
 const send: Step = { kind: "send" };
+const retrying: InquiryState = { kind: "retrying" };
 
 export class Inquiry {
   readonly #batch: LaneBatch;
@@ -102,33 +106,27 @@ export class Inquiry {
   readonly #takeMore: () => boolean;
   /** The last failure of each record, by position. A tested record can be a suspect later. */
   readonly #failures: Map<number, LastFailure> = new Map();
-  /** The instance that must get the next call. */
-  #instanceId: string | undefined;
-  #suspects: Uint32Array = new Uint32Array(0);
-  /** The record that is tested before the suspects. */
-  #tested: number | undefined;
-  /** Records that are still to be tested in this round. */
-  #others: number[] = [];
+  #state: InquiryState = retrying;
+  /** The latest round. */
+  #round: InquiryRound = {
+    suspects: new Uint32Array(0),
+    isOfQuota: false,
+    isUnordered: false,
+    mayBeLate: false,
+    mayShareWait: true,
+    failures: [],
+  };
+  /** The number of rounds in which no record has passed, and the start of the first. */
   #rounds = 0;
   #firstRoundMs = 0;
-  /** True if the suspect is sent again after its successor has passed. */
-  #mayBeLate = false;
+  /** The suspect whose successor has passed. */
   #late: number | undefined;
-  #isUnordered = false;
-  /** The failures of the suspects and of their tests in this round. */
-  #failedInRound: LastFailure[] = [];
   /** The latest suspect, and how often in a row it has crashed its replica. */
   #crashes = { position: -1, count: 0 };
-  /** False if the service shows a quota. Each refused record then gets its own wait. */
-  #mayShareWait = true;
   /** Calls that the suspects still get before the next test. */
   #ownTurns = 0;
   /** True if the next call has waited for the `rate` or the pace of the stage. A proof may then be older. */
   wasHeldBack = false;
-  /** True if the latest suspects got "busy". */
-  isOfQuota = false;
-  /** A record that has passed already, and is sent as the last test of a round. */
-  witness: Held | undefined;
 
   /** `takeMore` adds waiting records of the lane to the batch. It returns false if there are none. */
   constructor(batch: LaneBatch, calls: CallQueue, takeMore: () => boolean) {
@@ -139,23 +137,33 @@ export class Inquiry {
 
   /** The instance that must get the next call. Undefined if any instance can. */
   get instanceId(): string | undefined {
-    return this.#instanceId;
+    return this.#state.kind === "retrying" ? undefined : this.#state.instanceId;
+  }
+
+  /** The finished record that the next call repeats. */
+  get witness(): Held | undefined {
+    return this.#state.kind === "witnessing" ? this.#state.witness : undefined;
+  }
+
+  /** True if the latest suspects got "busy". */
+  get isOfQuota(): boolean {
+    return this.#round.isOfQuota;
   }
 
   /** The position in the next call, if it is a suspect whose successor has passed. */
   get late(): number | undefined {
-    return this.#tested === undefined ? this.#late : undefined;
+    return this.#state.kind === "testing" ? undefined : this.#late;
   }
 
   /** True if the next call tests the service with another record than the suspects. */
   get isTesting(): boolean {
-    return this.#tested !== undefined || this.witness !== undefined;
+    return isTest(this.#state);
   }
 
   /** True if the next call is a test that waits for no quota, as a record of this round has waited in vain. */
   get testsQuota(): boolean {
-    return this.#tested !== undefined &&
-      this.#failedInRound.some(({ refusedMs }) => refusedMs !== undefined);
+    return this.#state.kind === "testing" &&
+      this.#round.failures.some(({ refusedMs }) => refusedMs !== undefined);
   }
 
   /** True if a planned record has got "busy" right before a test passed. */
@@ -169,19 +177,18 @@ export class Inquiry {
 
   /** False if the next test could overtake a good suspect for good, merely because a pause has ended. */
   get mayDelayTests(): boolean {
-    return this.#tested === undefined ||
-      this.#overtakenBy(this.#tested).length === 0;
+    return this.#state.kind !== "testing" ||
+      this.#overtakenBy(this.#state.position).length === 0;
   }
 
   /** Notes the instance of the next call. The suspects follow their test there. */
   calls(instanceId: string): void {
-    if (this.isTesting) this.#instanceId = instanceId;
+    if (this.isTesting) this.#moveTo(instanceId);
   }
 
   /** Notes that the instance takes no calls. If the suspect has crashed it, the test goes first at any other. */
   lostInstance(): void {
-    this.#instanceId = undefined;
-    if (this.isOfCrash) return;
+    if (this.isOfCrash) return this.#moveTo(undefined);
     // The test can be the cause, so the next round must not be the same.
     const rounds = this.isTesting && !this.isOfQuota ? this.#rounds + 1 : 0;
     this.end();
@@ -189,37 +196,37 @@ export class Inquiry {
   }
 
   witnessed(hasPassed: boolean): Step {
-    this.witness = undefined;
-    return hasPassed ? this.#proved() : this.#wait();
+    return hasPassed ? this.#proved([]) : this.#wait();
   }
 
   /** Ends the inquiry, as there are no suspects or their instance is gone. */
   end(): void {
-    if (this.#tested !== undefined) this.#calls.pushBack();
-    this.#tested = this.#late = undefined;
-    this.#instanceId = this.witness = undefined;
+    if (this.#state.kind === "testing") this.#calls.pushBack();
+    this.#enter(retrying);
+    this.#late = undefined;
     this.#rounds = this.#ownTurns = 0;
     this.wasHeldBack = false;
   }
 
   /** Handles a successful call, which was removed from the queue. */
   passed(): Step {
-    if (this.#tested === undefined) {
+    if (this.#state.kind !== "testing") {
       // The suspects were good, so their tests have passed by chance.
-      if (this.#instanceId || this.#rounds > 0) {
+      if (this.instanceId || this.#rounds > 0) {
         for (const failure of this.#failures.values()) failure.proofs = 0;
       }
       this.end();
       return send;
     }
-    const tested = this.#tested;
-    this.#tested = undefined;
-    if (this.#mayBeLate && this.#isOvertakenBy(tested)) {
-      this.#late = this.#suspects[0];
+    const { position: tested, others } = this.#state;
+    if (this.#round.mayBeLate && this.#isOvertakenBy(tested)) {
+      this.#late = this.#round.suspects[0];
     }
     const overtaken = new Set(this.#overtakenBy(tested));
-    if (overtaken.size === 0) return this.#proved();
-    if (!this.isOfQuota) this.#proved();
+    if (overtaken.size === 0) return this.#proved(others);
+    if (!this.isOfQuota) this.#countProof();
+    // The test has left the queue, so `end` must not put it back.
+    this.#enter(retrying);
     this.#calls.takeOut((at) => overtaken.has(at));
     this.end();
     return {
@@ -233,15 +240,20 @@ export class Inquiry {
   /** Handles a failed call. It has one record, or several that failed while later records passed. */
   failed(call: FailedCall): Step {
     const { positions } = this.#calls.next;
-    if (this.#tested !== undefined) return this.#testFailed(call);
+    if (this.#state.kind === "testing") {
+      return this.#testFailed(this.#state, call);
+    }
     const { instanceId, attemptsMax, symptom, quotaShownMs = -Infinity } = call;
-    this.#mayShareWait = call.nowMs - quotaShownMs >= quotaKnownMs;
-    this.#suspects = positions;
+    this.#round = {
+      suspects: positions,
+      isOfQuota: symptom === "busy",
+      isUnordered: call.isUnordered === true,
+      mayBeLate: allowsLate(call) && !this.#batch.hasKey(positions[0]!),
+      mayShareWait: call.nowMs - quotaShownMs >= quotaKnownMs,
+      failures: [],
+    };
     if (this.#rounds === 0) this.#firstRoundMs = call.startMs;
-    this.isOfQuota = symptom === "busy";
-    this.#isUnordered = call.isUnordered === true;
     this.#countCrash(positions[0]!, call);
-    this.#failedInRound = [];
     if (this.isOfQuota && this.#ownTurns-- > 0) {
       return { kind: "pause", attempts: 1 };
     }
@@ -249,21 +261,21 @@ export class Inquiry {
     const attempts = this.isOfQuota
       ? attemptsMax
       : this.#batch.attemptsOf(positions);
-    this.#mayBeLate = allowsLate(call) && !this.#batch.hasKey(positions[0]!);
-    const others = attempts < attemptsMax - 1
-      ? "none"
+    const tests = attempts < attemptsMax - 1
+      ? noTestRecords
       : this.#lookForOthers(call);
     const isProven = call.areReplayed || this.#isProven(call) ||
       this.#wasProven(call);
     this.wasHeldBack = false;
     for (const position of positions) this.#noteFailure(position, call);
-    const verdict = judge({ ...call, attempts, isProven, others });
+    const verdict = judge({ ...call, attempts, isProven, others: tests.kind });
     switch (verdict) {
       case "again":
         return { kind: "pause", attempts };
       case "test":
-        this.#test(instanceId);
-        return attempts < attemptsMax || this.#yieldsToken(call)
+        this.#test(instanceId, tests.positions);
+        return attempts < attemptsMax ||
+            this.#yieldsToken(tests.positions[0]!, call)
           ? { kind: "pause", attempts }
           : send;
       case "wait":
@@ -275,28 +287,45 @@ export class Inquiry {
     }
   }
 
+  #enter(state: InquiryState): void {
+    checkTransition(this.#state, state, this.#round);
+    this.#state = state;
+  }
+
+  #moveTo(instanceId: string | undefined): void {
+    if (this.#state.kind === "retrying") return;
+    this.#state = { ...this.#state, instanceId };
+  }
+
+  /** One passed test is proof for all records that have failed in its round. */
+  #countProof(): void {
+    for (const failure of this.#round.failures) failure.proofs++;
+  }
+
   /** A bad record can use up each token itself. So after many rounds, a test that does no harm waits for one too. */
-  #yieldsToken({ isSink }: FailedCall): boolean {
+  #yieldsToken(test: number, { isSink }: FailedCall): boolean {
     return this.isOfQuota && this.#rounds >= suspectFirstRounds &&
-      this.mayDelayTests && !(isSink && this.#isOvertakenBy(this.#tested!));
+      this.mayDelayTests && !(isSink && this.#isOvertakenBy(test));
   }
 
   /** The longer tests have failed, the rarer the tokens of a quota can be. */
-  #proved(): Step {
-    for (const failure of this.#failedInRound) failure.proofs++;
+  #proved(untested: readonly number[]): Step {
+    const { instanceId } = this;
+    this.#enter({ kind: "confirming", instanceId });
+    this.#countProof();
     if (!this.isOfQuota) return send;
     this.#ownTurns = 2 * this.#rounds;
-    const { proofs } = this.#failedInRound[0]!;
+    const { proofs } = this.#round.failures[0]!;
     // In their order, so that the refused records are tested before the good ones are used up.
-    if (proofs === quotaProofs) {
-      this.#others = this.#calls.rest.slice(0, othersAskedMax);
-    }
-    const goesOn = this.#mayShareWait && proofs >= quotaProofs &&
-      this.#others.length > 0 &&
-      this.#others.every((at) => this.#overtakenBy(at).length === 0);
+    const others = proofs === quotaProofs
+      ? this.#calls.rest.slice(0, othersAskedMax)
+      : untested;
+    const goesOn = this.#round.mayShareWait && proofs >= quotaProofs &&
+      others.length > 0 &&
+      others.every((at) => this.#overtakenBy(at).length === 0);
     if (!goesOn) return { kind: "pause", attempts: 1 };
     // If the good records pass now, the refused ones can share one wait for the quota.
-    this.#test(this.#instanceId!);
+    this.#test(instanceId, others);
     return send;
   }
 
@@ -343,55 +372,55 @@ export class Inquiry {
     const refusedMs = symptom === "busy" ? refusedSince(last, call) : undefined;
     const failure = { instanceId, ms, refusedMs, proofs: last?.proofs ?? 0 };
     this.#failures.set(position, failure);
-    this.#failedInRound.push(failure);
+    this.#round.failures.push(failure);
   }
 
   /** Chooses the records to test in this round. */
-  #lookForOthers(call: FailedCall): TestRecords["kind"] {
+  #lookForOthers(call: FailedCall): TestRecords {
     const { waiting, startMs, nowMs, hint, isConnector, isFunction } = call;
     const isSlow = nowMs - startMs >= slowFailureMs;
     // An outage often ends during a slow call. A successor would then overtake a good record.
     const keepsOrder = (hint === "unavailable" || this.isOfQuota) &&
       (isFunction || call.expectsToken && !isConnector
-        ? !this.#mayBeLate
-        : isSlow || isConnector && !this.#mayBeLate);
-    const { kind, positions } = testRecords(this.#calls, {
+        ? !this.#round.mayBeLate
+        : isSlow || isConnector && !this.#round.mayBeLate);
+    return testRecords(this.#calls, {
       number: this.#rounds,
       keyOf: (position) => this.#keyOf(position),
       takeMore: this.#takeMore,
       waiting,
       keepsOrder,
-      testsFew: isSlow || this.isOfQuota && !this.#mayBeLate,
+      testsFew: isSlow || this.isOfQuota && !this.#round.mayBeLate,
       failingMs: nowMs - this.#firstRoundMs,
       callMs: nowMs - startMs,
       mayBeLost: (at) =>
         this.#batch.hasKey(at) && !this.#batch.overtaken.has(at),
-      mayReorder: this.isOfQuota && this.#mayBeLate,
+      mayReorder: this.isOfQuota && this.#round.mayBeLate,
       isOfQuota: this.isOfQuota,
-      isUnordered: this.#isUnordered,
+      isUnordered: this.#round.isUnordered,
     });
-    this.#others = [...positions];
-    return kind;
   }
 
   /** Records with the same number keep their order. */
   #keyOf(position: number): number {
-    return this.#isUnordered ? position : this.#batch.orderHash(position);
+    return this.#round.isUnordered ? position : this.#batch.orderHash(position);
   }
 
-  #test(instanceId: string): void {
-    this.#instanceId = instanceId;
-    this.#tested = this.#others.shift()!;
-    this.#calls.pull(this.#tested);
+  /** Plans a call for the first of these records. */
+  #test(instanceId: string | undefined, records: readonly number[]): void {
+    const position = records[0]!;
+    const others = records.slice(1);
+    this.#enter({ kind: "testing", instanceId, position, others });
+    this.#calls.pull(position);
   }
 
   /** Handles the failure of a tested record. Tests the next one or ends the round. */
-  #testFailed(call: FailedCall): Step {
-    this.#noteFailure(this.#tested!, call);
+  #testFailed({ position, others }: Testing, call: FailedCall): Step {
+    this.#noteFailure(position, call);
     this.#calls.pushBack();
-    this.#tested = undefined;
-    if (this.#others.length === 0) return this.#endRound(call);
-    this.#test(call.instanceId);
+    this.#enter(retrying);
+    if (others.length === 0) return this.#endRound(call);
+    this.#test(call.instanceId, others);
     return send;
   }
 
@@ -409,22 +438,23 @@ export class Inquiry {
     });
     if (verdict === "dead letter") return this.#giveUp(call.attemptsMax, false);
     // A service that gets its records in order can keep state, which a repeat would spoil.
-    if (!this.#isUnordered) return this.#wait();
-    this.witness = call.passedBehind?.(this.#calls.next.positions[0]!);
-    this.#instanceId = call.instanceId;
-    return this.witness ? send : this.#wait();
+    if (!this.#round.isUnordered) return this.#wait();
+    const witness = call.passedBehind?.(this.#calls.next.positions[0]!);
+    if (!witness) return this.#wait();
+    this.#enter({ kind: "witnessing", instanceId: call.instanceId, witness });
+    return send;
   }
 
   #wait(): Step {
-    this.#instanceId = undefined;
+    this.#enter(retrying);
     return { kind: "wait", rounds: ++this.#rounds };
   }
 
   /** The records that must not be sent once this test has passed. A long round has tested those before it in vain. */
   #overtakenBy(test: number): number[] {
     const { overtaken, statuses } = this.#batch;
-    const isLost = !this.#mayBeLate && this.#isOvertakenBy(test);
-    const suspects = isLost ? [...this.#suspects] : [];
+    const isLost = !this.#round.mayBeLate && this.#isOvertakenBy(test);
+    const suspects = isLost ? [...this.#round.suspects] : [];
     const isRefused = statuses[test] === RecordStatus.FailedForGood;
     if (isRefused || !this.#batch.hasKey(test)) return suspects;
     return suspects.concat(
@@ -436,8 +466,8 @@ export class Inquiry {
 
   /** True if the record that has passed is a later one with the key of the one suspect. */
   #isOvertakenBy(position: number): boolean {
-    const [suspect] = this.#suspects;
-    return this.#suspects.length === 1 &&
+    const [suspect] = this.#round.suspects;
+    return this.#round.suspects.length === 1 &&
       !this.#batch.overtaken.has(suspect!) &&
       this.#keyOf(position) === this.#keyOf(suspect!);
   }

@@ -48,7 +48,7 @@ export interface TestRecords {
   readonly positions: readonly number[];
 }
 
-const none: TestRecords = { kind: "none", positions: [] };
+export const noTestRecords: TestRecords = { kind: "none", positions: [] };
 
 /** The suspects are the records of the next call. */
 export function testRecords(calls: CallQueue, round: Round): TestRecords {
@@ -63,7 +63,7 @@ export function testRecords(calls: CallQueue, round: Round): TestRecords {
     firsts = firstsOfOtherKeys(calls, keyOf);
   }
   const { rest } = calls;
-  if (rest.length === 0) return none;
+  if (rest.length === 0) return noTestRecords;
   if (further > 0) {
     const positions = withinReach(calls, round).slice(0, further);
     return { kind: "successor", positions };
@@ -78,7 +78,9 @@ export function testRecords(calls: CallQueue, round: Round): TestRecords {
   // Other lanes have records with other keys, whose results will show whether the service works.
   // But they would empty a quota, which is full in the first round. A costly successor could then be overtaken.
   const isFull = round.isOfQuota && round.number === 0;
-  if (keepsOrder || round.waiting > calls.count && !isFull) return none;
+  if (keepsOrder || round.waiting > calls.count && !isFull) {
+    return noTestRecords;
+  }
   return {
     kind: "successor",
     positions: rest.slice(0, round.mayReorder ? othersAskedMax : 1),
