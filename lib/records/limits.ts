@@ -278,6 +278,10 @@ export const givenUpInARowMax = 3;
  * Other records that are tried in a row to find out whether a record or its service is at fault.
  */
 export const othersAskedMax = 16;
+/** Records without a key that are tried behind a bad one, so that the refused ones share one wait for a quota. */
+export const waitSharersMax = 500;
+/** Their calls must take clearly less time than the wait that they can save. */
+export const waitSharersMs = 30_000;
 /**
  * Records that are searched for one with another key. After that, one with the same key is tried.
  */

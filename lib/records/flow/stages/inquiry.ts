@@ -17,7 +17,6 @@ import type { Blame } from "../../../base/blame.ts";
 import {
   crashesBeforeInquiry,
   givenUpInARowMax,
-  othersAskedMax,
   proofMs,
   quotaProofs,
   slowFailureMs,
@@ -32,6 +31,7 @@ import {
   noTestRecords,
   type TestRecords,
   testRecords,
+  waitSharers,
 } from "./test_records.ts";
 import type { CallQueue } from "./call_queue.ts";
 import {
@@ -250,6 +250,7 @@ export class Inquiry {
       isUnordered: call.isUnordered === true,
       mayBeLate: allowsLate(call) && !this.#batch.hasKey(positions[0]!),
       mayShareWait: call.nowMs - quotaShownMs >= quotaKnownMs,
+      lastPass: call.lastPass,
       failures: [],
     };
     if (this.#rounds === 0) this.#firstRoundMs = call.startMs;
@@ -316,9 +317,8 @@ export class Inquiry {
     if (!this.isOfQuota) return send;
     this.#ownTurns = 2 * this.#rounds;
     const { proofs } = this.#round.failures[0]!;
-    // In their order, so that the refused records are tested before the good ones are used up.
     const others = proofs === quotaProofs
-      ? this.#calls.rest.slice(0, othersAskedMax)
+      ? waitSharers(this.#batch, this.#calls, this.#round, this.#takeMore)
       : untested;
     const goesOn = this.#round.mayShareWait && proofs >= quotaProofs &&
       others.length > 0 &&

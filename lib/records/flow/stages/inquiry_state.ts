@@ -8,6 +8,7 @@
  *   retrying     The rest of the batch goes to any replica.
  */
 import { invariant } from "../../../base/invariant.ts";
+import type { Pass } from "../scheduling/replica_model.ts";
 import type { Held } from "./target_keys.ts";
 
 export type InquiryState = Retrying | Testing | Witnessing | Confirming;
@@ -60,6 +61,8 @@ export interface InquiryRound {
   readonly mayBeLate: boolean;
   /** False if the service shows a quota. Each refused record then gets its own wait. */
   readonly mayShareWait: boolean;
+  /** The latest call that had passed at the instance of the suspects. */
+  readonly lastPass?: Pass | undefined;
   /** The failures of the suspects, and then those of their tests. */
   readonly failures: LastFailure[];
 }

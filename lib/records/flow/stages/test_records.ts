@@ -15,7 +15,11 @@ import {
   overtakingCalls,
   overtakingMsMin,
   shortRowMax,
+  waitSharersMax,
+  waitSharersMs,
 } from "../../limits.ts";
+import type { LaneBatch } from "../calls/lane_batch.ts";
+import type { InquiryRound } from "./inquiry_state.ts";
 import type { CallQueue } from "./call_queue.ts";
 import type { Evidence } from "./dead_letter_decision.ts";
 
@@ -85,6 +89,27 @@ export function testRecords(calls: CallQueue, round: Round): TestRecords {
     kind: "successor",
     positions: rest.slice(0, round.mayReorder ? othersAskedMax : 1),
   };
+}
+
+/**
+ * The records to try once a refused suspect has its proofs. Each refused record needs a full quota before it is blamed,
+ * as a costly good one gets the same refusal. Those among these records share that wait. They are in their order, so
+ * that the refused ones are tested before the good ones are used up.
+ */
+export function waitSharers(
+  batch: LaneBatch,
+  calls: CallQueue,
+  { mayBeLate, mayShareWait, lastPass }: InquiryRound,
+  takeMore: () => boolean,
+): readonly number[] {
+  const few = calls.rest.slice(0, othersAskedMax);
+  if (!mayBeLate || !mayShareWait || !lastPass) return few;
+  const inTime = waitSharersMs / (lastPass.endMs - lastPass.startMs);
+  const count = Math.min(waitSharersMax, Math.floor(inTime));
+  if (count <= othersAskedMax) return few;
+  while (calls.count <= count) if (!takeMore()) break;
+  const many = calls.rest.slice(0, count);
+  return many.some((at) => batch.hasKey(at)) ? few : many;
 }
 
 /**
