@@ -6,7 +6,7 @@ import { inTime, pause } from "../base/pause.ts";
 import { errorWith } from "../base/problem.ts";
 import type { StoredWait } from "../mirror/copy_report.ts";
 import { drainTimeoutMs } from "../net/limits.ts";
-import type { Failure } from "../records/flow/failure.ts";
+import { type Failure, withWayOut } from "../records/flow/failure.ts";
 import type { StageReport } from "../records/flow/front/flow_report.ts";
 import {
   readerSuffix,
@@ -384,9 +384,12 @@ export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
     const waited = `waited for ${waitMs / 1000} s (${waitOption()})`;
     return new ConveyorError(
       Code.Unavailable,
-      `Stopped after ${stage} ${waited}: ${message}`,
+      withWayOut(`Stopped after ${stage} ${waited}: ${message}`, trouble),
       {
-        problem: { stage: stageId, text: `${message}. The run has ${waited}` },
+        problem: {
+          stage: stageId,
+          text: withWayOut(`${message}. The run has ${waited}`, trouble),
+        },
       },
     );
   }

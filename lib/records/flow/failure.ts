@@ -11,6 +11,8 @@ export interface Failure {
   readonly code: string;
   readonly message: string;
   readonly problem?: Problem;
+  /** The options that end the wait of a bad record. They are no part of the message, which a dead letter keeps. */
+  readonly wayOut?: string;
 }
 
 const codeNames: Readonly<Record<Code, string>> = {
@@ -43,6 +45,11 @@ export function failureOf(error: ConveyorError): Failure {
   const problem = [error, error.cause].map((each) => Object(each).problem)
     .find((each) => each?.kind);
   return problem ? { ...failure, problem } : failure;
+}
+
+/** Appends the way out of a failure, if it has one. */
+export function withWayOut(text: string, { wayOut }: Failure): string {
+  return wayOut ? `${text}. ${wayOut}` : text;
 }
 
 /**

@@ -13,8 +13,9 @@ import type {
   OwnLine,
 } from "../../monitor/problems/finding.ts";
 import { Growth } from "../../monitor/problems/growth.ts";
+import { problemKinds } from "../../monitor/problems/kinds.ts";
 import { explained } from "../../monitor/problems/usual_causes.ts";
-import type { Failure } from "../../records/flow/failure.ts";
+import { type Failure, withWayOut } from "../../records/flow/failure.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
 import {
   isHeldBack,
@@ -78,10 +79,12 @@ function waiting(
   const facts = { ...failureAt(stage, trouble), stopsNothing };
   if (trouble.problem?.kind !== "dead_letters_full") {
     const text = "The stage cannot work";
+    const repair = facts.nextStep ?? problemKinds.stage_waiting.advice;
     return withWayToPart(stages, stage, {
       ...facts,
       kind: "stage_waiting",
       text,
+      nextStep: withWayOut(repair, trouble),
     });
   }
   const text = "The stage has no room for more dead letters";

@@ -143,3 +143,14 @@ for (const keys of [0, 1]) {
     assertEquals(answeredIn(folder), numbersTo(6), stderr);
   });
 }
+
+Deno.test("once names both options if it gives up at the last POST", async () => {
+  await using api = new LoopbackApi((url) =>
+    numberIn(url) === 5 ? failure() : new Response("sent")
+  );
+  using folder = askingFolder(api, { rows: 6, method: "POST" });
+  const { stderr } = await folder.run("once p.yaml --wait 2s");
+  assertEquals(answeredIn(folder), numbersTo(5), stderr);
+  assertStringIncludes(stderr, "on_error: dead_letter");
+  assertStringIncludes(stderr, "replaces_by: nothing");
+});

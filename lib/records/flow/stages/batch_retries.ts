@@ -11,10 +11,10 @@ import {
 } from "../failure.ts";
 import { type Blame, blame } from "../../../base/blame.ts";
 import { crashRestMs } from "../../limits.ts";
-import { hintFor, seenIn, wordsIn } from "./seen_failure.ts";
+import { hintFor, seenIn, symptomIn, wordsIn } from "./seen_failure.ts";
 import { type FailedCall, Inquiry, type Step } from "./inquiry.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
-import { type Symptom, symptomOf } from "../scheduling/symptom.ts";
+import type { Symptom } from "../scheduling/symptom.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import { Code, ConveyorError } from "../../../base/errors.ts";
 import {
@@ -30,7 +30,11 @@ import type { Held } from "./target_keys.ts";
 import { TurnedAway } from "./turned_away.ts";
 import type { ServiceCall, StageService } from "./stage_service.ts";
 import { noteError } from "./stage_errors.ts";
-import { withSizeAdvice, withTimeoutAdvice } from "./call_advice.ts";
+import {
+  withSizeAdvice,
+  withTimeoutAdvice,
+  withWaitAdvice,
+} from "./call_advice.ts";
 
 /** The wait before the next call, and what can end it earlier. */
 export interface Pause {
@@ -108,15 +112,17 @@ export class BatchRetries {
     const { positions } = this.#calls.next, { model, timed } = call;
     const seen = seenIn(error, this.#calling);
     const hint = blame(seen);
-    const symptom = this.#symptomOf(error, hint, call);
+    const { count } = this.#turnedAway;
+    const symptom = symptomIn(error, hint, call, this.#stage, count);
     const isOfServer = error instanceof ServerFailure;
     if ((this.#isConnector || isOfServer) && !this.inquiry.instanceId) {
       this.#turnedAway.countFrom(positions[0]!);
     }
     const reason = withTimeoutAdvice(failureOf(error), this.#stage, timed);
-    const failure = this.#isConnector
+    const named = this.#isConnector
       ? this.#connectorFailure(reason, hint)
       : reason;
+    const failure = withWaitAdvice(named, this.#stage, timed, hint, error);
     this.#stage.counters.errors++;
     noteError(this.#stage, failureOf(error));
     if (this.#isTurnedAway(symptom, hint, error, failure, call)) {
@@ -247,14 +253,16 @@ export class BatchRetries {
     const areKnown = failed.length === 1 ||
       failed.every((position) => batch.overtaken.has(position));
     call.model.failed(call.timed, areKnown ? 1 : call.timed.records);
-    if (!areKnown) return this.#halve(batch.failures.get(failed[0]!)!);
+    const reason = batch.failures.get(failed[0]!)!;
+    const failure = withWaitAdvice(reason, this.#stage, call.timed, "either");
+    if (!areKnown) return this.#halve(failure);
     calls.take();
     if (notTried.length > 0) calls.put(Uint32Array.from(notTried));
     calls.put(Uint32Array.from(failed));
     return this.#failedAlone(
       { hint: "either", isRefusal: true, lastPass: call.timed.lastPass },
       call,
-      batch.failures.get(failed[0]!)!,
+      failure,
     );
   }
 
@@ -348,31 +356,6 @@ export class BatchRetries {
     const next = this.#follow(step);
     run.callFailed();
     return next;
-  }
-
-  /** Connectors and functions know more than a status says, and size their own requests. */
-  #symptomOf(
-    error: ConveyorError,
-    hint: Blame,
-    call: ServiceCall,
-  ): Symptom | undefined {
-    const { settings: { selector, retry, callsAnyApi }, hasTimeout } =
-      this.#stage;
-    if (!hasTimeout) return undefined;
-    if (selector.hosted) {
-      return callsAnyApi && hint === "quota" ? "busy" : undefined;
-    }
-    if (call.isLeft) return "timeout";
-    // A proxy can get a lower limit, so longer calls of the past soon prove nothing.
-    const isOutdated = hint !== "quota" && this.#turnedAway.count > 1;
-    const longestMs = isOutdated ? 0 : call.model.size.longestMs;
-    return symptomOf(
-      error,
-      hint,
-      call.timed,
-      retry.attemptTimeoutMs,
-      longestMs,
-    );
   }
 
   #isTurnedAway(

@@ -6,7 +6,10 @@ import {
   isTooLargeForProxy,
   UnansweredError,
 } from "../../../base/errors.ts";
+import { type Symptom, symptomOf } from "../scheduling/symptom.ts";
 import type { CallingBatch } from "./next_call.ts";
+import type { StageScope } from "./stage_scope.ts";
+import type { ServiceCall } from "./stage_service.ts";
 
 const decoder = new TextDecoder();
 
@@ -52,4 +55,30 @@ export function hintFor(seen: Seen, { stage, service }: CallingBatch): Blame {
   const isAsBefore = hint === "quota" && !stage.settings.selector.hosted &&
     refusals.meansRecord(seen.message ?? "", passedMs);
   return isAsBefore ? "either" : hint;
+}
+
+/** Connectors and functions know more than a status says, and size their own requests. */
+export function symptomIn(
+  error: ConveyorError,
+  hint: Blame,
+  call: ServiceCall,
+  stage: StageScope,
+  turnedAwayCalls: number,
+): Symptom | undefined {
+  const { settings: { selector, retry, callsAnyApi }, hasTimeout } = stage;
+  if (!hasTimeout) return undefined;
+  if (selector.hosted) {
+    return callsAnyApi && hint === "quota" ? "busy" : undefined;
+  }
+  if (call.isLeft) return "timeout";
+  // A proxy can get a lower limit, so longer calls of the past soon prove nothing.
+  const isOutdated = hint !== "quota" && turnedAwayCalls > 1;
+  const longestMs = isOutdated ? 0 : call.model.size.longestMs;
+  return symptomOf(
+    error,
+    hint,
+    call.timed,
+    retry.attemptTimeoutMs,
+    longestMs,
+  );
 }

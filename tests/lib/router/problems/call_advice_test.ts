@@ -1,7 +1,10 @@
 /** Goal: a stage that waits names the option that mends it. Method: the advice is followed, in virtual time. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import type { Stage } from "../../../../proto/messages/router.ts";
+import {
+  type Stage,
+  UnavailablePolicy,
+} from "../../../../proto/messages/router.ts";
 import {
   batches,
   duration,
@@ -102,4 +105,34 @@ Deno.test("no option is named if it cannot help", () => {
     const text = problem.detail + problem.advice;
     assert(!/attempt_timeout|max_records/.test(text), text);
   }
+});
+
+Deno.test("records that wait after an ordinary error name on_error", () => {
+  const services: Service[] = [
+    () => ({ error: Code.Unknown }),
+    (records) => ({
+      results: records.map(({ id }) => ({ originalId: id, status: 3 })),
+    }),
+  ];
+  for (const service of services) {
+    const { advice } = runWith(service).report.open[0]!;
+    assertStringIncludes(advice, "on_error: dead_letter");
+  }
+  const away = runWith(() => ({ error: Code.Unavailable, noAnswer: "unsent" }));
+  assert(!away.report.open[0]!.advice.includes("on_error"));
+});
+
+Deno.test("a record that always gets a slow UNAVAILABLE names on_unavailable", () => {
+  const service: Service = (records) =>
+    records.some(({ id }) => id.sequenceNumber === 5n)
+      ? { error: Code.Unavailable, afterMs: 5_000 }
+      : passesOn(records);
+  const { advice } = runWith(service).report.open[0]!;
+  assertStringIncludes(advice, "on_unavailable: dead_letter");
+  const freed = runWith(service, {
+    onUnavailable: UnavailablePolicy.DeadLetter,
+  });
+  assert(freed.deadSequences.includes(5));
+  const written = freed.sequencesOf("archive").flat();
+  assertEquals(written.length + freed.letters.length, 40);
 });
