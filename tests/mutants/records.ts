@@ -517,4 +517,20 @@ export const recordMutants: readonly Mutant[] = [{
     from: "replacesNothing: targetKey === undefined",
     to: "replacesNothing: true",
   }],
+}, {
+  name: "a test repeats a finished record in an ordered lane",
+  job: "lib/records/flow/harmless_tests",
+  edits: [{
+    file: "lib/records/flow/stages/inquiry.ts",
+    from: "if (!this.#round.isUnordered) return this.#wait();",
+    to: "",
+  }],
+}, {
+  name: "a test overtakes a record after a slow UNAVAILABLE",
+  job: "lib/records/flow/harmless_tests",
+  edits: [{
+    file: "lib/records/flow/stages/inquiry.ts",
+    from: "isSlow || isConnector &&",
+    to: "isConnector &&",
+  }],
 }];

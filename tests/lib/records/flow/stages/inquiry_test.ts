@@ -44,6 +44,7 @@ class Scene {
       attemptsMax: 2,
       waiting: this.calls.count,
       overtaken: 0,
+      isSink: true,
       isRefusal: false,
       areReplayed: false,
       isConnector: false,
@@ -120,12 +121,30 @@ Deno.test("Inquiry makes all records wait if no other one passes, and sometimes 
   assertEquals(asked, [1, 1, 1, 16, 1, 1, 1, 32]);
 });
 
-Deno.test("Inquiry accepts no old success as proof, and none from before the last failure", () => {
+Deno.test("Inquiry accepts no old success of another batch as proof, and none from before the last failure", () => {
   for (const lastPass of [{ startMs: 3, endMs: 9 }, { startMs: 6, endMs: 7 }]) {
     const scene = new Scene("a", "b", "c", "d");
-    scene.fail();
-    scene.pass();
+    const round = Array.from({ length: 4 }, () => scene.fail({ nowMs: 5 }));
+    assertEquals(round.at(-1), "wait");
     const startMs = lastPass.startMs === 3 ? 10 : 500;
     assertEquals(scene.fail({ startMs, nowMs: startMs, lastPass }), "send");
+  }
+});
+
+Deno.test("Inquiry takes one passed test as proof for all records of its round, but not at a function", () => {
+  for (const isFunction of [false, true]) {
+    const scene = new Scene(..."abcdefgh");
+    scene.fail({ isFunction });
+    scene.fail({ isFunction });
+    assertEquals([scene.pass(), scene.next], ["send", [0]]);
+    const lastPass = { startMs: 10, endMs: 10 };
+    assertEquals(scene.fail({ isFunction, lastPass }), "dead letters");
+    scene.calls.join();
+    scene.calls.splitAt(1);
+    scene.batch.attempts[1] = 2;
+    assertEquals(
+      scene.fail({ isFunction }),
+      isFunction ? "send" : "dead letters",
+    );
   }
 });
