@@ -194,7 +194,12 @@ Deno.test("Flow makes a dead letter of a record that is too large for its servic
   const [letter] = world.letters;
   assertEquals(
     [world.letters.length, letter!.errorCode, letter!.errorMessage],
-    [1, "RESOURCE_EXHAUSTED", "larger than max"],
+    [
+      1,
+      "RESOURCE_EXHAUSTED",
+      "larger than max. The next record passed, so this one was not sent again, as it could overwrite that one. " +
+      "If an outage ended just then, this record is sound",
+    ],
   );
   assertEquals(letter!.attempts, 3);
   world.flow.close();
