@@ -61,7 +61,8 @@ function run(
 }
 
 function failsAt(bad: readonly number[], error: Code = Code.Unknown): Fault {
-  return (rows) => rows.some((row) => bad.includes(row)) && { error };
+  return (rows) =>
+    rows.some((row) => bad.includes(row)) && { error, afterMs: 10 };
 }
 
 /** An outage from row 2 on. It ends after 60 calls, or at the worst moment: just before a test. */
