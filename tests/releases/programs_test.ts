@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
+  eighthRelease,
   fifthRelease,
   firstRelease,
   fourthRelease,
@@ -43,6 +44,7 @@ for (
     [fifthRelease, "fifth_program.ts"],
     [sixthRelease, "sixth_program.ts"],
     [seventhRelease, "seventh_program.ts"],
+    [eighthRelease, "eighth_program.ts"],
   ] as const
 ) {
   const path = `${root}tests/releases/${program}`;

@@ -2,8 +2,8 @@
  * Goal: a pipeline gives the results that it gave with the last release, unless those were wrong.
  * Method: both versions run the same cases, and the targets are read after each run. Then the sources migrate, and each
  * command runs again. The argument `long` also gives the first night to the fourth release,
- * to show that the comparison finds what the fifth has changed. The argument `sixth` compares with the sixth
- * release in place of the last.
+ * to show that the comparison finds what the fifth has changed. The arguments `sixth` and `seventh` compare
+ * with that release in place of the last.
  */
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
@@ -20,6 +20,7 @@ import {
   lastRelease,
   packageOf,
   releaseMissing,
+  seventhRelease,
   sixthRelease,
 } from "../fixtures/releases/released_source.ts";
 import { allowed } from "./results/allowed.ts";
@@ -38,6 +39,8 @@ const manual = filesAt("docs").filter((path) => path.endsWith(".md"))
   .map(readSource).join("\n");
 const compared = Deno.args.includes("sixth")
   ? { release: sixthRelease, level: 6 }
+  : Deno.args.includes("seventh")
+  ? { release: seventhRelease, level: 7 }
   : { release: lastRelease, level: lastLevel };
 const missing = postgresMissing ?? await releaseMissing(compared.release);
 

@@ -77,8 +77,8 @@ export async function mysqlSite(server: MySqlServer): Promise<Site> {
   };
 }
 
-export function sqliteSite(folder: string): Promise<Site> {
-  const url = `${folder}/${newName()}.db`;
+export function sqliteSite(folder: string, name = newName()): Promise<Site> {
+  const url = `${folder}/${name}.db`;
   const query = (sql: string) => {
     using file = new DatabaseSync(url, { timeout: 30_000 });
     return Promise.resolve(file.prepare(sql).all());
