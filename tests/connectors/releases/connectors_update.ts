@@ -29,6 +29,7 @@ import { until } from "../../fixtures/time/until.ts";
 import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
+import { eighthChecks } from "./eighth_update.ts";
 import { fifthChecks } from "./fifth_update.ts";
 import { fourthChecks } from "./fourth_update.ts";
 import { secondChecks } from "./second_update.ts";
@@ -47,7 +48,7 @@ const checksOf: Record<
   [fifthRelease]: fifthChecks,
   [sixthRelease]: sixthChecks,
   [seventhRelease]: seventhChecks,
-  [eighthRelease]: seventhChecks,
+  [eighthRelease]: eighthChecks,
 };
 
 /** The numbers that are sent at a time. */
