@@ -4,7 +4,9 @@ stages:
   - id: customers
     lookup_service: customers
     lookup: { key_fields: [customer] }
+    on_error: dead_letter
   - id: euros
+    on_error: dead_letter
     function:
       hosts: [rates.example.com]
       code: |
@@ -15,5 +17,5 @@ stages:
           const { rate } = await answer.json();
           return { json: { euros: total * rate, city: record.metadata.city } };
         };
-  - { id: archive, sink: archive }
+  - { id: archive, sink: archive, on_error: block }
 edges: [shop -> customers -> euros -> archive]

@@ -2,6 +2,7 @@ id: enrich
 stages:
   - { id: in, connector: { file: { path: orders.jsonl } } }
   - id: customer
+    on_error: dead_letter
     function:
       hosts: [api.example.com]
       concurrency: 8

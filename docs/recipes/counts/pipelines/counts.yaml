@@ -20,7 +20,9 @@ stages:
         create: true
         key: [minute]
         on_conflict: update
-  - { id: alert, connector: { http: { url: "https://alerts.example.com" } } }
+  - id: alert
+    connector: { http: { url: "https://alerts.example.com" } }
+    on_error: dead_letter
 edges:
   - count -> store
   - from_stage: count
