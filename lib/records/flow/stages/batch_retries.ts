@@ -1,14 +1,9 @@
 /**
- * Decides what happens after a failed call or refused records. Records are sent again, wait for the service, or
+ * Handles the failures of a batch with `on_error: test`. Records are sent again, wait for the service, or
  * become dead letters. `Inquiry` finds out who is at fault. A batch has no BatchRetries until a call fails.
  */
 import type { CallQueue } from "./call_queue.ts";
-import {
-  type Failure,
-  failureOf,
-  ServerFailure,
-  unreadableAnswer,
-} from "../failure.ts";
+import { type Failure, failureOf, ServerFailure } from "../failure.ts";
 import { type Blame, blame } from "../../../base/blame.ts";
 import { crashRestMs } from "../../limits.ts";
 import { hintFor, seenIn, symptomIn, wordsIn } from "./seen_failure.ts";
@@ -25,6 +20,15 @@ import {
 } from "./record_reports.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import type { CallingBatch } from "./next_call.ts";
+import {
+  callAgain,
+  countFailures,
+  endUnserved,
+  type NextStep,
+  nothingTried,
+  type Pause,
+  type Retries,
+} from "./retries.ts";
 import { sortAnswer, type SortedAnswer } from "./sorted_answer.ts";
 import type { Held } from "./target_keys.ts";
 import { TurnedAway } from "./turned_away.ts";
@@ -36,20 +40,6 @@ import {
   withWaitAdvice,
 } from "./call_advice.ts";
 
-/** The wait before the next call, and what can end it earlier. */
-export interface Pause {
-  readonly ms: number;
-  readonly until: "time" | "service is back";
-}
-
-/** What a batch does before its next call. Records are given by position. */
-export interface NextStep {
-  readonly deadLetters: Iterable<number>;
-  /** Records that end here, as the stage continues without its service. */
-  readonly dropped: Uint32Array;
-  readonly pause: Pause | undefined;
-}
-
 /** The other records of the lane. */
 export interface Neighbours {
   /** Adds waiting records to the batch. Returns false if there are none. */
@@ -58,18 +48,7 @@ export interface Neighbours {
   passedBehind(position: number): Held | undefined;
 }
 
-const none = new Uint32Array(0);
-const nextCall: NextStep = {
-  deadLetters: none,
-  dropped: none,
-  pause: undefined,
-};
-const nothingTried: Failure = {
-  code: "UNAVAILABLE",
-  message: "the service tried none of the records",
-};
-
-export class BatchRetries {
+export class BatchRetries implements Retries {
   readonly inquiry: Inquiry;
   readonly #calling: CallingBatch;
   readonly #stage: LaneStage;
@@ -93,7 +72,6 @@ export class BatchRetries {
     this.#turnedAway = new TurnedAway(calling);
   }
 
-  /** Handles a successful call, which was removed from the queue. */
   passed(positions: Uint32Array): NextStep {
     this.#notePassed(positions);
     if (this.inquiry.testsQuota) this.#service.quotaTestPassed();
@@ -126,7 +104,7 @@ export class BatchRetries {
     this.#stage.counters.errors++;
     noteError(this.#stage, failureOf(error));
     if (this.#isTurnedAway(symptom, hint, error, failure, call)) {
-      return nextCall;
+      return callAgain;
     }
     if (this.#stage.settings.stopsAtFailure && positions.length === 1) {
       this.#batch.failures.set(positions[0]!, failureOf(error));
@@ -137,7 +115,7 @@ export class BatchRetries {
       this.#hung.add(model);
     } else if (symptom === "cut") model.cut(timed);
     else model.failed(timed, isOfServer ? 1 : timed.records);
-    if (call.isLeft) return nextCall;
+    if (call.isLeft) return callAgain;
     if (positions.length > 1) return this.#halve(failure, isOfServer);
     this.#batch.failures.set(positions[0]!, reason);
     const hasNoProof = isOfServer && !error.servesOthers;
@@ -155,29 +133,6 @@ export class BatchRetries {
     return next;
   }
 
-  /** Handles an answer that cannot be read, or that reports a failure of the whole call. */
-  unreadable(error: unknown, call: ServiceCall): NextStep {
-    return this.failed(unreadableAnswer(error), call);
-  }
-
-  /** Handles an answer for some of the records. The others are sent again, which does not count as an attempt. */
-  notAllTaken(left: Failure, { instance }: ServiceCall): NextStep {
-    const { positions } = this.#calls.take();
-    const refused = this.#batch.positionsWith(
-      positions,
-      RecordStatus.FailedForGood,
-    );
-    this.#countFailures(refused);
-    this.#calls.put(this.#batch.positionsWith(positions, RecordStatus.Open));
-    this.#stage.counters.errors++;
-    noteError(this.#stage, left);
-    this.#service.markUnavailable(instance, left);
-    return { ...nextCall, deadLetters: refused };
-  }
-
-  /**
-   * Handles an answer in which records failed or were not tried. `sent` are the positions that were in the request.
-   */
   refused(sent: Uint32Array, call: ServiceCall): NextStep {
     const batch = this.#batch;
     const { positions } = this.#calls.next;
@@ -200,7 +155,7 @@ export class BatchRetries {
     const counted = hasPassed
       ? failed.filter((at) => !this.#isOfQuota(at))
       : [];
-    this.#countFailures([...failedForGood, ...counted]);
+    countFailures(this.#calling, [...failedForGood, ...counted]);
     const again = failed.filter((position) => !isOver(position));
     const left = Uint32Array.from([...again, ...notTried]).sort();
     batch.setAll(left, RecordStatus.Open);
@@ -215,18 +170,9 @@ export class BatchRetries {
     };
   }
 
-  /** Ends the records of the next call, as the stage continues without its service. */
   withoutService(): NextStep {
     this.inquiry.end();
-    const { positions } = this.#calls.take();
-    if (this.#stage.settings.onUnavailable !== "dead_letter") {
-      return { ...nextCall, dropped: positions };
-    }
-    const failure = this.#service.trouble!;
-    for (const position of positions) {
-      this.#batch.failures.set(position, failure);
-    }
-    return { ...nextCall, deadLetters: positions };
+    return endUnserved(this.#calling);
   }
 
   /**
@@ -244,7 +190,7 @@ export class BatchRetries {
     batch.setAll(calls.next.positions, RecordStatus.Open);
     if (failed.length === 0) {
       this.#service.markUnavailable(call.instance, nothingTried);
-      return nextCall;
+      return callAgain;
     }
     if (failed.every((at) => this.#isOfQuota(at))) {
       const { message } = batch.failures.get(failed[0]!)!;
@@ -292,15 +238,15 @@ export class BatchRetries {
     if (hasPassed) this.#service.succeeded(call, positions.length);
     if (first !== undefined) return this.#stopAt(first, call);
     if (!hasPassed) this.#service.markUnavailable(call.instance, nothingTried);
-    return nextCall;
+    return callAgain;
   }
 
   /** Shows the failed record in the status. The next call comes after a pause, as in an outage. */
   #stopAt(position: number, { instance }: ServiceCall): NextStep {
-    this.#countFailures([position]);
+    countFailures(this.#calling, [position]);
     this.#service.markUnavailable(instance, stoppedAt(this.#batch, position));
     this.#stage.run.callFailed();
-    return nextCall;
+    return callAgain;
   }
 
   /** Splits a failed call, as it is unknown which record failed or whether the service did. With `isFirst`, the first failed. */
@@ -311,7 +257,7 @@ export class BatchRetries {
     if (isFirst) this.#calls.splitAt(1);
     else this.#calls.halve();
     this.#stage.run.callFailed();
-    return nextCall;
+    return callAgain;
   }
 
   /** Handles records that certainly failed. */
@@ -328,7 +274,7 @@ export class BatchRetries {
     const { positions } = this.#calls.next;
     this.#service.trouble = withSizeAdvice(failure, settings, call);
     if (this.#service.isGivenUp) return this.withoutService();
-    this.#countFailures(positions);
+    countFailures(this.#calling, positions);
     const { passedMs, refusals } = this.#service;
     const step = this.inquiry.failed({
       ...how,
@@ -382,24 +328,12 @@ export class BatchRetries {
     return this.#stage.settings.selector.hosted?.kind === "connector";
   }
 
-  #countFailures(positions: Iterable<number>): void {
-    const { attempts, firstFailureMs } = this.#batch;
-    const { run, counters } = this.#stage;
-    for (const position of positions) {
-      if (!firstFailureMs.has(position)) {
-        firstFailureMs.set(position, run.context.ports.clock.nowMs());
-      }
-      attempts[position] = Math.min(attempts[position]! + 1, 0xffff);
-      counters.errors++;
-    }
-  }
-
   #follow(step: Step): NextStep {
     switch (step.kind) {
       case "send":
-        return nextCall;
+        return callAgain;
       case "pause":
-        return { ...nextCall, pause: this.#pauseAfter(step.attempts) };
+        return { ...callAgain, pause: this.#pauseAfter(step.attempts) };
       case "wait": {
         const [first] = this.#calls.next.positions;
         const { trouble = this.#batch.failures.get(first!)! } = this.#service;
@@ -410,7 +344,7 @@ export class BatchRetries {
         const yields = this.inquiry.isOfCrash && this.#calls.count === 1 &&
           this.#stage.unfinished > 1;
         const ms = yields ? crashRestMs : this.#pauseAfter(step.rounds).ms;
-        return { ...nextCall, pause: { ms, until: "service is back" } };
+        return { ...callAgain, pause: { ms, until: "service is back" } };
       }
       case "dead letters":
         this.#service.recordsAtFault(
@@ -429,7 +363,7 @@ export class BatchRetries {
         }
         // The other records may pass without the bad ones.
         this.#calls.join();
-        return { ...nextCall, deadLetters: step.positions };
+        return { ...callAgain, deadLetters: step.positions };
       default:
         return step satisfies never;
     }

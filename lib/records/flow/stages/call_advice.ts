@@ -6,6 +6,7 @@ import { slowFailureMs, timedOutShare } from "../../limits.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import { type Failure, ServerFailure } from "../failure.ts";
 import type { Call } from "../scheduling/replica_model.ts";
+import { causeOf } from "./error_policy.ts";
 import type { StageScope } from "./stage_scope.ts";
 import type { ServiceCall } from "./stage_service.ts";
 
@@ -33,11 +34,12 @@ export function withWaitAdvice(
   const isOfFunction = error instanceof ServerFailure;
   const isPlainError = isOfFunction
     ? error.isPlainError
-    : blame === "either" || blame === "unavailable" && settings.callsAnyApi;
+    : !error || causeOf(error) === "other";
   const isSlow = endMs - startMs >= slowFailureMs;
   const isHeld = blame === "unavailable" &&
     settings.onUnavailable === "block" &&
-    (isOfFunction || isSlow && !settings.selector.hosted);
+    (isOfFunction || settings.callsAnyApi ||
+      isSlow && !settings.selector.hosted);
   if (!isPlainError && !isHeld) return failure;
   const option = isPlainError ? waysOut.onError : waysOut.onUnavailable;
   const lacksProbes = isOfFunction && settings.targetKey?.from === "guess";
