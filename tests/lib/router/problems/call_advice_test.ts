@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import {
+  ErrorPolicy,
   type Stage,
   UnavailablePolicy,
 } from "../../../../proto/messages/router.ts";
@@ -110,6 +111,7 @@ Deno.test("no option is named if it cannot help", () => {
 Deno.test("records that wait after an ordinary error name on_error", () => {
   const services: Service[] = [
     () => ({ error: Code.Unknown }),
+    () => ({ error: Code.Aborted }),
     (records) => ({
       results: records.map(({ id }) => ({ originalId: id, status: 3 })),
     }),
@@ -117,6 +119,8 @@ Deno.test("records that wait after an ordinary error name on_error", () => {
   for (const service of services) {
     const { advice } = runWith(service).report.open[0]!;
     assertStringIncludes(advice, "on_error: dead_letter");
+    const freed = runWith(service, { onError: ErrorPolicy.DeadLetter });
+    assertEquals(freed.letters.length, 40);
   }
   const away = runWith(() => ({ error: Code.Unavailable, noAnswer: "unsent" }));
   assert(!away.report.open[0]!.advice.includes("on_error"));
