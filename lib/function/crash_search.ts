@@ -16,29 +16,39 @@ import { functionBatchBytesMax } from "./sandbox/limits.ts";
 /** Resolves with a process that has loaded the function. After a crash it is a new one. */
 type Running = () => Promise<FunctionProcess>;
 
-/** Resolves with a serialized FunctionAnswer. */
+export interface Search {
+  /** A serialized FunctionAnswer. */
+  readonly answer: Uint8Array;
+  /** True if the answer ends at a record that `on_error` may send again. */
+  readonly hasHalted: boolean;
+}
+
 export async function runOneByOne(
   request: Uint8Array,
   running: Running,
   hasOnError = false,
-): Promise<Uint8Array> {
+): Promise<Search> {
   const batch = BatchView.ofRequest(request);
   const endMs = systemClock.monotonicMs() + functionSearchMsMax;
   const out = new ByteWriter();
   const exceptions: Exception[] = [];
   let i = 0;
   while (i < batch.count && out.length <= functionBatchBytesMax) {
-    const { outputs, outcomes, halt } = await runAlone(
-      requestFor(request, batch, i),
-      running,
-      hasOnError,
-    );
-    if (halt) return endAnswer(out, i, exceptions, halt);
+    const alone = requestFor(request, batch, i);
+    const answer = await runAlone(alone, running, hasOnError).catch((error) => {
+      if (i === 0) throw error;
+    });
+    // At an outage, the earlier records keep their results, and the next call begins with this one.
+    if (!answer) break;
+    const { outputs, outcomes, halt } = answer;
+    if (halt) {
+      return { answer: endAnswer(out, i, exceptions, halt), hasHalted: true };
+    }
     out.raw(outputs);
     exceptions.push([i++, outcomes[0]!]);
     if (systemClock.monotonicMs() > endMs) break;
   }
-  return endAnswer(out, i, exceptions);
+  return { answer: endAnswer(out, i, exceptions), hasHalted: false };
 }
 
 async function runAlone(

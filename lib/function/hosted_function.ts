@@ -39,6 +39,8 @@ interface Runner {
   last: Promise<void>;
   process?: FunctionProcess;
   cancelIdle?: () => void;
+  /** True if the next call may crash again. It then runs one by one, so that the crash costs no other record its result. */
+  expectsCrash?: boolean;
 }
 
 export interface FunctionHost {
@@ -235,6 +237,13 @@ export class HostedFunction implements TransformPort {
     // Only the end of its process stops a function from making further requests.
     using _watch = lease && this.#settings.network &&
       atLeaseEnd(lease, () => void runner.process?.close());
+    const search = async (): Promise<Uint8Array> => {
+      const { hasOnError } = this.#settings;
+      const found = await runOneByOne(request, running, hasOnError);
+      runner.expectsCrash = found.hasHalted;
+      return found.answer;
+    };
+    if (runner.expectsCrash && request.length > 0) return await search();
     const answer = await (await running()).run(
       request,
       (state) => {
@@ -251,7 +260,7 @@ export class HostedFunction implements TransformPort {
       function: this.#name,
       reason: answer.message,
     });
-    return await runOneByOne(request, running, this.#settings.hasOnError);
+    return await search();
   }
 
   async #startWithBackoff(): Promise<FunctionProcess> {
