@@ -4124,6 +4124,8 @@ export const protoLines: Record<string, string[]> = {
   "  RouterActivity router = 20;",
   "  // Set if the request asks for it, unless the process is too old.",
   "  conveyor.router.ProblemReport problems = 50;",
+  "  // The command level of a sidecar's version, sent with its problems. Absent: 8 or lower.",
+  "  optional uint32 level = 51;",
   "}",
   "",
   "// Status of a router, for the dashboards of the others.",

@@ -37,7 +37,7 @@ const partitionLevel = 7;
 /** The level from which routers know `cron`, and answer a trigger with a run. */
 export const scheduleLevel = 7;
 /** The level from which routers know `on_error`. */
-const onErrorLevel = 9;
+export const onErrorLevel = 9;
 
 export function pipelineLevel({ running }: Plan): number {
   const own = running.reading.letterSink ? letterSinkLevel : 0;

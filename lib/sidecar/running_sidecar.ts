@@ -21,6 +21,7 @@ import { log } from "../base/log.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { HttpServer } from "../monitor/http_server.ts";
+import { commandLevel } from "../metadata/state/command_levels.ts";
 import { ProblemList } from "../monitor/problems/problem_list.ts";
 import { ProcessMetrics } from "../monitor/process_metrics.ts";
 import { ProcessShare } from "../monitor/process_share.ts";
@@ -372,10 +373,12 @@ export class RunningSidecar {
             replayHanded(this.#flow, deadLetters, ...letter),
         },
         activity: ({ problems }) =>
-          problems ? { problems: this.#problems.report(problems) } : ({
-            pipelines: podActivity(this.#flow),
-            refusedSources: Object.fromEntries(this.#refusals.reasons),
-          }),
+          problems
+            ? { problems: this.#problems.report(problems), level: commandLevel }
+            : ({
+              pipelines: podActivity(this.#flow),
+              refusedSources: Object.fromEntries(this.#refusals.reasons),
+            }),
       }),
     ).add(podService, this.#passed);
     this.#sources.addTo(server);

@@ -747,6 +747,11 @@ export interface GetActivityResponse {
   router?: RouterActivity | undefined;
   /** Set if the request asks for it, unless the process is too old. */
   problems?: ProblemReport | undefined;
+  /**
+   * The command level of a sidecar's version, sent with its problems. Absent: 8
+   * or lower.
+   */
+  level?: number | undefined;
 }
 
 /** Status of a router, for the dashboards of the others. */

@@ -21,6 +21,7 @@ import { askSidecars, type SidecarQuestion } from "../ask_sidecars.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
 import { activityTimeoutMs } from "../limits.ts";
 import { undecidedMsMax } from "../../monitor/limits.ts";
+import { ignoredOptions } from "./old_sidecars.ts";
 
 const { getActivity } = dataPlaneService.methods;
 
@@ -65,12 +66,31 @@ export class ClusterProblems {
       ...routers.map((it) => newsOf(`router ${it.nodeId}`, it.answer)),
       ...sidecars.map((it) => newsOf(`sidecar ${it.sidecarId}`, it.answer))
         .map((each) => "open" in each ? this.#withShownIds(each) : each),
+      ...sidecars.map(({ sidecarId, answer }) =>
+        this.#ignoredBy(sidecarId, answer, stored.pipelineId)
+      ),
     ];
     const known = mergedReport(news.filter((each) => "open" in each));
     const silent = news.filter((each) => "kind" in each);
     const open = this.#unknown(silent, known);
     return mergedReport([known, { open, undecidedMs: undecidedMsOf(open) }]);
   };
+
+  /** An empty `pipelineId` stands for all pipelines. */
+  #ignoredBy(
+    sidecarId: string,
+    answer: Uint8Array | ConveyorError,
+    pipelineId: string,
+  ): ProblemReport {
+    const { nodeId, replicated: { state } } = this.#node;
+    const sidecar = state.sidecars.get(sidecarId);
+    if (!sidecar || answer instanceof ConveyorError) return mergedReport([]);
+    const { level = 0 } = getActivity.response.decode(answer);
+    const open = [...ignoredOptions(state, sidecarId, level)]
+      .filter(({ pipeline }) => pipelineId === "" || pipeline === pipelineId)
+      .map((it) => listed(it, sidecar.registeredAtMs, `router ${nodeId}`));
+    return this.#withShownIds(mergedReport([{ open }]));
+  }
 
   /** Leaves out each silence that an open problem already names. */
   #unknown(silent: Finding[], { open }: ProblemReport): ProblemReport["open"] {
