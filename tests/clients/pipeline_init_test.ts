@@ -1,5 +1,6 @@
 import { assertRejects } from "@std/assert";
 import { requireSupport } from "../../clients/pipeline_init.ts";
+import { ErrorPolicy } from "../../proto/messages/router.ts";
 
 Deno.test("requireSupport() refuses a router that would ignore the secrets of a function", async () => {
   const stages = [{ function: { code: "x", secrets: { a: "${env:A}" } } }];
@@ -26,4 +27,16 @@ Deno.test("requireSupport() refuses a router that would store an address or auto
       "the router must be updated",
     );
   }
+});
+
+Deno.test("requireSupport() refuses a router that would ignore on_error", async () => {
+  const router = (level: number) => () =>
+    Promise.resolve({ found: false, hostsStages: true, level });
+  const stages = [{ onError: ErrorPolicy.Block }];
+  await requireSupport({ stages }, router(9));
+  await assertRejects(
+    () => requireSupport({ stages }, router(8)),
+    Error,
+    '"on_error"',
+  );
 });

@@ -20,3 +20,17 @@ Deno.test("readAnswer() gives each tried record its outcome, and refuses a malfo
     assertThrows(() => readAnswer(bad, 2), Error, "malformed answer");
   }
 });
+
+Deno.test("readAnswer() reads a Halt, which needs a record behind the outcomes and a message", () => {
+  for (const halt of [{ message: "é" }, { message: "busy", waitMs: 0 }]) {
+    const answer = endAnswer(new ByteWriter(), 1, [[0, 0]], halt);
+    assertEquals(readAnswer(answer, 2), {
+      outputs: new Uint8Array(0),
+      outcomes: [0],
+      halt,
+    });
+    assertThrows(() => readAnswer(answer, 1), Error, "malformed answer");
+  }
+  const wordless = endAnswer(new ByteWriter(), 0, [], JSON.parse("{}"));
+  assertThrows(() => readAnswer(wordless, 1), Error, "malformed answer");
+});

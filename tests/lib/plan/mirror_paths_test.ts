@@ -37,6 +37,8 @@ Deno.test("a mirror is refused unless it gets every change of one source in orde
       [{ source: source.replace("true", "false") }, "existing_rows: true"],
       [{ mask: "parallelism: 2" }, "parallelism must be 1"],
       [{ work: "dedupe: { key: key, within: 1h }" }, "needs every change"],
+      [{ mask: "on_error: dead_letter" }, "on_error must not be set"],
+      [{ mask: "on_error: block" }, "stops even at a bad record"],
       [{ mask: "on_unavailable: drop" }, "must be block"],
       [{ edges: "in -> mask -> out, in -> out" }, "one chain of edges"],
       [{ edges: `${condition}, mask -> out` }, "drop rows in a function"],
