@@ -275,7 +275,10 @@ const functionKeys: WeakMap<ServiceSelection, string> = new WeakMap();
 function keyOf(selector: ServiceSelection): string {
   const { serviceName, hosted } = selector;
   if (hosted?.kind !== "function") return JSON.stringify([serviceName, hosted]);
-  const key = functionKeys.get(selector) ?? crypto.randomUUID();
+  const key = functionKeys.get(selector) ??
+    (hosted.keptForConfig
+      ? JSON.stringify([serviceName, hosted])
+      : crypto.randomUUID());
   functionKeys.set(selector, key);
   return key;
 }

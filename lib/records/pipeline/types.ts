@@ -162,6 +162,11 @@ export interface FunctionSettings {
   readonly lacksTypes?: boolean;
   /** True if the stage states `on_error`, which then decides about the function's exceptions. */
   readonly hasOnError?: boolean;
+  /**
+   * The stage's `config` as JSON, if the process holds finished requests behind a failing record. It then outlives an
+   * edit that changes neither the function nor this config.
+   */
+  readonly keptForConfig?: string;
   /** For a test: these answer the requests of the function, which then has no network. */
   readonly standIns?: readonly FetchStandIn[];
 }
