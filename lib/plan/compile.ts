@@ -56,7 +56,9 @@ export function compileWithFacts(
             ...hosted,
             ...untyped.has(stage.index) && { lacksTypes: true },
             ...stage.onError && { hasOnError: true },
-            ...stage.onError && hosted.network && stage.kind === "transform" &&
+            // An edit must read rotated secrets again.
+            ...stage.onError && hosted.network && !hosted.secrets &&
+              stage.kind === "transform" &&
               { keptForConfig: JSON.stringify(stage.config) },
             ...hosted.network && targetKey && targetKey.from === "stage" &&
               { network: { ...hosted.network, isReplacing: true } },
