@@ -2,6 +2,7 @@
  * The only place that sets timers for background work. Code with I/O takes a `Scheduler`, so that
  * simulations can control the order of events. Waits inside a call use its AbortSignal.
  */
+import nodeTimers from "node:timers";
 import { Beat } from "./beat.ts";
 import { systemClock } from "./clock.ts";
 import { LazyTimers } from "./lazy_timers.ts";
@@ -23,6 +24,12 @@ export type Timers = Pick<Scheduler, "after">;
 export function onBeat(scheduler: Scheduler = systemScheduler): Timers {
   return scheduler.beat ?? scheduler;
 }
+
+/**
+ * A user's test can replace the global timers by fakes. Here, all connections share one timer. If a fake dropped it,
+ * they would wait for ever, also after that test.
+ */
+const { setImmediate, setTimeout, clearTimeout } = nodeTimers;
 
 /** Work for the end of this turn of the event loop. */
 let ending: (() => void)[] = [];

@@ -29,3 +29,29 @@ Deno.test("atTurnEnd() runs work once", async () => {
   }
   assertEquals(runs, 1);
 });
+
+Deno.test("atTurnEnd() runs work during and after a test with fake timers", async () => {
+  const steps: string[] = [];
+  const { setImmediate } = globalThis;
+  Object.assign(globalThis, { setImmediate: () => {} });
+  try {
+    atTurnEnd(() => steps.push("during"));
+  } finally {
+    Object.assign(globalThis, { setImmediate });
+  }
+  atTurnEnd(() => steps.push("after"));
+  await new Promise((resolve) => setImmediate(resolve));
+  assertEquals(steps, ["during", "after"]);
+});
+
+Deno.test("after() gives no shared timer to a fake", () => {
+  let faked = 0;
+  const { setTimeout } = globalThis;
+  Object.assign(globalThis, { setTimeout: () => faked++ });
+  try {
+    systemScheduler.after(60_000, () => {})();
+  } finally {
+    Object.assign(globalThis, { setTimeout });
+  }
+  assertEquals(faked, 0);
+});
