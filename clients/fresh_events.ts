@@ -23,6 +23,11 @@ let randomUsed = 0;
 type Batch = readonly MessageInit<Record>[];
 type Outcomes = readonly RecordOutcome[];
 
+interface OpenPush {
+  /** Set while the push waits to become the oldest one. */
+  wake?: () => void;
+}
+
 export class FreshEvents {
   readonly #client: Pick<NumberedPush, "push" | "giveUp">;
   readonly #partition: number;
@@ -31,8 +36,8 @@ export class FreshEvents {
   #next = BigInt(Math.floor(systemClock.nowMs())) * 1000n;
   #hasMoved = false;
   #asking: Promise<void> | undefined;
-  /** Resolves when no earlier push can still move to the fresh partition. */
-  #turn: Promise<unknown> = Promise.resolve();
+  /** The pushes that can still move to the fresh partition, oldest first. */
+  readonly #open = new Set<OpenPush>();
 
   /** `shared` numbers records in the other partitions. A sidecar has none. */
   constructor(
@@ -67,20 +72,26 @@ export class FreshEvents {
   }
 
   async #pushInOrder(records: Batch, shared: RecordNumbers): Promise<Outcomes> {
-    const earlier = this.#turn;
-    const { promise, resolve } = Promise.withResolvers<unknown>();
-    this.#turn = promise;
+    const push: OpenPush = {};
+    this.#open.add(push);
     try {
       await this.#asking;
       const tried = this.#hasMoved ? undefined : await shared.settle(records);
       if (tried && !tried.some(hasCollided)) return tried;
       this.#hasMoved = true;
-      await earlier;
+      if (this.#oldest !== push) {
+        await new Promise<void>((resolve) => push.wake = resolve);
+      }
       // The next push waits until these records are queued, and not for their acks.
       return tried ? this.#pushAgain(records, tried) : this.#pushOwn(records);
     } finally {
-      resolve(earlier);
+      this.#open.delete(push);
+      if (this.#hasMoved) this.#oldest?.wake?.();
     }
+  }
+
+  get #oldest(): OpenPush | undefined {
+    return this.#open.values().next().value;
   }
 
   async #pushAgain(records: Batch, tried: Outcomes): Promise<Outcomes> {
