@@ -83,14 +83,15 @@ function checked(
   }
   // With "idempotency_key", each retry would get a new key.
   warnOfUnknownOptions("the id of a record", id, idNames);
-  if (id === undefined && hasOnlyBytes(given)) {
+  if (isUsual(given)) {
+    const { key, payload, metadata } = given;
     // A later copy is much faster if it adds no field.
     const own = {
       sourceId,
-      idempotencyKey: randomKey(),
+      idempotencyKey: id?.idempotencyKey ?? randomKey(),
       sequenceNumber: undefined,
     };
-    return { id: own, key: given.key, payload: given.payload };
+    return { id: own, key, payload, metadata: metadata && { ...metadata } };
   }
   const record = { ...given, id: { ...id, sourceId } };
   if (record.metadata) record.metadata = definedEntries(record.metadata);
@@ -113,21 +114,27 @@ function definedEntries(metadata: Given["metadata"]): Given["metadata"] {
   );
 }
 
-/** True for the usual record, which has a payload, maybe a key, and nothing else to check. */
-function hasOnlyBytes(record: Given): boolean {
-  const {
-    payload,
-    key,
-    recordType,
-    metadata,
-    eventTime,
-    ingestionTime,
-    cells,
-  } = record;
+/** True for a fresh event that the codec is sure to accept, so that it needs no trial. */
+function isUsual(record: Given): boolean {
+  const { id, key, payload, metadata } = record;
+  const { recordType, eventTime, ingestionTime, cells } = record;
   return payload instanceof Uint8Array &&
+    (id === undefined || isOnlyKey(id)) &&
     (key === undefined || key instanceof Uint8Array) &&
-    (recordType ?? metadata ?? eventTime ?? ingestionTime ?? cells) ===
-      undefined;
+    (metadata === undefined || isPlainTexts(metadata)) &&
+    (recordType ?? eventTime ?? ingestionTime ?? cells) === undefined;
+}
+
+function isOnlyKey(id: GivenId | null): boolean {
+  if (!(id?.idempotencyKey instanceof Uint8Array)) return false;
+  return id.idempotencyKey.length > 0 && id.partition === undefined &&
+    id.sequenceNumber === undefined && id.tag === undefined;
+}
+
+function isPlainTexts(metadata: object | null): boolean {
+  return metadata !== null &&
+    Object.getPrototypeOf(metadata) === Object.prototype &&
+    Object.values(metadata).every((value) => typeof value === "string");
 }
 
 /** The codec has the rules of the fields. It does not get the payload's bytes, so those are copied only once. */

@@ -66,11 +66,13 @@ type Input = RecordInput<string>;
 /** The record with the payload that its `json` or `text` stands for, and with its key and time as on the wire. Later checks report what is no record. */
 export function withPayload(record: Input): RecordInit {
   if (typeof record !== "object" || record === null) return record;
-  if (hasOnlyJsonAndKey(record)) {
+  if (isUsual(record)) {
     const payload = unwatched(() => jsonBytes(record.json));
-    return record.key === undefined
-      ? { payload }
-      : { key: wireKey(record.key), payload };
+    const { id, key, metadata } = record;
+    if (id !== undefined || metadata !== undefined) {
+      return { id: wireId(id), key: wireKey(key), metadata, payload };
+    }
+    return key === undefined ? { payload } : { key: wireKey(key), payload };
   }
   const sent = unwatched(() =>
     withWireFields(
@@ -88,9 +90,11 @@ export function withPayload(record: Input): RecordInit {
 }
 
 /** The usual record needs none of the copies below, which cost as much as its JSON. */
-function hasOnlyJsonAndKey(record: Input): boolean {
+function isUsual(record: Input): boolean {
   for (const name in record) {
-    if (name !== "json" && name !== "key") return false;
+    const fits = name === "json" || name === "key" || name === "metadata" ||
+      name === "id" && typeof record.id === "object";
+    if (!fits) return false;
   }
   return Object.getPrototypeOf(record) === Object.prototype &&
     record.json !== undefined;
