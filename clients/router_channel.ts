@@ -30,7 +30,8 @@ import {
   newRequestId,
   requestIdKey,
 } from "../lib/base/metadata_keys.ts";
-import { systemRandom } from "../lib/base/random.ts";
+import { booleanOption } from "../lib/base/options.ts";
+import { shuffled, systemRandom } from "../lib/base/random.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Method } from "../proto/service.ts";
 import { parseAddress } from "../lib/net/address.ts";
@@ -42,7 +43,7 @@ import { type ConnectOptions, quickPings } from "../lib/net/channel_options.ts";
 import type { Answer, CallOptions, Transport } from "../lib/net/transport.ts";
 
 export class RouterChannel implements Transport {
-  /** The given addresses. */
+  /** The given addresses, in the order in which they are tried. */
   readonly routers: readonly string[];
   readonly #options: ConnectOptions;
   /** By address, leaders named by other routers included. */
@@ -81,7 +82,10 @@ export class RouterChannel implements Transport {
     options: ConnectOptions = {},
     name = "routers",
   ): RouterChannel {
-    return new RouterChannel(checkedRouters(name, routers), options);
+    const given = checkedRouters(name, routers);
+    const shuffles = booleanOption("shuffle", options?.shuffle, false);
+    const urls = shuffles ? shuffled(given, systemRandom) : given;
+    return new RouterChannel(urls, options);
   }
 
   /**

@@ -88,6 +88,14 @@ export const sidecarSettings: readonly Setting[] = [
     help: "routers of the cluster; the next one is used if one fails",
   },
   {
+    key: "cluster.shuffle",
+    flag: "shuffle",
+    option: "settings.connect.shuffle",
+    rule: { kind: "switch" },
+    help:
+      "try the routers in a random order, so that sidecars spread over them",
+  },
+  {
     key: "grpc.listen_host",
     flag: "listen-host",
     rule: { kind: "text", form: hostForm },
@@ -229,6 +237,7 @@ export async function toSidecarOptions(
       drainTimeoutMs: config.number("grpc.drain_timeout_ms"),
       producerWaitMs: config.numberOrDefault("grpc.producer_wait_ms"),
       grpc: omitUndefined({ tls }),
+      connect: config.isOn("cluster.shuffle") ? { shuffle: true } : undefined,
       dialTls,
       access: await accessOf(config, read),
     }),

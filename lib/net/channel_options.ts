@@ -61,6 +61,11 @@ export interface ConnectOptions {
    */
   readonly waitsForLeader?: boolean;
   /**
+   * True to try several routers in a random order, so that clients with the same list spread over them.
+   * @default false
+   */
+  readonly shuffle?: boolean;
+  /**
    * TLS files and texts for `https://` addresses.
    * @default the runtime's authorities, no certificate
    */
@@ -98,6 +103,7 @@ export const connectNames: readonly string[] = optionNames<ConnectOptions>({
   signal: true,
   retry: true,
   waitsForLeader: true,
+  shuffle: true,
   tls: true,
   bearerToken: true,
   authority: true,

@@ -31,6 +31,7 @@ import {
   requiredString,
   timeOption,
 } from "../base/options.ts";
+import { shuffled, systemRandom } from "../base/random.ts";
 import type { AccessOptions } from "../net/access/access.ts";
 import { Guard } from "../net/access/guard.ts";
 import {
@@ -217,11 +218,14 @@ export function resolveSidecarOptions(
     throw invalidArgument("routers", "must have at least one router", routers);
   }
   for (const router of list) parseAddress(router, "routers");
+  // All connections of a sidecar share one order.
+  const { shuffle, ...connect } = settings.connect ?? {};
+  const shuffles = booleanOption("settings.connect.shuffle", shuffle, false);
   return {
     sidecarId,
     podName: options.podName ?? sidecarId,
     namespace: options.namespace ?? "default",
-    routers: list,
+    routers: shuffles ? shuffled(list, systemRandom) : list,
     grpcAddr,
     httpAddr: httpAddrOf(options.httpAddr),
     advertiseHost: options.advertiseHost === undefined
@@ -250,7 +254,7 @@ export function resolveSidecarOptions(
     ),
     flow: flowOf(settings.flow),
     grpc: grpcOf(settings.grpc),
-    connect: settings.connect ?? {},
+    connect,
     guard: new Guard(settings),
   };
 }

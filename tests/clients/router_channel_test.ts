@@ -12,6 +12,7 @@ import { noQuorum } from "../../lib/metadata/consensus/refusal.ts";
 import type { CallContext } from "../../lib/net/rpc/handler.ts";
 import { adminService } from "../../proto/services.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
+import { withSeed } from "../fixtures/seeded_random.ts";
 import { type Served, served } from "../fixtures/net/served.ts";
 
 const { enablePipeline } = adminService.methods;
@@ -281,5 +282,32 @@ Deno.test(
     );
     assertEquals(first.ids.length, 2 + retry.maxAttempts);
     await patient.close();
+  },
+);
+
+Deno.test(
+  "clients with one list spread over its routers only with shuffle",
+  unchecked,
+  async () => {
+    await using a = await router(), b = await router(), c = await router();
+    const urls = Object.freeze([a.url, b.url, c.url]);
+    const usedWith = async (options: { shuffle?: boolean }) => {
+      const open = () => RouterChannel.open(urls, options);
+      for (
+        const channel of withSeed(1, () => Array.from({ length: 12 }, open))
+      ) {
+        assertEquals(channel.routers.toSorted(), urls.toSorted());
+        await channel.unary(enablePipeline, request);
+        await channel.close();
+      }
+      return [a, b, c].map(({ ids }) => ids.splice(0).length > 0);
+    };
+    assertEquals(await usedWith({}), [true, false, false]);
+    assertEquals(await usedWith({ shuffle: true }), [true, true, true]);
+    const error = await rejection(
+      RouterChannel.connect(urls, { shuffle: "yes" as never }),
+      Code.InvalidArgument,
+    );
+    assert(error.message.includes("shuffle"), error.message);
   },
 );

@@ -12,6 +12,7 @@ import {
   resolveSidecarOptions,
   type SidecarOptions,
 } from "../../../lib/sidecar/sidecar_options.ts";
+import { withSeed } from "../../fixtures/seeded_random.ts";
 
 /** The options for these environment variables. */
 function configOf(variables: Record<string, string>): Configuration {
@@ -158,4 +159,17 @@ Deno.test("toSidecarOptions() reads the labels, the group and the version of a s
     "g",
     "2",
   ]);
+});
+
+Deno.test("sidecars begin at different routers only with CONVEYOR_SHUFFLE", async () => {
+  const pod = { SIDECAR_ID: "pod", CLUSTER_ENDPOINT: "a:1,b:1" };
+  const firstRouters = (options: SidecarOptions) => {
+    const first = () => resolveSidecarOptions(options).routers[0];
+    return new Set(withSeed(1, () => Array.from({ length: 12 }, first)));
+  };
+  assertEquals(firstRouters(await optionsOf(pod)), new Set(["http://a:1"]));
+  assertEquals(
+    firstRouters(await optionsOf({ ...pod, CONVEYOR_SHUFFLE: "true" })),
+    new Set(["http://a:1", "http://b:1"]),
+  );
 });
