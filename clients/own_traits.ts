@@ -25,6 +25,10 @@ export class OwnTraits {
     };
   }
 
+  get replays(): boolean {
+    return this.#current.replays;
+  }
+
   /** For one stream: a function that returns the traits at first, and after each change. */
   changes(): () => ProducerTraits | undefined {
     let sent: ProducerTraits | undefined;

@@ -40,7 +40,7 @@ import { connected, connectOptionsIn, noticeOf } from "./source_connection.ts";
 export interface ProducerOptions {
   /**
    * True if the producer reads a log, so that a sequence number always means the same record. The
-   * router then drops each settled number, and gives no warning about used numbers.
+   * router then drops each settled number, and warns only if fresh events have used numbers.
    * @default false
    */
   readonly replays?: boolean;
@@ -157,6 +157,7 @@ export class SourceClient implements AsyncDisposable {
     this.#ledger = new PushLedger(sourceId, () => this.#queue.allSent());
     this.#connection = new PushConnection({
       ...parts,
+      replays,
       ledger: this.#ledger,
       wire: sidecar
         ? new SidecarPush(sourceId, this.#pipelineId, producerId, traits)
@@ -349,10 +350,12 @@ export class SourceClient implements AsyncDisposable {
         sourceId: this.sourceId,
         pipelineId: this.#pipelineId,
         untracked: true,
+        replays: this.#traits.replays,
       },
       options,
     );
-    const { offsets, holds } = message;
+    const { offsets, holds, usedNumbers } = message;
+    if (usedNumbers) this.#connection.warn(usedNumbers);
     for (const [partition, { last }] of Object.entries(holds)) {
       const next = offsets[Number(partition)] ?? 0n;
       this.#ledger.resumes(Number(partition), next, last);

@@ -231,6 +231,8 @@ export interface NoteTurnRequest {
   mayBeOffered: boolean;
   /** As in ProducerTraits. */
   replays: boolean;
+  /** As in ProducerTraits. */
+  findsNumbers?: boolean | undefined;
 }
 
 /** Answers the beginning of a turn. */
@@ -243,6 +245,8 @@ export interface NoteTurnResponse {
   isOffered: boolean;
   /** Why its numbers may have been used; empty: there is no risk. */
   doubt: string;
+  /** Whether the producer is the first one that replays after fresh events. */
+  followsFreshEvents?: boolean | undefined;
 }
 
 /** The last turn of a partition, as the data of a checkpoint. */
@@ -276,6 +280,11 @@ export interface StoredTurn {
    * partition.
    */
   replays: boolean;
+  /**
+   * Whether fresh events have taken numbers since the last producer that
+   * replays.
+   */
+  hasFreshEvents?: boolean | undefined;
 }
 
 /** Requests the offsets of a source. */
@@ -296,6 +305,8 @@ export interface GetOffsetRequest {
    * streams have traits.
    */
   untracked?: boolean | undefined;
+  /** As in ProducerTraits. */
+  replays?: boolean | undefined;
 }
 
 /** Where a source resumes. */
@@ -316,6 +327,8 @@ export interface GetOffsetResponse {
    * requested.
    */
   cursors: { [key: number]: string };
+  /** For a caller that replays: why an offset is no position in its log. */
+  usedNumbers?: string | undefined;
 }
 
 /** Offsets to reset. */

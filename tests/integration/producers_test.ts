@@ -39,7 +39,9 @@ async function startShop() {
     keys.add(record.id!.idempotencyKey.toHex());
   });
   await (await setup.admin()).createPipeline(line("store"));
+  const skipped: string[] = [];
   const stop = onWarning((message) => {
+    if (message.startsWith("Fresh events have used")) skipped.push(message);
     if (message.includes("may have been used")) {
       warned.push(/source "(\w+)"/.exec(message)?.[1]);
     }
@@ -72,7 +74,15 @@ async function startShop() {
     setup.own({ [Symbol.asyncDispose]: () => channel.close() });
     return channel;
   };
-  return Object.assign(setup, { connect, stored, keys, warned, pod, producer });
+  return Object.assign(setup, {
+    connect,
+    stored,
+    keys,
+    warned,
+    skipped,
+    pod,
+    producer,
+  });
 }
 
 async function offer(source: SourceClient): Promise<number> {
@@ -257,6 +267,61 @@ Deno.test("fresh events take no numbers from a producer that reads a log", async
   const other = await shop.source();
   await other.push([{ json: 0 }]);
   assertEquals([shop.stored, await offer(other)], [[1, 2, 0], 3]);
+});
+
+async function shopWithFreshEvents() {
+  const shop = await startShop();
+  await using web = await shop.producer("router");
+  await web.push([{ json: -1 }, { json: -2 }]);
+  return shop;
+}
+
+for (const place of places) {
+  Deno.test(`a log that is offered the offset of fresh events at a ${place} is warned before it pushes`, async () => {
+    await using shop = await shopWithFreshEvents();
+    assertEquals(await offer(await shop.producer(place)), 3);
+    assertEquals(shop.skipped, []);
+    await offer(await shop.producer(place, { replays: true }));
+    assertEquals(shop.skipped.length, 2, "the router and the client");
+  });
+
+  Deno.test(`the first log that pushes after fresh events at a ${place} is warned`, async () => {
+    await using shop = await shopWithFreshEvents();
+    const reader = await shop.producer(place, { replays: true });
+    await reader.push(numbers(1, 3));
+    const processes = place === "router" ? 2 : 3;
+    await until(() => shop.skipped.length === processes);
+    await reader.close();
+    await offer(await shop.producer(place, { replays: true }));
+    assertEquals([shop.stored, shop.skipped.length], [[-1, -2, 3], processes]);
+  });
+}
+
+Deno.test("a log with its own source arrives whole beside fresh events", async () => {
+  await using shop = await shopWithFreshEvents();
+  await (await shop.admin()).apply({
+    id: "backfill",
+    enabled: true,
+    stages: [{ id: "in", source: "old" }, { id: "out", sink: "store" }],
+    edges: ["in -> out"],
+  });
+  await using reader = await SourceClient.connect(shop.url, "old", {
+    replays: true,
+  });
+  assertEquals(await offer(reader), 1);
+  await reader.push({ id: { sequenceNumber: 1n }, json: 1 });
+  assertEquals([shop.stored, shop.skipped], [[-1, -2, 1], []]);
+});
+
+Deno.test("a log that begins to set replays is not warned of its own numbers", async () => {
+  await using shop = await startShop();
+  const old = await shop.producer("router");
+  await old.push({ id: { sequenceNumber: 1n, idempotencyKey: "a" }, json: 1 });
+  await old.close();
+  const reader = await shop.producer("router", { replays: true });
+  await reader.push(numbers(1, await offer(reader)));
+  await reader.close();
+  assertEquals([shop.stored, shop.skipped], [[1, 2], []]);
 });
 
 Deno.test("bad traits are refused with their field", async () => {

@@ -286,6 +286,15 @@ export const recordMutants: readonly Mutant[] = [{
     to: "false",
   }],
 }, {
+  name: "producers: a log skips the numbers of fresh events without a warning",
+  job: "integration/producers",
+  filter: "offset of fresh events",
+  edits: [{
+    file: "lib/router/producers/turn_decision.ts",
+    from: "hasFreshEvents: true",
+    to: "hasFreshEvents: false",
+  }],
+}, {
   name: "producers: a new cluster trusts the offsets of a backup",
   job: "lib/router/handlers/backup_handler",
   filter: "founded again",

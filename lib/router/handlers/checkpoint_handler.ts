@@ -35,7 +35,11 @@ import type { Flow } from "../../records/flow/front/flow.ts";
 import { shareKeysPrefix } from "../../records/pull/stored_share.ts";
 import { gapKeysPrefix } from "../../hosting/stages/gap_checkpoints.ts";
 import { offeredPartitionsMax } from "../../records/limits.ts";
-import { turnKeysPrefix } from "../producers/stored_turns.ts";
+import { doubts } from "../../records/flow/admission/offers.ts";
+import {
+  partitionOfFreshEvents,
+  turnKeysPrefix,
+} from "../producers/stored_turns.ts";
 import { audit } from "./audit.ts";
 import { GlobalWatermark } from "./global_watermark.ts";
 import { bySource, holdsIn } from "./offset_maps.ts";
@@ -127,14 +131,22 @@ export class CheckpointHandler implements CheckpointHandlers {
   };
 
   getSourceOffset: CheckpointHandlers["getSourceOffset"] = async (
-    { sourceId, partition, pipelineId, includeCursors, untracked },
+    { sourceId, partition, pipelineId, includeCursors, untracked, replays },
     { signal, peer },
   ) => {
     requiredString("source_id", sourceId);
     const name = progressName(sourceId, pipelineId);
     const offered = new Map<number, bigint>();
+    const state = await this.#stateWithAcks(name, signal);
+    // A log that is shorter than the offset pushes nothing, so its first push cannot give this warning.
+    const fresh = replays && partition === undefined
+      ? partitionOfFreshEvents(state, name)
+      : undefined;
+    const usedNumbers = fresh === undefined ? undefined : doubts.fresh(fresh);
+    if (usedNumbers) this.#flow.turns?.warnOfSkips(name, usedNumbers);
     const question: OffsetQuestion = {
-      state: await this.#stateWithAcks(name, signal),
+      state,
+      usedNumbers,
       name,
       includeCursors,
       resumesAt: (each, next) => {

@@ -50,8 +50,7 @@ export class StoredTurns {
         const short = { ...request, producer: digest([request.producer]) };
         for (;;) {
           try {
-            const turn = await this.#store(short, signal);
-            return turn && answerOf(turn);
+            return await this.#store(short, signal);
           } catch (error) {
             // Aborted means that another note was stored first.
             if (signal.aborted || !hasCode(error, Code.Aborted)) throw error;
@@ -63,7 +62,7 @@ export class StoredTurns {
   async #store(
     request: NoteTurnRequest,
     signal: AbortSignal,
-  ): Promise<StoredTurn | undefined> {
+  ): Promise<NoteTurnResponse | undefined> {
     const { sourceId, partition } = request;
     const { checkpoints, offsets } = await this.#replicated.upToDate(signal);
     const serviceId = keyOf(sourceId, partition);
@@ -79,8 +78,9 @@ export class StoredTurns {
       mayLackTurn: restore !== undefined &&
         systemClock.nowMs() - restore.createdAtMs < restoreDoubtMs,
     });
+    const answer = turn && answerOf(request, last, turn);
     const hasRoom = stored || checkpoints.size < turnCheckpointsMax;
-    if (turn === undefined || turn === last || !hasRoom) return turn;
+    if (turn === undefined || turn === last || !hasRoom) return answer;
     await this.#replicated.change(`note a producer of source "${sourceId}"`, {
       saveCheckpoint: {
         serviceId,
@@ -89,7 +89,7 @@ export class StoredTurns {
         replaces: stored?.checkpointId ?? noCheckpoint,
       },
     }, signal);
-    return turn;
+    return answer;
   }
 }
 
@@ -121,6 +121,25 @@ export function isOfLog(
   return stored !== undefined && codec.decode(stored.data).replays;
 }
 
+/** A partition whose offset counts fresh events. Undefined if a log has its own partition beside them. */
+export function partitionOfFreshEvents(
+  { checkpoints }: Pick<State, "checkpoints">,
+  name: string,
+): number | undefined {
+  const prefix = prefixOf(name);
+  let partition: number | undefined;
+  for (const { serviceId, data } of checkpoints.under(prefix)) {
+    const { hasFreshEvents, replays } = codec.decode(data);
+    if (hasFreshEvents) partition ??= Number(serviceId.slice(prefix.length));
+    else if (replays) return undefined;
+  }
+  return partition;
+}
+
 function keyOf(name: string, partition: number): string {
-  return `${turnKeysPrefix}${digest([name])}/${partition}`;
+  return `${prefixOf(name)}${partition}`;
+}
+
+function prefixOf(name: string): string {
+  return `${turnKeysPrefix}${digest([name])}/`;
 }

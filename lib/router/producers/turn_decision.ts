@@ -56,9 +56,14 @@ export function turnAfter(
   }
 }
 
-export function answerOf(turn: StoredTurn): NoteTurnResponse {
+export function answerOf(
+  request: NoteTurnRequest,
+  last: StoredTurn | undefined,
+  turn: StoredTurn,
+): NoteTurnResponse {
   const { ownFrom, isReturning, isOffered, doubt } = turn;
-  return { ownFrom, isReturning, isOffered, doubt };
+  const followsFreshEvents = request.replays && last?.hasFreshEvents === true;
+  return { ownFrom, isReturning, isOffered, doubt, followsFreshEvents };
 }
 
 function isReturning(request: NoteTurnRequest, last: StoredTurn): boolean {
@@ -71,12 +76,22 @@ function passed(
   past: PartitionPast,
 ): StoredTurn | undefined {
   const { last } = past;
-  if (request.replays && !last?.replays) {
+  if (request.replays && (!last?.replays || last.hasFreshEvents)) {
     const turn = last ?? { ...begun(request, past), isOpen: false };
-    return { ...turn, isPassed: true, replays: true };
+    return { ...turn, isPassed: true, replays: true, hasFreshEvents: false };
+  }
+  if (request.findsNumbers && !request.replays && !last?.hasFreshEvents) {
+    const turn = last ?? emptyTurn(request, past);
+    return { ...turn, isPassed: true, hasFreshEvents: true };
   }
   if (!last || last.isPassed || last.producer === request.producer) return last;
   return { ...last, isPassed: true };
+}
+
+/** Stands for a partition without a turn. If a restore can have undone one, that doubt stays. */
+function emptyTurn(request: NoteTurnRequest, past: PartitionPast): StoredTurn {
+  const clusterId = past.mayLackTurn ? "" : past.clusterId;
+  return { ...begun(request, past), clusterId, isOpen: false, usedBelow: 0n };
 }
 
 function continued(
@@ -117,6 +132,7 @@ function begun(request: NoteTurnRequest, past: PartitionPast): StoredTurn {
     isReturning: false,
     isPassed: false,
     replays: false,
+    hasFreshEvents: last?.hasFreshEvents ?? false,
     isOffered,
     ownFrom,
     usedBelow: ownFrom,

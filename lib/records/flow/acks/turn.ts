@@ -23,6 +23,8 @@ export interface TurnStart {
   /** True if the producer may have asked another process, and cannot say so. */
   readonly mayBeOffered: boolean;
   readonly replays: boolean;
+  /** True if the producer gives its fresh events the next free numbers. */
+  readonly findsNumbers: boolean;
 }
 
 /** What a turn needs of its stream. */

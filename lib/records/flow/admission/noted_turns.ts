@@ -15,7 +15,12 @@ import { openTurnsMax, usedNumbersWarnMs } from "../../limits.ts";
 import type { PartitionWindow } from "../acks/partition_window.ts";
 import type { Turn } from "../acks/turn.ts";
 import type { FlowPorts } from "../flow_context.ts";
-import { doubts, Offers, usedNumbersWarning } from "./offers.ts";
+import {
+  doubts,
+  Offers,
+  skippedNumbersWarning,
+  usedNumbersWarning,
+} from "./offers.ts";
 
 /** A turn whose end the cluster does not know. */
 interface OpenTurn {
@@ -33,7 +38,7 @@ export class NotedTurns {
   readonly #ports: FlowPorts;
   readonly #processId: string = crypto.randomUUID();
   readonly #open: Map<PartitionWindow, OpenTurn> = new Map();
-  /** By source, the time of its warning. Oldest first. */
+  /** The time of each warning. Oldest first. */
   readonly #warnedMs: Map<string, number> = new Map();
   #count = 0;
 
@@ -56,10 +61,19 @@ export class NotedTurns {
     });
   }
 
-  /** Notes a turn that risks no records of its own. */
+  /** Notes a turn whose records need not wait for the answer. */
   pass(turn: Turn): void {
     const request = this.#requestOf(turn, TurnStep.Pass);
-    this.#ports.noteTurn?.(request).catch(() => {});
+    this.#ports.noteTurn?.(request).then((answer) => {
+      if (!answer?.followsFreshEvents) return;
+      const reason = doubts.fresh(request.partition);
+      this.warnOfSkips(request.sourceId, reason);
+      turn.stream.warn(reason);
+    }).catch(() => {});
+  }
+
+  warnOfSkips(source: string, reason: string): void {
+    this.#log(skippedNumbersWarning(source), reason);
   }
 
   /** Stores the note of a sidecar, and logs its warning here too. */
@@ -68,7 +82,10 @@ export class NotedTurns {
   ): Promise<MessageInit<NoteTurnResponse>> {
     const answer = await this.#ports.noteTurn?.(request);
     if (answer?.doubt && !answer.isReturning) {
-      this.#log(request.sourceId, answer.doubt);
+      this.#log(usedNumbersWarning(request.sourceId), answer.doubt);
+    }
+    if (answer?.followsFreshEvents) {
+      this.warnOfSkips(request.sourceId, doubts.fresh(request.partition));
     }
     return answer ?? {};
   }
@@ -81,7 +98,7 @@ export class NotedTurns {
   }
 
   warn({ stream, start }: Turn, reason: string): void {
-    this.#log(start.window.account.sourceId, reason);
+    this.#log(usedNumbersWarning(start.window.account.sourceId), reason);
     stream.warn(reason);
   }
 
@@ -164,16 +181,16 @@ export class NotedTurns {
     };
   }
 
-  #log(source: string, reason: string): void {
+  #log(warning: string, reason: string): void {
     const nowMs = this.#ports.clock.monotonicMs();
     for (const [each, atMs] of this.#warnedMs) {
       const isRecent = nowMs - atMs < usedNumbersWarnMs;
       if (isRecent && this.#warnedMs.size < openTurnsMax) break;
       this.#warnedMs.delete(each);
     }
-    if (this.#warnedMs.has(source)) return;
-    this.#warnedMs.set(source, nowMs);
-    (this.#ports.warn ?? log.warn)(usedNumbersWarning(source), { reason });
+    if (this.#warnedMs.has(warning)) return;
+    this.#warnedMs.set(warning, nowMs);
+    (this.#ports.warn ?? log.warn)(warning, { reason });
   }
 }
 

@@ -111,6 +111,12 @@ export function usedNumbersWarning(source: string): string {
     "can lose new records. Push fresh events without numbers. If the producer reads a log, set replays: true";
 }
 
+/** The same for a producer that reads a log. */
+export function skippedNumbersWarning(source: string): string {
+  return `Fresh events have used sequence numbers of source "${source}", so the records of a log with these numbers ` +
+    "are skipped. Give the producer that reads the log its own source, and run it again";
+}
+
 /** Why numbers may have been used. */
 export const doubts = {
   used: (partition: number, first: bigint): string =>
@@ -119,6 +125,8 @@ export const doubts = {
     `the last producer of partition ${partition} still pushes, or its last offset was not stored`,
   restored: (partition: number): string =>
     `the offset of partition ${partition} may be from before a recovery or a restore`,
+  fresh: (partition: number): string =>
+    `the offset of partition ${partition} counts fresh events`,
   keyless: (partition: number): string =>
     `the records of fresh_partition ${partition} have no idempotency_key`,
 } as const;

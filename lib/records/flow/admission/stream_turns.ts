@@ -143,6 +143,7 @@ export class StreamTurns {
       hasKeys: view.hasAllKeys,
       mayBeOffered: this.#mayBeOffered,
       replays: this.#traits.replays ?? false,
+      findsNumbers: this.#traits.findsNumbers ?? false,
     };
   }
 

@@ -24,6 +24,7 @@ function turnOf(start: Partial<TurnStart> = {}, previous?: Turn): Turn {
     isNew: false,
     hasKeys: false,
     mayBeOffered: false,
+    findsNumbers: false,
     replays: false,
     ...start,
   }, previous);
