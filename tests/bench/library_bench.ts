@@ -40,7 +40,7 @@ if (import.meta.main) {
       printRow(`on ${runtime}`, ["records/s", "CPU µs", "to plain"], []);
       for (const [name, job] of chosenJobs) {
         const records = Math.ceil(job.records * scale);
-        await compare(name, { ...job, records }, subjects);
+        await compare(name, { ...job, records }, subjects, job.bars?.[runtime]);
       }
     });
   }
@@ -50,6 +50,7 @@ async function compare(
   name: string,
   job: Job,
   subjects: ReadonlyMap<string, Subject>,
+  bar: number | undefined,
 ): Promise<void> {
   const all: Record<string, Measured[]> = {};
   for (let round = 0; round < rounds; round++) {
@@ -65,9 +66,9 @@ async function compare(
     const notes = Object.keys(runs[0]!.cpuUs).map((part) =>
       `${part} ${median(runs.map(({ cpuUs }) => cpuUs[part]!)).toFixed(1)}`
     );
-    if (label === "library" && job.bar) {
-      const isMet = ratio <= job.bar;
-      notes.push(`${isMet ? "meets" : "MISSES"} its bar of ${job.bar}`);
+    if (label === "library" && bar) {
+      const isMet = ratio <= bar;
+      notes.push(`${isMet ? "meets" : "MISSES"} its bar of ${bar}`);
       if (!isMet) Deno.exitCode = 1;
     }
     printRow(`${name}, ${label}`, [

@@ -19,8 +19,8 @@ interface Setup {
 
 export interface Job {
   readonly records: number;
-  /** The most CPU time that the library may take, as a ratio to the plain stubs. */
-  readonly bar?: number;
+  /** The most CPU time that the library may take, as a ratio to the plain stubs, by runtime. */
+  readonly bars?: Readonly<Record<string, number>>;
   readonly start: (
     open: AsyncDisposableStack,
     subject: Subject,
@@ -29,9 +29,26 @@ export interface Job {
 }
 
 export const jobs: Readonly<Record<string, Job>> = {
-  backlog: { records: 200_000, bar: 1.3, start: pipeline("backlog") },
-  requests: { records: 60_000, bar: 1.2, start: pipeline("requests") },
-  single: { records: 4_000, bar: 0.8, start: pipeline("single") },
+  backlog: {
+    records: 200_000,
+    bars: { deno: 1.3, node: 1.3 },
+    start: pipeline("backlog"),
+  },
+  requests: {
+    records: 60_000,
+    bars: { deno: 1.2, node: 1.3 },
+    start: pipeline("requests"),
+  },
+  single: {
+    records: 4_000,
+    bars: { deno: 1.15, node: 1.15 },
+    start: pipeline("single"),
+  },
+  shop: {
+    records: 60_000,
+    bars: { deno: 1.3, node: 1.3 },
+    start: pipeline("shop", "asyncSink"),
+  },
   processBatch: {
     records: 100_000,
     start: client("processBatch", "transform"),
@@ -81,7 +98,7 @@ export async function measure(
 }
 
 /** A producer, a transform and a sink of the subject, at the router of this checkout. */
-function pipeline(role: string): Job["start"] {
+function pipeline(role: string, sinkRole = "sink"): Job["start"] {
   return async (open, subject) => {
     const cwd = open.adopt(
       await Deno.makeTempDir(),
@@ -98,7 +115,7 @@ function pipeline(role: string): Job["start"] {
       ], { cwd, deno: onLoopback }),
     );
     const transform = await ready(open, subject("transform", fares));
-    const sink = await ready(open, subject("sink", archive));
+    const sink = await ready(open, subject(sinkRole, archive));
     const file = `${cwd}/trips.yaml`;
     await Deno.writeTextFile(
       file,

@@ -1,15 +1,22 @@
 /**
  * What the processes of the bench share: the user's work, and the talk with the bench. A process gets its role
  * and an address, and prints a line when it is ready. For each number that it then reads, it sends that many
- * records if its role does so, and prints its tally. The code runs on Deno and on Node.js 20.
+ * records if its role does so, and prints its tally. The code runs on Deno and on Node.js.
  */
 import process from "node:process";
 import { createInterface } from "node:readline";
 
 export const sourceId = "trips";
 export const batchRecords = 500;
-/** The callers of the job `requests`. */
+/** The callers of the jobs `requests` and `shop`. */
 export const callers = 64;
+/** In the job `shop`, each push has this timeout, an idempotency key and a trace. */
+export const timeoutMs = 60_000;
+
+export function traceOf(number: number): Record<string, string> {
+  const traceId = `${number + 1}`.padStart(32, "0");
+  return { traceparent: `00-${traceId}-53995c3f42cd8ad8-00` };
+}
 
 /** About 230 bytes of JSON. */
 export interface Trip {

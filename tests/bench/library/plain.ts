@@ -13,6 +13,8 @@ import {
   sourceId,
   tally,
   tallyFare,
+  timeoutMs,
+  traceOf,
   type Trip,
   tripOf,
   withFare,
@@ -39,6 +41,13 @@ function numbered(sequenceNumber: number): object {
     key: Buffer.from(trip.rider),
     payload: Buffer.from(JSON.stringify(trip)),
   };
+}
+
+function ordered(number: number): object {
+  const record: Untyped = numbered(number);
+  record.id.idempotencyKey = Buffer.from(`trip-${number}`);
+  record.metadata = traceOf(number);
+  return record;
 }
 
 function tripIn(record: Untyped): Trip {
@@ -68,9 +77,9 @@ class Producer {
     this.#stream.on("data", (answer: Untyped) => this.#receive(answer));
   }
 
-  readonly push = (number: number): Promise<void> => {
+  readonly push = (number: number, make = numbered): Promise<void> => {
     if (this.#queue.length === 0) setImmediate(() => this.#send());
-    this.#queue.push(numbered(number));
+    this.#queue.push(make(number));
     return new Promise((resolve) => this.#callers.set(number, resolve));
   };
 
@@ -109,10 +118,27 @@ async function exchange(
   await once(stream.end(), "end");
 }
 
+function sink(address: string): Promise<object> {
+  return serve(sinks, address, {
+    WriteBatch: unary(({ batch }) => {
+      for (const record of batch.records) tallyFare(tripIn(record));
+      return { status };
+    }),
+  });
+}
+
 await play({
   backlog: (address) => byCallers(inFlight, new Producer(address).push),
   requests: (address) => byCallers(callers, new Producer(address).push),
   single: (address) => byCallers(1, new Producer(address).push),
+  shop(address): Send {
+    const { push } = new Producer(address);
+    return byCallers(callers, (number) =>
+      new Promise((resolve, reject) => {
+        const timer = setTimeout(reject, timeoutMs);
+        push(number, ordered).then(() => resolve(clearTimeout(timer)));
+      }));
+  },
   processBatch(address): Send {
     const client = connect(transforms, address);
     return async (round) => {
@@ -193,13 +219,8 @@ await play({
           : { completed: {} };
       }),
     }),
-  sink: (address) =>
-    serve(sinks, address, {
-      WriteBatch: unary(({ batch }) => {
-        for (const record of batch.records) tallyFare(tripIn(record));
-        return { status };
-      }),
-    }),
+  sink,
+  asyncSink: sink,
   // A client needs a result for each record, which a router does not.
   archive: (address) =>
     serve(sinks, address, {

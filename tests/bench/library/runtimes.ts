@@ -1,6 +1,8 @@
-/** Starts the roles of the bench on Deno or on Node.js, with the library of any checkout. */
+/** Starts the roles of the bench on Deno or on Node.js, with the library of any checkout. Node.js gets the small package. */
 import { fileURLToPath } from "node:url";
 import { build, stop } from "esbuild";
+import packageJson from "../../../package.json" with { type: "json" };
+import { nodeOf } from "../../fixtures/package/installed_client.ts";
 import { Child } from "../../fixtures/process/child.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
@@ -20,6 +22,8 @@ type Runtime = (
 ) => Subjects | Promise<Subjects>;
 
 const here = fileURLToPath(new URL(".", import.meta.url));
+const plainPackages = (["@grpc/grpc-js", "protobufjs"] as const)
+  .map((name) => `${name}@${packageJson.dependencies[name]}`).join(" ");
 
 export const runtimes: Readonly<Record<string, Runtime>> = {
   deno: (checkout) =>
@@ -29,10 +33,10 @@ export const runtimes: Readonly<Record<string, Runtime>> = {
       `${here}${name}.ts`,
     ]),
   async node(checkout, folder) {
-    await new Shell(checkout).output(`deno task pack "${folder}"`);
+    await new Shell(checkout).output(`deno task pack --client "${folder}"`);
     await Deno.writeTextFile(`${folder}/package.json`, '{"type":"module"}');
     await new Shell(folder).output(
-      "npm install --omit=optional --no-audit ./conveyor-grpc-*.tgz",
+      `npm install --no-audit ./conveyor-client-*.tgz ${plainPackages}`,
     );
     await build({
       entryPoints: [`${here}with_library.ts`, `${here}plain.ts`],
@@ -40,9 +44,14 @@ export const runtimes: Readonly<Record<string, Runtime>> = {
       bundle: true,
       format: "esm",
       packages: "external",
+      alias: {
+        "@conveyor/grpc/clients": "@conveyor/client",
+        "@conveyor/grpc/connector": "@conveyor/client",
+      },
     });
     await stop();
-    return subjectsOf((name) => ["node", `${folder}/${name}.js`]);
+    const node = await nodeOf(24);
+    return subjectsOf((name) => [node, `${folder}/${name}.js`]);
   },
 };
 

@@ -21,6 +21,8 @@ import {
   sourceId,
   tally,
   tallyFare,
+  timeoutMs,
+  traceOf,
   type Trip,
   tripOf,
   withFare,
@@ -42,6 +44,12 @@ function numbered(number: number) {
   };
 }
 
+function ordered(number: number) {
+  const json = tripOf(number);
+  const id = { idempotencyKey: `trip-${number}` };
+  return { id, key: json.rider, metadata: traceOf(number), json };
+}
+
 async function producer(address: string, count: number): Promise<Send> {
   const client = await SourceClient.connect(`http://${address}`, sourceId);
   return byCallers(count, (number) => client.push([fresh(number)]));
@@ -54,6 +62,13 @@ await play({
   },
   requests: (address) => producer(address, callers),
   single: (address) => producer(address, 1),
+  async shop(address): Promise<Send> {
+    const client = await SourceClient.connect(`http://${address}`, sourceId);
+    return byCallers(
+      callers,
+      (number) => client.push(ordered(number), { timeoutMs }),
+    );
+  },
   async processBatch(address): Promise<Send> {
     const client = await TransformClient.connect(`http://${address}`, "fares");
     return async (round) => {
@@ -105,6 +120,8 @@ await play({
       address,
     }),
   sink: (address) => serveSink((record) => tallyFare(record.json), { address }),
+  asyncSink: (address) =>
+    serveSink((record) => Promise.resolve(tallyFare(record.json)), { address }),
   lookup: (address) =>
     serveLookup((record) => ({ ticket: `${record.json.number}` }), { address }),
   // The puller asks for a round by the positions of two partitions.
