@@ -56,3 +56,5 @@ export const lostSourcesMax = 100;
 export const omissionStoreMs = 30_000;
 /** Omissions of one stage that the cluster stores. Further ones wait on their router. */
 export const storedOmissionsMax = 20;
+/** The leader notes within this time that a pulled source has left. A push in that time counts as a later one. */
+export const absenceSeenMs = 5_000;

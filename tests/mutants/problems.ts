@@ -34,6 +34,14 @@ export const problemMutants: readonly Mutant[] = [{
     to: "undefined",
   }],
 }, {
+  name: "problems: an edit forgets that a source is pulled",
+  job: "lib/router/problems/standstills",
+  edits: [{
+    file: "lib/router/problems/missing_sources.ts",
+    from: "stored ?? inherited",
+    to: "stored",
+  }],
+}, {
   name: "problems: a working source hides a dead one",
   job: "lib/router/problems/standstills",
   edits: [{

@@ -47,6 +47,16 @@ export class VersionNotes<Note> {
     return notes;
   }
 
+  /** As `all`, with the notes that no longer count. */
+  ofAnyVersion(): ReadonlyMap<string, Note> {
+    const notes = new Map<string, Note>();
+    for (const entry of notesNamed(this.#state, this.#name)) {
+      const { note } = JSON.parse(entry.note);
+      if (note) notes.set(hostedName(entry.pipelineId, entry.stageId), note);
+    }
+    return notes;
+  }
+
   /** The stages that have a note. */
   stages(): StageName[] {
     return notesNamed(this.#state, this.#name).filter((it) =>

@@ -31,6 +31,8 @@ export interface SourceReplica {
 export interface StagePresence {
   readonly pipelineId: string;
   readonly stageId: string;
+  /** The same text for stages that select the same services. */
+  readonly selection: string;
   readonly presence: SourcePresence;
   /** The registered replicas. The pods of a stage are all one source, so `presence` covers them. */
   readonly replicas: readonly SourceReplica[];
@@ -49,7 +51,12 @@ export function* sourcePresences(state: State): Iterable<StagePresence> {
       const key = JSON.stringify([stage.service, stage.groupId, stage.labels]);
       const selected = known.get(key) ?? selectedBy(state, stage);
       known.set(key, selected);
-      yield { pipelineId: pipeline.pipelineId, stageId: stage.id, ...selected };
+      yield {
+        pipelineId: pipeline.pipelineId,
+        stageId: stage.id,
+        selection: key,
+        ...selected,
+      };
     }
   }
 }

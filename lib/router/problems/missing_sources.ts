@@ -6,7 +6,8 @@
  *   10:00  it stops for an update  { dueMs: 10:01 }   no problem yet
  *   10:00  "ticks-2" registers     { }
  *   11:00  its lease expires       { dueMs: 11:00 }   each router lists the problem, also after a restart
- *   12:00  the pipeline is edited                     the note no longer counts
+ *   12:00  the pipeline is edited  { dueMs: 12:01 }   the stage is still pulled, if it selects the same services
+ *   13:00  a producer pushes                          the router that gets the record removes the note
  *
  * The note also has the single sources that are lost, because a stage can select several.
  */
@@ -19,11 +20,13 @@ import {
   sourcePresences,
 } from "../../metadata/state/source_presence.ts";
 import type { State } from "../../metadata/state/state.ts";
-import { sourceReturnMs } from "../../monitor/limits.ts";
+import { absenceSeenMs, sourceReturnMs } from "../../monitor/limits.ts";
 import type { Finder, Finding } from "../../monitor/problems/finding.ts";
 import { type LostSource, lostSources } from "./lost_sources.ts";
 
 export interface PulledNote {
+  /** The selection of the stage. Earlier releases ignore it, and do not write it. */
+  readonly selection?: string;
   /** Set while no replica works: the time from which that is a problem. */
   readonly dueMs?: number;
   readonly lost?: readonly LostSource[];
@@ -34,13 +37,16 @@ export interface MissingSourceParts {
   readonly notes: VersionNotes<PulledNote>;
   readonly clock: Clock;
   readonly isLeader: () => boolean;
+  /** When a producer has last pushed a record to the stage at this router. */
+  readonly pushedMs: (stage: StageName) => number;
   /** Changes with the state. */
   readonly appliedIndex: () => number;
 }
 
 interface Watched {
   readonly stage: StageName;
-  readonly stored: PulledNote | undefined;
+  readonly presence: SourcePresence;
+  readonly isStored: boolean;
   readonly wanted: PulledNote | undefined;
 }
 
@@ -52,8 +58,13 @@ export function missingSourceFinder(parts: MissingSourceParts): Finder {
       watchedIndex = parts.appliedIndex();
       watched = [...watchedStages(parts)];
     }
-    for (const { stage, stored, wanted } of watched) {
-      if (wanted !== stored && parts.isLeader()) parts.notes.set(stage, wanted);
+    for (const each of watched) {
+      const { stage, isStored, wanted } = each;
+      if (hasTurnedToPush(each, parts.pushedMs(stage))) {
+        parts.notes.set(stage, undefined);
+        continue;
+      }
+      if (!isStored && parts.isLeader()) parts.notes.set(stage, wanted);
       const isDue = ({ dueMs = Infinity }) => dueMs <= parts.clock.nowMs();
       const lost = wanted?.lost?.filter(isDue) ?? [];
       if (wanted && isDue(wanted)) yield missing(stage);
@@ -62,27 +73,42 @@ export function missingSourceFinder(parts: MissingSourceParts): Finder {
   };
 }
 
+/** True if a record was pushed since the last replica has left. */
+function hasTurnedToPush(
+  { presence, wanted }: Watched,
+  pushedMs: number,
+): boolean {
+  if (presence !== "absent" || wanted?.dueMs === undefined) return false;
+  return pushedMs >= wanted.dueMs - sourceReturnMs - absenceSeenMs;
+}
+
 /** The stages that lack a replica, or whose note is outdated. */
 function* watchedStages(
   { state, notes, clock }: MissingSourceParts,
 ): Iterable<Watched> {
   const all = notes.all();
-  if (all.size + state.services.size + state.sidecars.size === 0) return;
-  for (const { presence, replicas, ...stage } of sourcePresences(state)) {
-    const stored = all.get(hostedName(stage.pipelineId, stage.stageId));
+  const ever = notes.ofAnyVersion();
+  if (ever.size + state.services.size + state.sidecars.size === 0) return;
+  for (
+    const { presence, replicas, selection, ...stage } of sourcePresences(state)
+  ) {
+    const name = hostedName(stage.pipelineId, stage.stageId);
+    const stored = all.get(name);
+    // An edit forgets the times and the lost sources, but not that the stage is pulled.
+    const inherited = ever.get(name)?.selection === selection ? {} : undefined;
     const lost = lostSources(
       stored?.lost ?? [],
       replicas,
       clock.nowMs(),
       (sourceId) => state.offsets.get(sourceId, 0)?.committedAtMs ?? 0,
     );
-    const whole = nextNote(stored, presence, clock.nowMs());
-    const next = lost.length > 0 ? { ...whole, lost } : whole;
-    const wanted = JSON.stringify(next) === JSON.stringify(stored)
-      ? stored
-      : next;
-    if (wanted !== stored || wanted?.dueMs !== undefined || wanted?.lost) {
-      yield { stage, stored, wanted };
+    const times = nextNote(stored ?? inherited, presence, clock.nowMs());
+    const whole = times && { ...times, selection };
+    const wanted = lost.length > 0 ? { ...whole, lost } : whole;
+    const isStored = JSON.stringify(wanted) === JSON.stringify(stored) &&
+      (stored !== undefined || !ever.has(name));
+    if (!isStored || wanted?.dueMs !== undefined || wanted?.lost) {
+      yield { stage, presence, isStored, wanted };
     }
   }
 }

@@ -17,7 +17,7 @@ export interface StandstillParts {
   readonly hosted: Pick<HostedStages, "sources">;
   readonly pulls: Pick<PullSupervisor, "partitionsOf">;
   readonly lags: Pick<SourceLags, "hasEnded">;
-  readonly flow: Pick<Flow, "inFlightOf">;
+  readonly flow: Pick<Flow, "inFlightOf" | "pushedMs">;
 }
 
 export function standstillFinders(
@@ -30,6 +30,7 @@ export function standstillFinders(
       clock,
       notes: new VersionNotes("pulled", state, host.memoryOf),
       isLeader: () => metadata.role.lead === node.nodeId,
+      pushedMs: ({ pipelineId, stageId }) => flow.pushedMs(pipelineId, stageId),
       appliedIndex: () => metadata.appliedIndex,
     }),
     stalledRunFinder({

@@ -245,7 +245,8 @@ export class SourceSession implements BatchSender {
     const { view, badTexts, bytes, credit, rivals, arrivedMs } = waiting;
     const { context, sources, pipelines, pipelineId } = this.#host;
     const { tracker, budget } = context;
-    setIngestionTime(view, context.ports.clock.nowMs(), badTexts);
+    const nowMs = context.ports.clock.nowMs();
+    setIngestionTime(view, nowMs, badTexts);
     const batch = new InboundBatch(this, view, context);
     tracker.register(batch);
     if (this.fence) this.fence.records += batch.count;
@@ -278,8 +279,13 @@ export class SourceSession implements BatchSender {
       batch.countBytes(admitted[0]!.source.account, bytes);
       context.tracer?.accepted(batch, slots);
       const buffer = batch.bufferOf(slots);
+      // A sidecar names a pipeline, and may have pulled the records.
+      const isPushed = this.#pulledFrom === undefined && pipelineId === "";
       for (const { entries, records } of admitted) {
-        for (const { run, stage } of entries) run.enter(stage, buffer, records);
+        for (const { run, stage } of entries) {
+          if (isPushed) run.pushedMs.set(run.pipeline.stages[stage]!.id, nowMs);
+          run.enter(stage, buffer, records);
+        }
       }
       buffer.release();
     } else if (batch.open > 0 && this.#source) {

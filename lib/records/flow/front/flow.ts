@@ -133,6 +133,11 @@ export class Flow implements AsyncDisposable {
     return this.#sources.find(name)?.account.records ?? 0;
   }
 
+  /** When a producer has last pushed a record to a source stage. -Infinity if none has. */
+  pushedMs(pipelineId: string, stageId: string): number {
+    return this.#pipelines.get(pipelineId)?.pushedMs.get(stageId) ?? -Infinity;
+  }
+
   /** Opens a stream of a source. Throws Unavailable while the flow drains. */
   openSource(
     listener: SourceListener,

@@ -33,6 +33,8 @@ export class PipelineRun implements PipelineScope {
   readonly pipeline: CompiledPipeline;
   readonly context: FlowContext;
   readonly stages: readonly StageRun[];
+  /** By the id of a source stage: when a producer has last pushed a record to it. */
+  readonly pushedMs: Map<string, number> = new Map();
   /** Aborts all calls when the pipeline is given up. */
   readonly #abort = new AbortController();
   /** Aborts the calls without a timeout, which may happen earlier. */

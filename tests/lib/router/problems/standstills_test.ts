@@ -15,7 +15,11 @@ import { StageType } from "../../../../proto/messages/router.ts";
 import { ServiceType as PodType } from "../../../../proto/messages/sidecar.ts";
 import { LeaseKind } from "../../../../proto/messages/state.ts";
 import { configCodec } from "../../../../proto/shared_codecs.ts";
-import { serviceNamed, sidecarNamed } from "../../../fixtures/state/machine.ts";
+import {
+  configOf,
+  serviceNamed,
+  sidecarNamed,
+} from "../../../fixtures/state/machine.ts";
 import { NotedMachine } from "../../../fixtures/state/noted_machine.ts";
 
 const minuteMs = 60_000;
@@ -25,6 +29,17 @@ const stage = { pipelineId, stageId: "in" };
 const source = { stage, sourceId: "orders/in" };
 
 class Cluster extends NotedMachine {
+  pushedMs = -Infinity;
+
+  select(service: string): void {
+    this.atMs++;
+    const config = configOf([
+      { id: "in", service, type: StageType.Source },
+      { id: "out", service: "archive", type: StageType.Sink },
+    ]);
+    this.run({ updatePipeline: { pipelineId, config, enabled: true } });
+  }
+
   register(serviceId: string, capabilities = ["pull"], labels = {}): void {
     const identity = {
       name: "shop",
@@ -66,12 +81,13 @@ class Cluster extends NotedMachine {
     );
   }
 
-  isMissingAfter(minutes: number): boolean {
+  isMissingAfter(minutes: number, isLeader = true): boolean {
     this.atMs += minutes * minuteMs;
     const find = missingSourceFinder({
       ...this,
       notes: this.notes(),
-      isLeader: () => true,
+      isLeader: () => isLeader,
+      pushedMs: () => this.pushedMs,
       appliedIndex: () => this.index,
     });
     return [...find()].length > 0;
@@ -116,7 +132,8 @@ Deno.test("a pulled source may restart, but is missing if it stays away", () => 
   const endings: ((cluster: Cluster) => void)[] = [
     (cluster) => cluster.register("next"),
     (cluster) => cluster.register("producer", []),
-    (cluster) => cluster.edit(),
+    (cluster) => cluster.select("other"),
+    (cluster) => cluster.pushedMs = cluster.atMs,
   ];
   for (const end of endings) {
     const cluster = new Cluster();
@@ -149,6 +166,32 @@ function working(services: Record<string, object>): Cluster {
   assertEquals(cluster.isMissingAfter(60), false);
   return cluster;
 }
+
+Deno.test("a pulled source that never returns is missing, also after edits and an earlier push", () => {
+  const cluster = working({ a: {} });
+  cluster.pushedMs = cluster.atMs - minuteMs;
+  cluster.deregister("a");
+  for (const edit of [() => cluster.select("shop"), () => cluster.edit()]) {
+    edit();
+    assertEquals(cluster.isMissingAfter(0), false);
+    assertEquals(cluster.isMissingAfter(0.9), false);
+    assertEquals(cluster.isMissingAfter(0.2), true);
+  }
+});
+
+Deno.test("one push at any router turns a pulled stage into a pushed one", () => {
+  for (const leave of ["deregister", "expire"] as const) {
+    const cluster = working({ a: {} });
+    cluster[leave]("a");
+    cluster.select("shop");
+    cluster.pushedMs = cluster.atMs;
+    assertEquals(cluster.isMissingAfter(0.02, false), false);
+    cluster.pushedMs = -Infinity;
+    cluster.edit();
+    assertEquals(cluster.isMissingAfter(0), false);
+    assertEquals(cluster.isMissingAfter(dayMinutes), false);
+  }
+});
 
 function replicaOf(sourceId: string, partitions = 1): object {
   return {

@@ -1,0 +1,35 @@
+/** Goal: a source that is gone after an edit is a problem, until a producer takes its place. Method: a real router. */
+import { SourceClient } from "@conveyor/grpc";
+import { serveSource } from "@conveyor/grpc/connector";
+import { chainOf, on } from "../fixtures/routers/chains.ts";
+import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
+import { until } from "../fixtures/time/until.ts";
+
+Deno.test("a pulled source is missed after an edit, until a producer pushes", async () => {
+  await using router = await HostedRouter.start();
+  const isMissed = async () =>
+    (await router.ctl("problems")).stdout.includes("no working replica");
+  const source = await serveSource(async function* () {}, {
+    address: "127.0.0.1:0",
+    signals: false,
+    register: { router: router.url, service: { serviceId: "a", name: "shop" } },
+  });
+  const sink = on("log", {});
+  await router.apply(chainOf("orders", [{ source: "shop" }, sink]));
+  // The request makes the router look at its sources.
+  await until(async () => !await isMissed());
+  await source.close();
+  await router.apply(
+    chainOf("orders", [{ source: "shop" }, {
+      ...sink,
+      batch: { max_records: 7 },
+    }]),
+  );
+  await until(isMissed, { pollMs: 1_000, stallMs: 120_000 });
+  await using producer = await SourceClient.connect(router.url, "shop");
+  await producer.push([{ text: "pushed" }]);
+  await until(async () => !await isMissed(), {
+    pollMs: 1_000,
+    stallMs: 120_000,
+  });
+});
