@@ -138,14 +138,23 @@ async function move(by: "--founders" | "--peers"): Promise<void> {
         ...["--raft-addr", after.pod(id).raft, "--http-addr", "off"],
       ], { cwd: cwdOf(id) }),
     );
+  const withoutFiles = [
+    /add `(\S+) "\$\(mktemp -d\)"`/.exec(steps)![1]!,
+    await Deno.makeTempDir({ dir: before.folder }),
+  ];
   const routers = after.all.map(({ id }) =>
-    serve(id, flagsOf("serve", valuesOf(id)))
+    serve(id, [
+      ...flagsOf("serve", valuesOf(id)),
+      ...id === 1 ? withoutFiles : [],
+    ])
   );
+  const early = pushText(await routers[0]!.url(), "kept", "alone");
   // The cluster first waits for the old addresses, and only then can the other routers start.
   for (const router of routers.slice(1)) {
     await router.line("Joined the cluster");
   }
   // The first router was alone until now. It must not begin a file of its own.
+  await early;
   await pushText(await routers[0]!.url(), "kept", "joined");
   for (const router of routers) await router.url();
   await until(async () =>
@@ -153,6 +162,18 @@ async function move(by: "--founders" | "--peers"): Promise<void> {
       healthy && !/learner/i.test(role)
     ).length === 3
   );
+  const restart = async (id: number) => {
+    routers[id - 1]!.signal("SIGTERM");
+    await routers[id - 1]!.ended();
+    routers[id - 1] = serve(id, flagsOf("serve", valuesOf(id)));
+    await routers[id - 1]!.url();
+  };
+  await restart(1);
+  await until(async () => {
+    const status = await after.ctl(1, "status", "kept");
+    return status.includes("its files are on another router") &&
+      !status.includes("cannot run it");
+  });
   const letters = await after.ctl(1, "letters", "list", "-o", "json");
   assertEquals(JSON.parse(letters).length, 3);
   // Fixed members do not note their files.
@@ -185,7 +206,7 @@ async function move(by: "--founders" | "--peers"): Promise<void> {
   await pushText(after.pod(1).url, "kept", "after");
   assertEquals(
     await Deno.readTextFile(`${cwdOf(2)}/kept/rows.log`),
-    "before\njoined\nafter\n",
+    "before\nalone\njoined\nafter\n",
   );
 
   // The offset has stayed, so the routers drop the first thirty numbers.

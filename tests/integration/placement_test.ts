@@ -268,6 +268,27 @@ async function poorRouter(machines: Machines): Promise<void> {
   assertEquals(await machines.pulls(4), 0);
 }
 
+async function disabledPipeline(machines: Machines): Promise<void> {
+  const store = by("file", { path: "late.json" }, [2]);
+  await machines.apply("late", { read: { source: "late" }, store });
+  await machines.push(1, "late", [1]);
+  const home = machines.cluster.nodes[1]!;
+  await home.stop();
+  const waiting = machines.push(1, "late", [2]);
+  await using admin = await machines.admin(1);
+  const trouble = async () =>
+    (await admin.getPipeline("late"))!.status.stageStatuses.store?.trouble ??
+      "";
+  await until(async () => /No router runs|Cannot reach/.test(await trouble()));
+  await machines.cluster.ctl("disable", "late");
+  home.start(machines.options(2));
+  await home.ready();
+  await until(async () => (await trouble()).includes("conveyor enable late"));
+  await machines.cluster.ctl("enable", "late");
+  await waiting;
+  assertEquals(idsIn(machines.at(2, "late.json")), "1 2");
+}
+
 async function removedRouter(machines: Machines): Promise<void> {
   const stages = (name: string, routers?: number[]) => ({
     read: { source: name },
@@ -290,9 +311,9 @@ async function removedRouter(machines: Machines): Promise<void> {
   await until(async () => {
     await using admin = await machines.admin(1);
     const { status } = (await admin.getPipeline("kept"))!;
-    return status.stageStatuses.store!.trouble.includes(
-      "router 1 cannot run it: it has no copy of the files of the removed router 3",
-    );
+    return status.excludedRouters.some(({ nodeId, reason, isLack }) =>
+      nodeId === 1n && !isLack && reason === "its files are on another router"
+    ) && !status.excludedRouters.some(({ nodeId }) => nodeId === 2n);
   });
   // The record waits for a router, and does not begin a file on router 2.
   const waiting = machines.push(2, "lost", [2]);
@@ -323,6 +344,10 @@ Deno.test("stages run on the routers that can run them", async (t) => {
   await t.step(
     "a stage with local files runs where they are, or on the routers that it names",
     () => localFiles(machines),
+  );
+  await t.step(
+    "records of a disabled pipeline wait for a restarted router, until the advised enable",
+    () => disabledPipeline(machines),
   );
   await machines.deleteAll();
   await t.step(

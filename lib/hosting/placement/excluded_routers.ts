@@ -44,6 +44,19 @@ export function lackedByOthers(
   );
 }
 
+/** True if another live router has not excluded a stage. */
+export function runByOthers(
+  nodes: Nodes,
+  nodeId: number,
+  { pipelineId, stageId }: StageName,
+): boolean {
+  return nodes.some((node) =>
+    !node.expired && node.nodeId !== nodeId &&
+    !exclusionsOf(node, pipelineId)?.stages
+      .some((each) => each.stageId === stageId)
+  );
+}
+
 function excludedRouters(nodes: Nodes, pipelineId: string): ExcludedRouter[] {
   return nodes.filter(({ expired }) => !expired).flatMap((node) =>
     exclusionsOf(node, pipelineId)?.stages.map((stage) => ({

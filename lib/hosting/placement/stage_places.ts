@@ -31,7 +31,7 @@ import type {
   ServiceSelection,
 } from "../../records/pipeline/types.ts";
 import type { ConnectorHost, ConnectorStage } from "../stages/remote_driver.ts";
-import { lackedByOthers } from "./excluded_routers.ts";
+import { lackedByOthers, runByOthers } from "./excluded_routers.ts";
 import { askForSharing, folderIdentity } from "./folder_marks.ts";
 import { placesLookMs, reasonCharsMax, reportPipelinesMax } from "./limits.ts";
 import type { Peers } from "./peers.ts";
@@ -83,6 +83,9 @@ export interface PlacedStage {
   sharing?: { readonly folder: string; readonly isShared: boolean };
 }
 
+/** A missing copy is no lack while another router runs the stage. A second copy would split the files. */
+const filesElsewhere = "its files are on another router";
+
 export class StagePlaces {
   readonly #parts: StagePlacesParts;
   /** The latest version of each pipeline. A disabled pipeline stays, because it finishes its records. */
@@ -113,12 +116,14 @@ export class StagePlaces {
     const stages = new Map(
       hostedStages(plan).map((stage) => {
         const { stageId } = stage;
-        const { exclusion } = before?.stages.get(stageId) ?? {};
+        const earlier = before?.stages.get(stageId);
         const own = { stage, placing: placingOf(plan, stageId, history) };
         const elsewhere = this.#elsewhere(stored, own);
         return [stageId, {
           ...own,
-          exclusion: exclusion?.isLack ? exclusion : elsewhere,
+          exclusion: earlier && isWanting(earlier)
+            ? earlier.exclusion
+            : elsewhere,
           isElsewhere: elsewhere !== undefined,
         }];
       }),
@@ -221,9 +226,9 @@ export class StagePlaces {
   /** False while a stage lacks something, or no router of its home has said whether it shares its folder. */
   #isSettled({ stored, stages }: Placed): boolean {
     const { nodeId, peers } = this.#parts.host;
-    return stages.entries().every(([stageId, { exclusion, sharing }]) => {
+    return stages.entries().every(([stageId, own]) => {
       const home = homeOf(stored.homes, stageId, peers.members) ?? [nodeId];
-      return !exclusion?.isLack && (sharing || home.includes(nodeId));
+      return !isWanting(own) && (own.sharing || home.includes(nodeId));
     });
   }
 
@@ -276,7 +281,7 @@ export class StagePlaces {
       !hasFileReference(stage);
     if (lack === undefined) return elsewhere;
     const reason = lack.slice(0, reasonCharsMax);
-    return { stageId: stage.stageId, reason, isLack: true };
+    return { stageId: stage.stageId, reason, isLack: lack !== filesElsewhere };
   }
 
   /** If the router with the files was removed, the stage follows them. Otherwise each router would begin its own. */
@@ -291,6 +296,8 @@ export class StagePlaces {
         await presenceOf(stage, host).catch(() => {}) === Presence.Files;
       own.hasCopy ||= this.#beginsNewFiles(own, removed);
       if (!own.hasCopy) {
+        const nodes = this.#parts.replicated.state.nodes.list();
+        if (runByOthers(nodes, host.nodeId, stage)) return filesElsewhere;
         return `it has no copy of the files of the removed router ${removed}; copy them, or name a router in "routers" to begin new files`;
       }
     }
@@ -415,6 +422,11 @@ export class StagePlaces {
       }
     }
   }
+}
+
+/** True if only a look can end the stage's exclusion. */
+function isWanting({ exclusion }: PlacedStage): boolean {
+  return exclusion?.isLack || exclusion?.reason === filesElsewhere;
 }
 
 function logChange(

@@ -20,7 +20,7 @@ import {
 import { digest } from "../../connector/digest.ts";
 import { hashPair, hashText } from "../../metadata/registry/rendezvous.ts";
 import { exclusionsOf } from "../../metadata/state/exclusions.ts";
-import type { NodesView } from "../../metadata/state/nodes.ts";
+import type { State } from "../../metadata/state/state.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
 import { isNamedFor } from "../../plan/placement.ts";
 import { ServerFailure } from "../../records/flow/failure.ts";
@@ -40,14 +40,14 @@ const digests = new WeakMap<PlacedStage, string>();
 export class StageRelay implements Placement {
   readonly #places: StagePlaces;
   readonly #peers: Peers;
-  readonly #state: { readonly nodes: NodesView };
+  readonly #state: Pick<State, "nodes" | "pipelines">;
   readonly #channels: ChannelPool;
   readonly #written: WrittenFiles | undefined;
 
   constructor(
     places: StagePlaces,
     peers: Peers,
-    state: { readonly nodes: NodesView },
+    state: Pick<State, "nodes" | "pipelines">,
     written?: WrittenFiles,
   ) {
     this.#written = written;
@@ -98,7 +98,7 @@ export class StageRelay implements Placement {
       await this.#places.neededLook(placed);
       const own = placed?.stages.get(stageId);
       if (!own || digestOf(own) !== settings || own.placing.role === "source") {
-        throw unsent("it has another version of the stage");
+        throw unsent(this.#whyUnknown(pipelineId));
       }
       if (own.exclusion) throw unsent(own.exclusion.reason);
       await this.#noted(own);
@@ -127,6 +127,13 @@ export class StageRelay implements Placement {
 
   close(): Promise<void> {
     return this.#channels.close();
+  }
+
+  /** A router does not place a pipeline that was disabled when the router started. */
+  #whyUnknown(pipelineId: string): string {
+    return this.#state.pipelines.get(pipelineId)?.enabled === false
+      ? `the pipeline is disabled; to finish its records, run "conveyor enable ${pipelineId}"`
+      : "it has another version of the stage";
   }
 
   #noted(own: PlacedStage): Promise<void> | undefined {
