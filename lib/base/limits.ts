@@ -69,3 +69,11 @@ export const unknownOptionsWarnedMax = 100;
 export const outputBlockBytes = 16 * 1024;
 /** Different warnings about the records of a program. Further ones are not logged. */
 export const recordWarningsMax = 32;
+
+/** A port that has failed to accept a connection tries again this often. */
+export const portLookMs = 1_000;
+/** An HTTP server whose port has failed still answers on its open connections for this time. */
+export const failedServerMs = 300_000;
+/** A binary raises its limit of open files up to the second number. It warns if the limit stays below the first. */
+export const openFilesMin = 4_096;
+export const openFilesMax = 1_048_576;

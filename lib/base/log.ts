@@ -4,6 +4,7 @@
  */
 import { BaseHandler, Logger, type LogRecord } from "@std/log";
 import { invalidArgument } from "./errors.ts";
+import { isOutOfFiles, isOutOfFilesError } from "./open_files.ts";
 import { inspect, print } from "./platform.ts";
 import { advised, type LoggedProblem, type Problem } from "./problem.ts";
 import { currentScope } from "./scope.ts";
@@ -186,7 +187,11 @@ function inLine(text: string): string {
 }
 
 function shown(value: unknown): string {
-  if (value instanceof Error) return value.stack ?? value.message;
+  if (value instanceof Error) {
+    // Deno opens source files to write a stack, and panics if it cannot.
+    if (isOutOfFilesError(value) || isOutOfFiles()) return value.message;
+    return value.stack ?? value.message;
+  }
   return typeof value === "string" ? value : inspect(value);
 }
 

@@ -30,6 +30,11 @@ export function ownDeno(): string | undefined {
   return isDeno && !Deno.build.standalone ? Deno.execPath() : undefined;
 }
 
+/** The resident memory of the process. 0 under Node.js, and if Deno cannot read it. */
+export function denoResidentBytes(): number {
+  return isDeno ? Deno.memoryUsage().rss : 0;
+}
+
 /** The arguments of the program. */
 export function commandLine(): readonly string[] {
   return isDeno ? Deno.args : process.argv.slice(2);

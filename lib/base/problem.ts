@@ -58,9 +58,11 @@ export interface Omission {
   readonly isOver?: boolean;
 }
 
-/** The problem of a log line. Only the router sees its omission. */
+/** The problem of a log line. Only the router sees its omission and its port. */
 export interface LoggedProblem extends Problem {
   readonly omission?: Omission;
+  /** A port has failed, or works again. See `port_outages.ts`. */
+  readonly port?: { readonly outage?: string };
 }
 
 /** An option with its value. */

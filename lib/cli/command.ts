@@ -16,6 +16,7 @@ import { exitCodeFor, exitCodes } from "../base/exit_codes.ts";
 import { StorageError } from "../metadata/store/storage_error.ts";
 import type { Renewal } from "../net/access/guard.ts";
 import { CredentialFiles } from "./credential_files.ts";
+import { raiseFileLimit } from "./file_limit.ts";
 import { helpText } from "./help_text.ts";
 import { Configuration } from "./configuration.ts";
 import {
@@ -95,6 +96,7 @@ export async function runCommand<Options>(
       format: config.text("log.format") as "text" | undefined,
     }));
     warnOfMisspelt(settings);
+    raiseFileLimit();
     const missing = notPermitted(command, config);
     if (missing !== undefined) {
       print("stderr", `${missing}\n`);

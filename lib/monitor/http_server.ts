@@ -4,6 +4,9 @@
  */
 import { bareHost, formOption, tcpListenForm } from "../base/address_forms.ts";
 import { bindError } from "../base/bind_error.ts";
+import { LastingServer, type ServerRun } from "../base/lasting_server.ts";
+import { log } from "../base/log.ts";
+import { portOutage } from "../base/port_outages.ts";
 import { exposition, expositionType } from "./exposition.ts";
 import type { MetricSource } from "./sample.ts";
 
@@ -24,11 +27,11 @@ export interface HttpContent {
 export class HttpServer implements AsyncDisposable {
   /** The address in the form `host:port`. */
   readonly address: string;
-  readonly #server: Deno.HttpServer;
+  readonly #server: LastingServer;
   readonly #closing: AbortController;
 
   private constructor(
-    server: Deno.HttpServer,
+    server: LastingServer,
     address: string,
     closing: AbortController,
   ) {
@@ -54,16 +57,19 @@ export class HttpServer implements AsyncDisposable {
     const bound = Promise.withResolvers<Deno.NetAddr>();
     const closing = new AbortController();
     try {
-      const server = Deno.serve(
-        {
-          hostname,
-          port: Number(socketAddress.slice(colon + 1)),
-          signal: closing.signal,
-          onListen: bound.resolve,
-        },
-        async (request) =>
-          await content.pages?.(request) ?? answer(request, content),
-      );
+      const serve = ({ signal, lastPort }: ServerRun) =>
+        Deno.serve(
+          {
+            hostname,
+            port: lastPort ?? Number(socketAddress.slice(colon + 1)),
+            signal,
+            onListen: bound.resolve,
+          },
+          async (request) =>
+            await content.pages?.(request) ?? answer(request, content),
+        );
+      const { signal } = closing;
+      const server = new LastingServer({ address, log, signal, serve });
       const { port } = await bound.promise;
       return new HttpServer(
         server,
@@ -97,7 +103,7 @@ function answer(request: Request, content: HttpContent): Response {
     case "/healthz":
       return text(200, "alive\n");
     case "/readyz": {
-      const reason = content.unready();
+      const reason = content.unready() ?? portOutage();
       return reason === undefined
         ? text(200, "ready\n")
         : text(503, `${reason}\n`);

@@ -161,3 +161,8 @@ export const streamWorkedMs = 500;
 export const streamFailuresUnsaid = 4;
 /** Longest silence of a stream that must not be reset, because its work would end. */
 export const streamSilenceMs = 5_000;
+
+/** Connections that can wait for a listener. It is the default of node:net. */
+export const listenBacklog = 511;
+/** A Unix socket is opened again if it has accepted nothing for this many looks after a probe. */
+export const socketProbeLooks = 4;

@@ -41,7 +41,7 @@ function checksOf(options: HttpSourceOptions): Checks {
 }
 
 function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
-  const port = new HttpPort(options);
+  const port = new HttpPort(options, stage.log);
   let checks = checksOf(options);
   const typing = options.types && new RequestTyping(options.types, stage);
   const tally = new RequestTally(stage);

@@ -1,6 +1,7 @@
 /** Receives OTLP over HTTP. An answer has the encoding of its request. */
 import { asConveyorError, Code, quote } from "../../base/errors.ts";
 import { PortCredentials } from "../../connector/http/http_credentials.ts";
+import type { Log } from "../../base/log.ts";
 import { HttpPort } from "../../connector/http/http_port.ts";
 import {
   reasonOf,
@@ -21,8 +22,9 @@ export function httpReceiver(
   options: OtlpSourceOptions,
   note: NoteBroken,
   tally: RequestTally,
+  log: Log,
 ): Receiver {
-  const port = new HttpPort(options);
+  const port = new HttpPort(options, log);
   let credentials = new PortCredentials(options);
   const answer = async (request: Request, accept: Accept) => {
     const { headers } = request;

@@ -36,7 +36,7 @@ export const driver: SourceDriver<OtlpSourceOptions> = {
     const tally = new RequestTally(stage);
     const receiver = options.protocol === "grpc"
       ? grpcReceiver(options, log, tally)
-      : httpReceiver(options, brokenTextWarning(log), tally);
+      : httpReceiver(options, brokenTextWarning(log), tally, log);
     return {
       listen: (deliver, backlog) =>
         receiver.listen(acceptor(deliver, options.split, tally), backlog),
@@ -137,6 +137,7 @@ function grpcReceiver(
           log.error("Request failed", { path, error: messageOf(error) }),
         decompressing(grpcCoding("zstd", messageBytesMax)),
         backlog.counts.bytesMax / 4,
+        log,
       );
       for (const signal of signals) {
         const methods = { export: exportMethod(signal) };

@@ -1,5 +1,6 @@
 /** Runs the job that the flags of `once` describe, and prints its outcome. Only Deno can import this file. */
 import type { ConnectorWorkers } from "../../hosting/stages/connector_workers.ts";
+import { raiseFileLimit } from "../../cli/file_limit.ts";
 import { trimWhenLarge } from "../../cli/heap_trim.ts";
 import { returnFreePages } from "../../cli/malloc_trim.ts";
 import type { Call } from "../command.ts";
@@ -19,6 +20,7 @@ export async function onceCommand(
   const { flags, note, session } = call;
   const replay = flags.text("replay"), fromSource = flags.isSet("from-source");
   const wait = waitOf(flags);
+  raiseFileLimit();
   await using stack = new AsyncDisposableStack();
   stack.use(trimWhenLarge());
   const prints = pipeline.plan.stages.some(({ facts }) => facts.prints);

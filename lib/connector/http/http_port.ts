@@ -13,6 +13,9 @@ import { requireKeyPair } from "../../net/runtime/pem.ts";
 import { bareHost } from "../../base/address_forms.ts";
 import { bindError } from "../../base/bind_error.ts";
 import { withIpv6 } from "../../base/dual_stack.ts";
+import { LastingServer, type ServerRun } from "../../base/lasting_server.ts";
+import type { Log } from "../../base/log.ts";
+import { isOutOfFilesError } from "../../base/open_files.ts";
 import { inTime, nextTurn, pause } from "../../base/pause.ts";
 import type { Backlog } from "../backlog.ts";
 import type { ValuesOf } from "../option.ts";
@@ -39,6 +42,7 @@ type Tls = PortOptions["tls"];
 export class HttpPort {
   readonly bodies: RequestBodies;
   readonly #listen: string;
+  readonly #log: Log;
   #tls: Tls;
   /** A certificate that the runtime has refused. Each further attempt would disturb the senders. */
   #refused: { readonly tls: Tls; readonly error: unknown } | undefined;
@@ -54,7 +58,8 @@ export class HttpPort {
   /** During `close`, resolves when no request is open. */
   #answered: PromiseWithResolvers<void> | undefined;
 
-  constructor(options: PortOptions) {
+  constructor(options: PortOptions, log: Log) {
+    this.#log = log;
     this.#listen = options.listen;
     this.#tls = options.tls;
     this.bodies = new RequestBodies(options.max_bytes);
@@ -71,20 +76,29 @@ export class HttpPort {
     const isRelayed = this.#tls !== undefined && mayRelay();
     const serve = (tls: Tls): PortServer => {
       const cut = new AbortController();
-      const server = Deno.serve({
-        ...isRelayed ? relayedAddress : address,
-        ...tls,
+      const serveOnce = (run: ServerRun) =>
+        Deno.serve({
+          ...isRelayed ? relayedAddress : address,
+          ...tls,
+          signal: run.signal,
+          onListen: () => {},
+        }, async (request) => {
+          this.#requests++;
+          this.#openRequests++;
+          const response = await answer(request);
+          if (this.#held) await this.#held.promise;
+          if (
+            !this.#keepsAlive || run.hasFailed || this.#running?.cut !== cut
+          ) {
+            response.headers.set("connection", "close");
+          }
+          return response;
+        });
+      const server = new LastingServer({
+        address: this.#listen,
+        log: this.#log,
         signal: cut.signal,
-        onListen: () => {},
-      }, async (request) => {
-        this.#requests++;
-        this.#openRequests++;
-        const response = await answer(request);
-        if (this.#held) await this.#held.promise;
-        if (!this.#keepsAlive || this.#running?.cut !== cut) {
-          response.headers.set("connection", "close");
-        }
-        return response;
+        serve: serveOnce,
       });
       return { server, cut };
     };
@@ -111,7 +125,7 @@ export class HttpPort {
       await this.#rebind(tls);
     } catch (error) {
       await this.#rebind(this.#tls);
-      if (!isInUse(error)) this.#refused = { tls, error };
+      if (!isPassing(error)) this.#refused = { tls, error };
       throw error;
     } finally {
       this.#release();
@@ -183,7 +197,7 @@ export class HttpPort {
         this.#running = this.#serve(tls);
         break;
       } catch (error) {
-        if (!isInUse(error) || systemClock.monotonicMs() > endMs) throw error;
+        if (!isPassing(error) || systemClock.monotonicMs() > endMs) throw error;
       }
       await nextTurn();
     }
@@ -195,6 +209,7 @@ function isSame(a: Tls, b: Tls): boolean {
   return a?.cert === b?.cert && a?.key === b?.key;
 }
 
-function isInUse(error: unknown): boolean {
-  return error instanceof Deno.errors.AddrInUse;
+/** True if a later attempt to listen can succeed. */
+function isPassing(error: unknown): boolean {
+  return error instanceof Deno.errors.AddrInUse || isOutOfFilesError(error);
 }

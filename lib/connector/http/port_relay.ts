@@ -7,6 +7,7 @@
  *   sender B connects to :443    the relay connects it to the new server, on 127.0.0.1:40002
  *   A closes its connection      the old server stops
  */
+import type { LastingServer } from "../../base/lasting_server.ts";
 import { inTime, pause } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import { acceptPauseMs, lastAnswersMs, relayBufferBytes } from "./limits.ts";
@@ -15,7 +16,7 @@ import { acceptPauseMs, lastAnswersMs, relayBufferBytes } from "./limits.ts";
 export const relayedAddress = { hostname: "127.0.0.1", port: 0 } as const;
 
 export interface PortServer {
-  readonly server: Deno.HttpServer<Deno.NetAddr>;
+  readonly server: LastingServer;
   /** Stops the server, and cuts its connections. */
   readonly cut: AbortController;
 }

@@ -3,6 +3,7 @@ import type { SelectedFrom } from "../../metadata/state/selection.ts";
 import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { fieldsText, log, withFields } from "../../base/log.ts";
+import { setPortOutage } from "../../base/port_outages.ts";
 import { inTime } from "../../base/pause.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { onBeat } from "../../base/scheduler.ts";
@@ -192,7 +193,8 @@ export class RemoteDriver implements Tenant {
     this.#link = new Link<RouterCalls, DriverCalls>(this.#worker.add(this), {
       log: (lines) => {
         for (const line of lines) {
-          const { omission, ...problem } = line.problem ?? {};
+          const { omission, port, ...problem } = line.problem ?? {};
+          if (port) setPortOutage(this, port.outage && hide(port.outage));
           const { fields } = withFields(line, (it) => hide(`${it}`));
           log[line.level](
             hide(line.message),
@@ -382,6 +384,7 @@ export class RemoteDriver implements Tenant {
     this.#endedBy ??= new ConveyorError(Code.Unavailable, reason, { problem });
     this.#link.close(this.#endedBy);
     this.#backlog.close();
+    setPortOutage(this);
     this.#omissions?.remove(this);
     this.#acks.release();
     this.#worker.remove(this);

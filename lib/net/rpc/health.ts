@@ -9,6 +9,7 @@ import {
 } from "../../../proto/messages/health.ts";
 import { healthService } from "../../../proto/services.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { onPortOutage, portOutage } from "../../base/port_outages.ts";
 import type { CallContext, Handlers, ServiceHost } from "./handler.ts";
 
 /** The health of one server and of its services. */
@@ -33,7 +34,7 @@ export class Health {
   handlers(): Handlers<HealthMethods> {
     return {
       check: ({ service }) => {
-        const status = this.#statuses.get(service);
+        const status = this.#statusOf(service);
         if (status === undefined) {
           throw new ConveyorError(
             Code.NotFound,
@@ -44,7 +45,9 @@ export class Health {
       },
       list: () => ({
         statuses: Object.fromEntries(
-          [...this.#statuses].map(([name, status]) => [name, { status }]),
+          [...this.#statuses.keys()].map((
+            name,
+          ) => [name, { status: this.#statusOf(name)! }]),
         ),
       }),
       watch: ({ service }, context) => this.#watch(service, context),
@@ -73,13 +76,18 @@ export class Health {
     this.#wake();
   }
 
+  #statusOf(name: string): ServingStatus | undefined {
+    if (!this.#statuses.has(name)) return undefined;
+    return portOutage() ? ServingStatus.NotServing : this.#statuses.get(name);
+  }
+
   async *#watch(
     service: string,
     { signal }: CallContext,
   ): AsyncGenerator<{ status: ServingStatus }, void, void> {
     let sent: ServingStatus | undefined;
     while (!signal.aborted) {
-      const status = this.#statuses.get(service) ??
+      const status = this.#statusOf(service) ??
         ServingStatus.ServiceUnknown;
       if (status !== sent) {
         sent = status;
@@ -96,11 +104,13 @@ export class Health {
     const { promise, resolve } = Promise.withResolvers<void>();
     const wake = (): void => resolve();
     this.#watches.add(wake);
+    const stopListening = onPortOutage(wake);
     signal.addEventListener("abort", wake);
     try {
       await promise;
     } finally {
       this.#watches.delete(wake);
+      stopListening();
       signal.removeEventListener("abort", wake);
     }
   }

@@ -7,11 +7,14 @@ import { stat, unlink } from "node:fs/promises";
 import { connect } from "node:net";
 import { formOption, listenForm } from "../../base/address_forms.ts";
 import { bindError } from "../../base/bind_error.ts";
+import { type Log, log as processLog } from "../../base/log.ts";
 import { systemCodeOf } from "../../base/platform.ts";
 import { dismissClientsAt } from "../http2/server.ts";
 import { drainTimeoutMs } from "../limits.ts";
 import { grpc } from "../runtime/grpc.ts";
 import { warnAboutRelease } from "../runtime/deno_release.ts";
+import { keepAccepting } from "../runtime/keep_accepting.ts";
+import { onListener } from "../runtime/listeners.ts";
 import { bufferOf, bytesOf } from "../runtime/message_stream.ts";
 import { logRefusedHandshakes } from "../tls/refused_handshakes.ts";
 import type { Method, MethodTypes, Service } from "../../../proto/service.ts";
@@ -31,6 +34,7 @@ export class RpcServer implements AsyncDisposable {
   readonly #credentials: grpc.ServerCredentials;
   readonly #report: FaultReport;
   readonly #open = new OpenCalls();
+  readonly #accepting = new AbortController();
   #port = 0;
   #closing: Promise<void> | undefined;
 
@@ -40,6 +44,7 @@ export class RpcServer implements AsyncDisposable {
     report: FaultReport,
     gate?: grpc.ServerInterceptor,
     heldBytesMax: number = Infinity,
+    log: Log = processLog,
   ) {
     const limits = resolveRpcServerOptions(options);
     this.#credentials = credentialsFor(options?.tls);
@@ -50,6 +55,10 @@ export class RpcServer implements AsyncDisposable {
       interceptors: gate ? [gate] : [],
     });
     if (options?.tls !== undefined) logRefusedHandshakes(this.#server);
+    const { signal } = this.#accepting;
+    onListener(this.#server, (listener) => {
+      listener.once("listening", () => keepAccepting(listener, log, signal));
+    });
   }
 
   /** Uses `tls` for new connections. Open connections stay. */
@@ -128,6 +137,7 @@ export class RpcServer implements AsyncDisposable {
 
   /** Closes the server. Calls in flight are cancelled after `drainMs`. Idempotent. */
   close(drainMs: number = drainTimeoutMs): Promise<void> {
+    this.#accepting.abort();
     this.#closing ??= new Promise((resolve) => {
       const timer = setTimeout(() => {
         this.#open.stop();

@@ -7,17 +7,13 @@
  */
 import type { Socket } from "node:net";
 import { plainClient } from "../../base/address_forms.ts";
-import { type Server, TLSSocket } from "node:tls";
+import { TLSSocket } from "node:tls";
 import { systemCodeOf } from "../../base/platform.ts";
 import { RareWarnings } from "../rare_warnings.ts";
 import type { grpc } from "../runtime/grpc.ts";
+import { onListener } from "../runtime/listeners.ts";
 import { clientCertificateFault } from "./certificate_fault.ts";
 import { reasonAtServer } from "./refusal_reasons.ts";
-
-/** A private method of grpc-js. It creates the listener of each address. */
-interface ListenerFactory {
-  createHttp2Server(credentials: grpc.ServerCredentials): Server;
-}
 
 /** Facts about a client, saved early because a refused socket no longer has them. */
 interface Client {
@@ -27,8 +23,6 @@ interface Client {
 
 /** Must be called before `server` listens. */
 export function logRefusedHandshakes(server: grpc.Server): void {
-  const factory = server as unknown as ListenerFactory;
-  const create = factory.createHttp2Server.bind(factory);
   const warnings = new RareWarnings();
   const clients = new WeakMap<TLSSocket, Client>();
   const onConnection = (plain: Socket): void => {
@@ -52,9 +46,9 @@ export function logRefusedHandshakes(server: grpc.Server): void {
       reason,
     });
   };
-  factory.createHttp2Server = (credentials) =>
-    create(credentials).on("connection", onConnection)
-      .prependListener("tlsClientError", onRefused);
+  onListener(server, (listener) =>
+    listener.on("connection", onConnection)
+      .prependListener("tlsClientError", onRefused));
 }
 
 /** node:tls has no event for a socket before its handshake. The socket owns the handle by then. */

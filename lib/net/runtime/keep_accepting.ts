@@ -1,0 +1,107 @@
+/**
+ * Keeps a listener of node:net accepting. After one failed accept, as when no file is free, Deno 2.9.6 reports
+ * nothing and never accepts again. Node.js recovers by itself.
+ *
+ * A second `listen` on the handle wakes a TCP listener, and loses no caller that waits. A Unix socket refuses that
+ * call. So the process connects to its own socket, and opens it again if the connection is not accepted.
+ */
+import { once } from "node:events";
+import { connect, type Server } from "node:net";
+import { messageOf } from "../../base/errors.ts";
+import { portLookMs } from "../../base/limits.ts";
+import type { Log } from "../../base/log.ts";
+import { isOutOfFiles, isOutOfFilesError } from "../../base/open_files.ts";
+import { pause } from "../../base/pause.ts";
+import { denoVersion, systemCodeOf } from "../../base/platform.ts";
+import { PortStatus } from "../../base/port_outages.ts";
+import { onBeat } from "../../base/scheduler.ts";
+import { listenBacklog, socketProbeLooks } from "../limits.ts";
+
+/** Call it once the server listens. Runs until `signal` aborts. */
+export async function keepAccepting(
+  server: Server,
+  log: Log,
+  signal: AbortSignal,
+): Promise<void> {
+  const bound = server.address();
+  if (bound === null) return;
+  const isUnix = typeof bound === "string";
+  const address = isUnix ? `unix:${bound}` : `${bound.address}:${bound.port}`;
+  // An error without a listener would end the process.
+  server.on("error", ({ message: reason }) => {
+    if (server.listening) {
+      log.warn("Connection not accepted", { address, reason });
+    }
+  });
+  if (denoVersion === undefined) return;
+  using status = new PortStatus(address, log);
+  for (;;) {
+    await pause(portLookMs, signal, onBeat());
+    if (signal.aborted) return;
+    try {
+      if (isOutOfFiles()) {
+        status.failed("Too many open files");
+        continue;
+      }
+      if (isUnix) await reviveSocket(server, bound, signal);
+      else wake(server);
+      status.works();
+    } catch (error) {
+      if (!signal.aborted) status.failed(messageOf(error));
+    }
+  }
+}
+
+function wake(server: Server): void {
+  Reflect.get(server, "_handle")?.listen(listenBacklog);
+}
+
+async function reviveSocket(
+  server: Server,
+  path: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const isStuck = !server.listening || await ignoresProbe(server, path, signal);
+  if (!isStuck || signal.aborted) return;
+  // The open connections stay.
+  server.close().listen(path);
+  await once(server, "listening", { signal });
+}
+
+async function ignoresProbe(
+  server: Server,
+  path: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  let hasAccepted = false;
+  const note = (): void => {
+    hasAccepted = true;
+  };
+  server.on("connection", note);
+  try {
+    if (!await probe(path)) return false;
+    // A busy thread can run one long timer before it accepts, so this takes several short ones.
+    for (let looks = 0; looks < socketProbeLooks; looks++) {
+      await pause(portLookMs, signal, onBeat());
+    }
+    return !hasAccepted;
+  } finally {
+    server.off("connection", note);
+  }
+}
+
+/** True if a connection now waits in the socket's queue. */
+async function probe(path: string): Promise<boolean> {
+  const socket = connect({ path });
+  try {
+    await once(socket, "connect");
+    return true;
+  } catch (error) {
+    if (isOutOfFilesError(error)) throw error;
+    // These are the codes of a full queue, on Linux and on macOS.
+    const code = systemCodeOf(error);
+    return code === "EAGAIN" || code === "ECONNREFUSED";
+  } finally {
+    socket.destroy();
+  }
+}
