@@ -5,7 +5,7 @@
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { type Log, warningOnce } from "../../base/log.ts";
-import { endOmission, noteOmission } from "../../base/omission.ts";
+import { endOmission } from "../../base/omission.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { type DataType, isSameType } from "../../table/data_type.ts";
 import type {
@@ -279,11 +279,15 @@ export class QueryReader implements Reader {
     return this.#result = new TypedResult(result, options, this.#stage);
   }
 
-  /** `select *` can get a column, which the rows before the cursor have left without. */
+  /**
+   * `select *` can get a column, which the rows before the cursor have left without. That opens no problem, because
+   * the column is usually empty in those rows, and only a scan of the table could tell.
+   */
   async #noteColumns(type: DataType, { floor }: Position): Promise<void> {
     const { memory, log, run, pipelineId, stageId } = this.#stage;
     const names = "fields" in type ? type.fields.map(([name]) => name) : [];
     const text = JSON.stringify(names);
+    // Release 8 may have stored this omission.
     if (floor === undefined) endOmission(log, "new_query_columns");
     this.#columns ??= await memory?.load(columnsName);
     if (text === this.#columns) return;
@@ -299,7 +303,6 @@ export class QueryReader implements Reader {
         `Query has new columns, which the rows before its cursor lack at the target. To send all rows again: ${step}`,
         { columns: added.join(", ") },
       );
-      noteOmission(log, "new_query_columns", { columns: added.join(", ") });
     }
     await memory?.save(columnsName, text);
     this.#columns = text;

@@ -92,22 +92,30 @@ Deno.test("data that is left out is a problem", async (t) => {
     },
   );
 
-  await t.step("a new column of a query, which a reset fills", async () => {
-    db.exec(
-      "create table s (id integer primary key); insert into s values (8)",
-    );
-    const query = { query: "select * from s", cursor: "id", key: ["id"] };
-    await apply(
-      { sqlite: { path: db.path, ...query, overlap: 0, every: "1s" } },
-      {},
-      "q",
-    );
-    await arrived("id = 8");
-    db.exec("alter table s add remark text default 'late'");
-    const [problem] = await openAre("new_query_columns");
-    const [, command] = /"conveyor (.*)"/.exec(problem!.advice)!;
-    assertEquals((await router.ctl(...command!.split(" "))).code, 0);
-    await arrived("id = 8 and remark = 'late'");
-    await openAre();
-  });
+  await t.step(
+    "but not a query's new column, which a reset fills",
+    async () => {
+      db.exec(
+        "create table s (id integer primary key); insert into s values (8)",
+      );
+      const query = { query: "select * from s", cursor: "id", key: ["id"] };
+      await apply(
+        { sqlite: { path: db.path, ...query, overlap: 0, every: "1s" } },
+        {},
+        "q",
+      );
+      await arrived("id = 8");
+      db.exec("alter table s add remark text default 'late'");
+      const warning = () =>
+        router.process.lines.find((it) => it.includes("Query has new columns"));
+      await until(() => warning() !== undefined);
+      db.exec("insert into s values (9, 'new')");
+      await arrived("id = 9 and remark = 'new'");
+      await openAre();
+      const [, command] = /conveyor (.* --yes)/.exec(warning()!)!;
+      assertEquals((await router.ctl(...command!.split(" "))).code, 0);
+      await arrived("id = 8 and remark = 'late'");
+      await openAre();
+    },
+  );
 });
