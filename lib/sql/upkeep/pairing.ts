@@ -264,7 +264,7 @@ export function nextInventory(
 }
 
 function columnPairs(
-  { columns }: WantedTable,
+  { columns, isCreated }: WantedTable,
   table: FoundTable,
   inventory: Inventory | undefined,
 ): readonly ColumnPair[] {
@@ -275,7 +275,9 @@ function columnPairs(
     const isNew = wanted
       ? found.mark !== "lost" || wanted.type?.chosen
       : !inventory || found.mark === "copied";
-    return found.mark && (origin || isNew) ? { found, wanted, origin } : [];
+    // In MySQL, a default hides the mark of a chosen column until the table has its inventory.
+    const isOwn = found.mark || isCreated && wanted?.type?.chosen;
+    return isOwn && (origin || isNew) ? { found, wanted, origin } : [];
   });
 }
 
