@@ -88,6 +88,14 @@ export interface WatchStep {
 
 type Types = Pick<TableEditor, "textType" | "swapsTypes" | "hasStrictTypes">;
 
+/** The parts that some types do not allow. MySQL has no whole index of a `text`, for example. */
+const typedKinds: readonly FoundPart["kind"][] = [
+  "index",
+  "unique index",
+  "default",
+  "counter",
+];
+
 /** `outgrown` names the watched columns that cannot hold a value. */
 export function stepsBefore(
   wanted: WantedTable,
@@ -125,13 +133,8 @@ export function stepsBefore(
     const isLate = outgrown.includes(column.name);
     // A required change stops the run if it fails, and the user must then be able to run again.
     const canWait = !isLate && !(isRequired && wanted.mayDoubleRows);
-    const holds = types.hasStrictTypes &&
-      valueTestOf(
-        column.type,
-        pair.wanted!.type!.sql,
-        keyColumns(found).includes(column.name),
-      );
-    if (holds && !pairing.isOrigin && column.mark === "copied" && canWait) {
+    if (!pairing.isOrigin && !followsRows && canWait) {
+      const holds = watchedTest(pair, found, types) ?? (() => false);
       const field = pair.wanted!.source.name;
       retypes.push({ kind: "watch", column, field, holds });
       continue;
@@ -151,6 +154,17 @@ export function stepsBefore(
     ),
     ...retypes,
   ];
+}
+
+/** Without a test, NULL still fits, and the first other value changes the type. */
+function watchedTest(
+  { found: column, wanted }: ColumnPair,
+  table: FoundTable,
+  { hasStrictTypes }: Types,
+): WatchStep["holds"] | undefined {
+  if (!hasStrictTypes || column.mark !== "copied") return undefined;
+  const isKey = keyColumns(table).includes(column.name);
+  return valueTestOf(column.type, wanted!.type!.sql, isKey);
 }
 
 /**
@@ -204,9 +218,10 @@ export function isWaiting(step: UpkeepStep): boolean {
   return step.kind === "watch" || "waits" in step && !!step.waits;
 }
 
+/** A plain index can refuse a row too, if a value is too long for it. */
 export function canRefuse(step: UpkeepStep): boolean {
   if (step.kind === "watch") return false;
-  return step.kind !== "drop" || !["index", "default"].includes(step.part.kind);
+  return step.kind !== "drop" || step.part.kind !== "default";
 }
 
 export function rankOf(step: UpkeepStep): number {
@@ -310,6 +325,7 @@ function partStep(
     if (hasNewForm) {
       return { kind: "drop", part, waits: !blocksType && !maySkip };
     }
+    if (blocksType && typedKinds.includes(kind)) return { kind: "drop", part };
   }
 
   const rule = part.rule ?? wanted?.rule;
@@ -337,7 +353,7 @@ function partStep(
     case "counter":
       return losesKey ? lift : undefined;
     case "index":
-      return undefined;
+      return isOrigin && !wanted ? lift : undefined;
     default:
       return wanted ? undefined : lift;
   }

@@ -6,8 +6,9 @@ export const tables = ["banks", "loans"];
 export const schema = `create type mood as enum ('sad', 'ok');
   create table banks (id serial primary key, name varchar(8) not null constraint one_name unique, fax text not null default 'none');
   create table loans (id int primary key, bank int constraint lender references banks on update cascade,
-    rate numeric(10, 2) not null, code varchar(3) default 'a', days int default 7, zip int not null, mood mood, memo text not null);
-  create index by_rate on loans (rate);
+    rate numeric(10, 2) not null, code varchar(3) default 'a', days int default 7, zip int not null, mood mood, memo text not null,
+    link varchar(9));
+  create index by_rate on loans (rate); create index by_link on loans (link);
   insert into banks (name) values ('b1'), ('b2');
   insert into loans values (1, 1, 1.25, 'x', 1, 10115, 'ok', 'm'), (2, 2, 2.5, null, null, 20095, null, 'n')`;
 
@@ -40,6 +41,10 @@ const histories: readonly (readonly string[])[] = [
   [
     "alter table loans add fee numeric(6, 2) not null default 0.5; create index by_fee on loans (fee)",
     "alter table loans drop fee",
+  ],
+  [
+    `drop index by_link; alter table loans alter link type text;
+    update loans set link = (select string_agg(md5(n::text), '') from generate_series(1, 120) n)`,
   ],
   ["alter table banks drop constraint one_name; update banks set name = 'same'"],
   [

@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { copiedComment } from "../../../../lib/sql/definitions/copied_table.ts";
 import type { FoundTable } from "../../../../lib/sql/upkeep/editor.ts";
 import {
@@ -10,6 +10,8 @@ import {
   nextInventory,
 } from "../../../../lib/sql/upkeep/pairing.ts";
 import {
+  canRefuse,
+  isWaiting,
   stepsAfter,
   stepsBefore,
   type UpkeepStep,
@@ -137,6 +139,51 @@ Deno.test("a unique index gives way to an append only beside a primary key", () 
     "lift unique index, rows",
   );
   assertEquals(run(plan("append", [unique]), copied(unique)), "rows");
+});
+
+Deno.test("a unique index gives way if two rows of an update exchange their values", () => {
+  const wanted = plan("update", [key, unique]);
+  const steps = stepsBefore(wanted, copied(key, unique), postgres);
+  assertEquals(steps.map(wordsOf), ["lift unique index"]);
+  assertEquals(steps.map(isWaiting), [true]);
+});
+
+Deno.test("a plain index gives way to a row only if the origin has dropped or changed it", () => {
+  const index = { ...unique, kind: "index" } as const;
+  const afterRefusal = (wanted: WantedTable) =>
+    stepsBefore(wanted, copied(key, index), postgres)
+      .filter((it) => isWaiting(it) && canRefuse(it)).map(wordsOf);
+  const without = plan("update", [key]);
+  const changed = plan("update", [key, { ...index, columns: ["id"] }]);
+  assertEquals(afterRefusal(without), ["lift index"]);
+  assertEquals(afterRefusal(changed), ["drop index"]);
+  assertEquals(afterRefusal(plan("update", [key, index])), []);
+  assertEquals(afterRefusal({ ...without, origin: originOf("other") }), []);
+});
+
+Deno.test("a dropped part goes before a new type that it could block", () => {
+  const wanted = plan("update", [key], "bigint");
+  for (const kind of ["index", "unique index", "default", "counter"] as const) {
+    assertEquals(
+      run(wanted, copied(key, { ...required, kind })),
+      `drop ${kind}, try bigint, rows`,
+    );
+  }
+  assertEquals(
+    run(wanted, copied(key, required)),
+    "lift not null, try bigint, rows",
+  );
+});
+
+Deno.test("another source changes no type before it brings a value", () => {
+  const view = { ...plan("update", [], "date"), origin: originOf("other") };
+  const [step] = stepsBefore(view, copied(key), postgres);
+  assert(step?.kind === "watch");
+  assertEquals(step.holds("2026-05-04"), false);
+  assertEquals(
+    stepsBefore(view, copied(key), postgres, ["rate"]).map(wordsOf),
+    ["require date or text"],
+  );
 });
 
 Deno.test("a type must change first if it could change a value", () => {
