@@ -51,6 +51,7 @@ export interface Omission {
     | "replaced_target"
     | "shared_group"
     | "trimmed_entries"
+    | "unpublished_tables"
     | "unread_sheets"
     | "vanished_column";
   /** Tells apart the omissions of one kind that end on their own, such as those of two tables. */

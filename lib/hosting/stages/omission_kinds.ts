@@ -35,6 +35,7 @@ export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
     nextStep:
       "Check the disk of that server, and send the records of that time again",
   },
+  // Only release 8 notes this kind.
   new_query_columns: {
     endsWith: "repair",
     text:
@@ -71,6 +72,12 @@ export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
     endsWith: "progress",
     text: "The sink deletes entries before a consumer group has read them",
     nextStep: 'Raise "max_length", or delete the group if nobody uses it',
+  },
+  unpublished_tables: {
+    endsWith: "driver",
+    text: 'The source reads no changes of some tables that "tables" matches',
+    nextStep:
+      'Mend each table as the log says, usually with a primary key. If you do not need its changes, name it in "exclude"',
   },
   unread_sheets: {
     endsWith: "repair",

@@ -7,10 +7,12 @@
 import { systemClock } from "../../../base/clock.ts";
 import { Code, hasCode, messageOf } from "../../../base/errors.ts";
 import type { Log } from "../../../base/log.ts";
+import { endOmission, noteOmission } from "../../../base/omission.ts";
 import { pause } from "../../../base/pause.ts";
 import { pollMs } from "../../../base/poll.ts";
 import type { Connections } from "../../../connector/connection/pool.ts";
 import type { ReadGap, StageMemory } from "../../../connector/contract.ts";
+import { listed } from "../../../mirror/name_list.ts";
 import { serverFault, type Sql, textParameter } from "../database.ts";
 import type { SourceOptions } from "../definition.ts";
 import {
@@ -53,6 +55,8 @@ export class PublicationKeeper {
   #round: string = crypto.randomUUID();
   #memory: StageMemory | undefined;
   #noted = "";
+  /** The tables that the open problem names. */
+  #omitted = "";
 
   constructor(options: SourceOptions, slot: string, log: Log) {
     this.#options = options;
@@ -100,6 +104,8 @@ export class PublicationKeeper {
     if (failures.length === 0) this.#round = crypto.randomUUID();
     this.#tables = plan.tables;
     this.leftOut = plan.leftOut;
+    // A mirror reports these tables with its others.
+    if (!this.#options.existing_rows) this.#noteLeftOut();
     await this.#remember(publication);
     const faults = [...failures, ...plan.refusals, ...plan.hazards];
     const findings = new Set([...faults, ...plan.warnings]);
@@ -136,6 +142,14 @@ export class PublicationKeeper {
         hasFailed = true;
       }
     }
+  }
+
+  #noteLeftOut(): void {
+    const kind = "unpublished_tables";
+    const tables = listed([...this.leftOut?.keys() ?? []].sort());
+    if (this.#omitted && tables !== this.#omitted) endOmission(this.#log, kind);
+    if (tables) noteOmission(this.#log, kind, { tables });
+    this.#omitted = tables;
   }
 
   async #remember(publication: string): Promise<void> {

@@ -70,6 +70,24 @@ Deno.test("another router knows a lasting omission, and can end it", async () =>
   assertEquals(await first.openAfter(0), []);
 });
 
+Deno.test("the new columns of a query that release 8 has stored stay open until a reset", async () => {
+  const kind = "new_query_columns";
+  const cluster = new NotedMachine();
+  const stored = { kind, part: "", detail: "columns=a", atMs: cluster.atMs };
+  cluster.notes().set(stage, [stored]);
+  await nextTurn();
+  const router = new Router(cluster);
+  assertEquals(await router.openAfter(dayMinutes), ["columns=a"]);
+  assertEquals(await router.note(kind, { isOver: true }), []);
+});
+
+Deno.test("unpublished tables store nothing that release 8 would have to read", async () => {
+  const router = new Router();
+  const { index } = router.cluster;
+  assertEquals(await router.note("unpublished_tables"), ["unpublished_tables"]);
+  assertEquals(router.cluster.index, index);
+});
+
 Deno.test("many complete tables do not hide an omission", async () => {
   const router = new Router();
   const kind = "vanished_column";
