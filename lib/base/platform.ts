@@ -59,7 +59,7 @@ export function readVariable(name: string): string | undefined {
   return isDeno ? Deno.env.get(name) : process.env[name];
 }
 
-/** Windows has no SIGTERM. */
+/** On Windows, no program can send SIGTERM, so only Ctrl-C ends a process in order. */
 const endSignals: readonly ("SIGINT" | "SIGTERM")[] = thisSystem === "windows"
   ? ["SIGINT"]
   : ["SIGINT", "SIGTERM"];

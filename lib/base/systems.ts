@@ -19,6 +19,16 @@ export function withSlashes(path: string, system: System): string {
     .replace(/^\/\/\?\/(?=[a-z]:)/i, "");
 }
 
+/** One text for all spellings that name the same file. The usual disks of Windows and macOS ignore capitals. */
+export function comparedName(name: string, system: System): string {
+  return system === "unix" ? name : name.normalize().toLowerCase();
+}
+
+/** False for a pattern on Windows, which answers a `*` with an error of syntax, and not with "not found". */
+export function canExist(path: string, system: System): boolean {
+  return system !== "windows" || !path.includes("*");
+}
+
 /** The `C:` at the start of an absolute path, or "". */
 export function driveOf(path: string, system: System): string {
   return system === "windows" && /^[a-z]:[\\/]/i.test(path)

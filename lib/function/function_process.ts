@@ -4,6 +4,7 @@
  */
 import process from "node:process";
 import { Code, ConveyorError, messageOf } from "../base/errors.ts";
+import { log } from "../base/log.ts";
 import { memoryBounds } from "../base/memory_limit.ts";
 import { permittedVariable, processPermits } from "../base/permissions.ts";
 import { systemScheduler } from "../base/scheduler.ts";
@@ -25,6 +26,9 @@ import {
   type WorkerSetup,
 } from "./sandbox/protocol.ts";
 import { watchProgram, workerProgram } from "./sandbox_bundle.ts";
+import { zoneWarning } from "./zone_warning.ts";
+
+const warnOfZone = zoneWarning(thisSystem, log);
 
 /** Up to this size, a copy of a message costs less than a write or a read of its own for its length. */
 const joinedBytesMax = 16_384;
@@ -91,6 +95,7 @@ export class FunctionProcess {
       : `its memory_mib of ${memoryMib}`;
     this.#settings = { ...settings, memoryMib };
     this.#kind = kind;
+    warnOfZone();
     this.#child = spawn(this.#settings, kind);
     this.#input = this.#child.stdin.getWriter();
     this.#output = this.#child.stdout.getReader({ mode: "byob" });

@@ -2,14 +2,16 @@
  * The files that a source with too many files has read and closed. The cursor has only their spans.
  * Memory also has their bookmarks, so until a restart a closed file that grows is not repeated.
  */
+import type { Log } from "../../base/log.ts";
 import { digest } from "../../connector/digest.ts";
 import {
   type Doubts,
   type Entry,
   ReadSpans,
 } from "../../connector/files/read_spans.ts";
-import { type Bookmark, createdMsOf } from "./file_cursor.ts";
-import type { FoundFile } from "./listing.ts";
+import type { Bookmark } from "./file_cursor.ts";
+import { createdMsOf } from "./file_identity.ts";
+import type { FoundFile, Listing } from "./listing.ts";
 
 type Content = Pick<FoundFile, "id" | "size" | "modifiedMs">;
 
@@ -32,6 +34,11 @@ export class ClosedFiles {
     return this.#spans.text;
   }
 
+  /** The identities of the files. */
+  keys(): Iterable<string> {
+    return this.#byId.keys();
+  }
+
   add(bookmark: Bookmark, size: number): void {
     const closed = { ...this.#entryOf({ ...bookmark, size }), bookmark };
     this.#byId.set(bookmark.id, closed);
@@ -48,6 +55,22 @@ export class ClosedFiles {
     const { toMs } = this.#spans;
     return toMs >= 0 && modifiedMs > toMs && !this.bookmarkOf(id) &&
       (this.#byId.get(id)?.wasRead || createdMsOf(id) <= toMs);
+  }
+
+  /** An earlier call has covered the `waiting` files. */
+  warnOfRepeats(
+    fresh: readonly FoundFile[],
+    waiting: Listing["files"],
+    log: Log,
+  ): void {
+    const changed = fresh.filter((file) =>
+      !waiting.has(file.id) && this.mayHaveHad(file)
+    );
+    if (changed.length === 0) return;
+    log.warn(
+      "Closed files may have changed: reading them from the start, which can repeat lines",
+      { file: changed[0]!.path, count: changed.length },
+    );
   }
 
   bookmarkOf(id: string): Bookmark | undefined {

@@ -19,7 +19,8 @@ import {
   realPath,
 } from "../../connector/files/granted_path.ts";
 import type { FileSourceOptions } from "./definition.ts";
-import { bookmarkText, identityOf } from "./file_cursor.ts";
+import { bookmarkText } from "./file_cursor.ts";
+import { hasIdentity } from "./file_identity.ts";
 import { filePollMs, fileRemovalRetryMs } from "./limits.ts";
 import { type FoundFile, inTurns, matchingFiles } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
@@ -142,7 +143,7 @@ export class DoneFiles {
     if (file.isSkipped || file.isOverwritten) return undefined;
     if (file.isDamaged && this.#options.when_done!.delete) return undefined;
     const info = infoOf(found.path);
-    return info?.size && identityOf(info) === found.id ? info : undefined;
+    return info?.size && hasIdentity(info, found.id) ? info : undefined;
   }
 
   /** Returns false if the file has changed. */
@@ -159,7 +160,7 @@ export class DoneFiles {
     this.#spare.delete(claims);
     Deno.renameSync(join(folder, name), path);
     const info = Deno.lstatSync(path);
-    if (identityOf(info) !== found.id || !hasSameContent(info, file)) {
+    if (!hasIdentity(info, found.id) || !hasSameContent(info, file)) {
       return false;
     }
     if (target === undefined) Deno.removeSync(path);

@@ -14,15 +14,16 @@ import { readChunkBytes } from "../../formats/limits.ts";
 import { fileCheckBytes } from "./limits.ts";
 import { hasSum } from "./content_sum.ts";
 import { readAt } from "./disk.ts";
-import { type Bookmark, identityOf } from "./file_cursor.ts";
+import type { Bookmark } from "./file_cursor.ts";
 
 /** The same position as `lost` in this file, or undefined if the file has other content. */
 export async function bookmarkInCopy(
   file: Deno.FsFile,
+  id: string,
   lost: Bookmark,
 ): Promise<Bookmark | undefined> {
   const { byte, start, checked, checksum, summed } = lost;
-  const info = file.statSync(), id = identityOf(info);
+  const info = file.statSync();
   const origin = lost.origin ?? `${lost.id}:${lost.generation}`;
   const copy = { ...lost, id, origin };
   if (summed === info.size && await hasSum(file, lost)) return copy;

@@ -9,7 +9,7 @@ import { digest } from "../../connector/digest.ts";
 import type { PathOptions } from "./path_pattern.ts";
 
 export interface Bookmark extends Position, FileNotes {
-  /** The identity of the file, which a rename does not change. */
+  /** The identity of the file. */
   readonly id: string;
   /** How often the file was truncated or overwritten. */
   readonly generation: number;
@@ -46,11 +46,6 @@ export interface FileNotes extends FileTimes {
   readonly sum: number;
 }
 
-/** The number of a deleted file's inode is soon used again, so the time of creation counts too. */
-export function identityOf({ ino, birthtime }: Deno.FileInfo): string {
-  return `${ino}-${birthtime?.getTime() ?? 0}`;
-}
-
 export function timesOf({ mtime, ctime }: Deno.FileInfo): FileTimes {
   return {
     modifiedMs: mtime?.getTime() ?? 0,
@@ -61,11 +56,6 @@ export function timesOf({ mtime, ctime }: Deno.FileInfo): FileTimes {
 /** A text that changes if the file is written, renamed or deleted. */
 export function versionOf({ size, mtime, ctime }: Deno.FileInfo): string {
   return `${size} ${mtime?.getTime()} ${ctime?.getTime()}`;
-}
-
-/** Zero if the file system does not say it. */
-export function createdMsOf(id: string): number {
-  return Number(id.slice(id.indexOf("-") + 1));
 }
 
 export function firstBookmark(id: string, generation = 0): Bookmark {

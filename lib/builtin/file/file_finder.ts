@@ -16,9 +16,11 @@ import {
   firstBookmark,
   spansOf,
 } from "./file_cursor.ts";
+import { type Recognizer, recognizer, withoutPath } from "./file_identity.ts";
 import { FileLake } from "./file_lake.ts";
 import { openFilesMax } from "./limits.ts";
 import {
+  asKnown,
   failOn,
   filesAround,
   type FoundFile,
@@ -31,6 +33,7 @@ import {
 } from "./listing.ts";
 import { gapOf, overrunGapOf } from "./losses.ts";
 import { type SourceFile, sourceFile } from "./open_binary_file.ts";
+import { stemOf } from "./path_pattern.ts";
 import { type HeldFile, QuickRotations } from "./quick_rotations.ts";
 import {
   type Copy,
@@ -38,10 +41,11 @@ import {
   inRotationOrder,
   missedRotations,
   rotationsInNewFolders,
-  stemOf,
   stemTest,
   type Trace,
+  traceOf,
 } from "./rotation.ts";
+import { successors } from "./successors.ts";
 
 export class FileFinder implements Disposable {
   readonly #options: FileSettings;
@@ -111,7 +115,7 @@ export class FileFinder implements Disposable {
   /** `wasAway` is true if files can have grown and been cut since the last read. */
   async *scan(wasAway: boolean): AsyncGenerator<ReadEvent> {
     const { follow, when_done } = this.#options, stage = this.#stage;
-    const listing = this.#scanned = await this.lake.listing();
+    const listing = this.#scanned = await this.#listing();
     const { files } = listing;
     // If the folder is at fault, its files are not gone.
     if (files.size === 0 && this.open.size === 0) failOn(listing.faults);
@@ -142,7 +146,7 @@ export class FileFinder implements Disposable {
         : this.#isFirstScan || this.waiting.has(file.id) ||
           faultsBefore.has(file.path)
     );
-    this.#warnOfRepeats(fresh);
+    this.closed.warnOfRepeats(fresh, this.waiting, stage.log);
     this.waiting = new Map([...found, ...fresh].map((each) => [each.id, each]));
     for (const [id, { file }] of this.#held) {
       if (this.waiting.has(id)) continue;
@@ -177,7 +181,7 @@ export class FileFinder implements Disposable {
   async hold(mayHold: () => boolean): Promise<void> {
     // To list a very large folder each few seconds would slow the read.
     if (this.isCrowded && hasSameNames(this.#heldListing)) return;
-    const listing = await this.lake.listing();
+    const listing = await this.#listing();
     for await (const [id, found] of inTurns(listing.files)) {
       if (!mayHold()) return;
       if (this.#isNamed(id) || this.waiting.has(id) || this.#held.has(id)) {
@@ -216,7 +220,9 @@ export class FileFinder implements Disposable {
     const options = this.#options, { path, follow } = options;
     let around: Promise<FoundFile[]> | undefined;
     const neighbors = () =>
-      around ??= filesAround(options, listing, this.#stage);
+      around ??= filesAround(options, listing, this.#stage).then((files) =>
+        files.map(this.#recognizer())
+      );
     const { files } = listing;
     const sought = new Set([...this.parked.keys(), ...this.waiting.keys()]);
     const isMissing = sought.values().some((id) => !files.has(id));
@@ -245,7 +251,7 @@ export class FileFinder implements Disposable {
       if (await file.checkOverwritten()) cut.push(file);
     }
     const continued = await this.#followReplaced(fresh);
-    const lost = [...gone, ...cut.map((file) => this.#traceOf(file, false))];
+    const lost = [...gone, ...cut.map((file) => traceOf(file, false, files))];
     const isResumed = follow && this.#isFirstScan && this.#isSamePath;
     // An archive without a position was skipped, so it can be the copy of a file.
     const candidates = (lost.length > 0 || isResumed ? await neighbors() : [])
@@ -255,10 +261,14 @@ export class FileFinder implements Disposable {
         !this.closed.has(file)
       );
     const isFollowed = stemTest(options, listing);
+    const stamps = new Set(
+      gone.map(({ bookmark }) => withoutPath(bookmark.id)),
+    );
     const copies = await findCopies(
       lost.map(({ bookmark }) => bookmark),
       candidates.filter(({ id, real }) =>
-        files.has(id) || follow && isFollowed(stemOf(real))
+        files.has(id) || stamps.has(withoutPath(id)) ||
+        follow && isFollowed(stemOf(real))
       ),
       (file) => this.#tryOpen(file, new Map()),
       this.#partitionOf,
@@ -278,7 +288,7 @@ export class FileFinder implements Disposable {
         })),
         ...this.open.values()
           .filter((file) => !file.isOverwritten && !file.isSkipped)
-          .map((file) => this.#traceOf(file, true, places)),
+          .map((file) => traceOf(file, true, places)),
       ];
       missed.push(...missedRotations(traces, candidates, isFollowed));
       if (isResumed) {
@@ -337,6 +347,7 @@ export class FileFinder implements Disposable {
       held: [...this.#held.values()],
       logs: new Set(this.#isFirstScan ? [] : logs.map(({ real }) => real)),
       cut,
+      recognized: this.#recognizer(),
       room: openFilesMax - open.size - this.#held.size,
       isFollowed: stemTest(this.#options, listing),
       isTaken: (file) =>
@@ -370,37 +381,32 @@ export class FileFinder implements Disposable {
     return [...[...missed, ...rotated].sort(inRotationOrder), ...empty];
   }
 
-  /** Programs such as rsync replace a file by a longer copy. */
+  /** Continues the open files whose content now has another identity. */
   async #followReplaced(fresh: readonly FoundFile[]): Promise<FoundFile[]> {
     const continued: FoundFile[] = [];
-    if (fresh.length === 0) return continued;
-    for (const [id, old] of this.open) {
-      const next = this.#byReal.get(old.found.real);
-      if (!next || this.#isNamed(next.id)) continue;
-      const { nlink, size } = old.handle.statSync();
-      if (nlink !== 0 || size !== old.bookmark.summed) continue;
-      const open = (file: FoundFile) => this.#tryOpen(file, new Map());
+    const open = (file: FoundFile) => this.#tryOpen(file, new Map());
+    for (const [old, files] of successors(this, this.#byReal, fresh)) {
+      const next = files.filter(({ id }) => !this.#isNamed(id));
       const sought = [old.bookmark];
-      const copies = await findCopies(sought, [next], open, this.#partitionOf);
-      const copy = copies.get(id);
-      if (copy === undefined) continue;
-      this.open.delete(id);
-      old.close();
-      this.#park(copy.bookmark);
-      continued.push(next);
+      const copies = await findCopies(sought, next, open, this.#partitionOf);
+      for (const [id, { file, bookmark }] of copies) {
+        this.open.delete(id);
+        old.close();
+        this.#park(bookmark);
+        continued.push(file);
+      }
     }
     return continued;
   }
 
-  #warnOfRepeats(fresh: readonly FoundFile[]): void {
-    const changed = fresh.filter((file) =>
-      !this.waiting.has(file.id) && this.closed.mayHaveHad(file)
-    );
-    if (changed.length === 0) return;
-    this.#stage.log.warn(
-      "Closed files may have changed: reading them from the start, which can repeat lines",
-      { file: changed[0]!.path, count: changed.length },
-    );
+  async #listing(): Promise<Listing> {
+    return asKnown(await this.lake.listing(), this.#recognizer());
+  }
+
+  #recognizer(): Recognizer {
+    const { open, parked, waiting, closed } = this;
+    const known = [open, parked, waiting, closed, this.#held, this.#rotations];
+    return recognizer(known.map((files) => files.keys()));
   }
 
   #restart(file: SourceFile): FoundFile {
@@ -425,14 +431,6 @@ export class FileFinder implements Disposable {
     this.open.get(bookmark.id)?.close();
     this.open.delete(bookmark.id);
     this.parked.set(bookmark.id, bookmark);
-  }
-
-  #traceOf(
-    { bookmark, found }: SourceFile,
-    isIntact: boolean,
-    places = this.matching,
-  ): Trace {
-    return { bookmark, file: places.get(bookmark.id) ?? found, isIntact };
   }
 
   #isEarlyCopy(found: FoundFile): boolean {

@@ -24,13 +24,9 @@ import {
 } from "./limits.ts";
 import { type FileSettings, hasEvents } from "./definition.ts";
 import { DoneFiles } from "./done_files.ts";
-import {
-  bookmarkText,
-  cursorStart,
-  identityOf,
-  timesOf,
-} from "./file_cursor.ts";
+import { bookmarkText, cursorStart, timesOf } from "./file_cursor.ts";
 import { FileFinder } from "./file_finder.ts";
+import { hasIdentity } from "./file_identity.ts";
 import { joinSmall } from "./joined_records.ts";
 import { failOn, type FoundFile, inTurns } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
@@ -406,5 +402,5 @@ function hasChanged({ size, times }: SourceFile, found: FoundFile): boolean {
   const info = Deno.lstatSync(found.real);
   const { modifiedMs, changedMs } = timesOf(info);
   return info.size !== size || modifiedMs !== times.modifiedMs ||
-    changedMs !== times.changedMs || identityOf(info) !== found.id;
+    changedMs !== times.changedMs || !hasIdentity(info, found.id);
 }

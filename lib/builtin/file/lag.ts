@@ -9,9 +9,11 @@ import { ClosedFiles } from "./closed_files.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { diskError } from "./disk.ts";
 import { type Bookmark, bookmarksOf, spansOf } from "./file_cursor.ts";
+import { recognizer } from "./file_identity.ts";
 import { FileLake } from "./file_lake.ts";
 import { withFolderPath } from "./folder_path.ts";
 import {
+  asKnown,
   filesAround,
   type FoundFile,
   inTurns,
@@ -49,10 +51,12 @@ async function distanceOf(
   const { follow } = options;
   const bookmarks = bookmarksOf(cursor, follow);
   const closed = new ClosedFiles(spansOf(cursor));
-  const files = new Map(listing.files);
+  const recognized = recognizer([bookmarks.keys()]);
+  const files = new Map(asKnown(listing, recognized).files);
   // A rotation can have given a file another name.
   if (bookmarks.keys().some((id) => !files.has(id))) {
-    for (const file of await filesAround(options, listing, stage)) {
+    const around = await filesAround(options, listing, stage);
+    for (const file of around.map(recognized)) {
       if (bookmarks.has(file.id)) files.set(file.id, file);
     }
   }

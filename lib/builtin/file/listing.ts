@@ -3,13 +3,25 @@ import { basename, dirname, join, sep } from "node:path";
 import { systemClock } from "../../base/clock.ts";
 import { messageOf } from "../../base/errors.ts";
 import { nextTurn } from "../../base/pause.ts";
+import { thisSystem } from "../../base/platform.ts";
+import { canExist } from "../../base/systems.ts";
 import type { StageContext } from "../../connector/contract.ts";
 import { grantedPath, realPath } from "../../connector/files/granted_path.ts";
 import { Leftovers } from "../../connector/files/lake.ts";
 import { ifFound } from "./disk.ts";
-import { identityOf } from "./file_cursor.ts";
+import {
+  dependsOnPath,
+  hasIdentity,
+  identityOf,
+  type Recognizer,
+} from "./file_identity.ts";
 import { filesPerTurn, folderClockMs, foldersMax } from "./limits.ts";
-import { type PathOptions, PathPattern, type Steps } from "./path_pattern.ts";
+import {
+  type PathOptions,
+  PathPattern,
+  stemOf,
+  type Steps,
+} from "./path_pattern.ts";
 
 export interface FoundFile {
   readonly id: string;
@@ -48,13 +60,16 @@ export async function matchingFiles(
   countMax = Infinity,
 ): Promise<Listing> {
   const { path } = options, pattern = new PathPattern(options);
-  if (ifFound(() => Deno.statSync(path))?.isDirectory) {
+  if (
+    canExist(path, thisSystem) &&
+    ifFound(() => Deno.statSync(path))?.isDirectory
+  ) {
     throw new Error(`it is a folder; to read its files, write "${path}/*"`);
   }
   const matches = (name: string, path: string) =>
     pattern.matchesFile(name) && !pattern.excludes(path, false) &&
     countMax-- > 0;
-  return await filesOf(pattern, matches, stage);
+  return await filesOf(pattern, matches, stage, options);
 }
 
 /** All files in the folders where a rotation can have put a matching file. */
@@ -65,7 +80,7 @@ export async function filesAround(
 ): Promise<FoundFile[]> {
   // A cursor can name a leftover.
   const pattern = new PathPattern({ ...options, all_files: true });
-  const listings = [await filesOf(pattern, () => true, stage)];
+  const listings = [await filesOf(pattern, () => true, stage, options)];
   const folders = new Set(targets.map((target) => dirname(target)));
   for (const { real, steps } of listed) {
     if (pattern.hasFiles(steps)) folders.delete(real);
@@ -73,13 +88,15 @@ export async function filesAround(
   for (const folder of folders) {
     const all = new PathPattern({ path: "*" }, folder);
     // The source may be allowed to read a target, but not to list its folder.
-    const listing = await filesOf(all, () => true, stage).catch(() => {});
+    const listing = await filesOf(all, () => true, stage, options).catch(
+      () => {},
+    );
     if (listing) listings.push(listing);
   }
   return listings.flatMap(({ files }) => [...files.values()]);
 }
 
-/** `matches` gets each path without links. Undefined if the folder cannot be listed. */
+/** For a source that follows. `matches` gets each path without links. Undefined if the folder cannot be listed. */
 export async function filesIn(
   { path, real }: Pick<Folder, "path" | "real">,
   matches: (real: string) => boolean,
@@ -87,7 +104,9 @@ export async function filesIn(
 ): Promise<FoundFile[] | undefined> {
   const all = new PathPattern({ path: "*", all_files: true }, path);
   const start = join(real, "x").slice(0, -1);
-  const listing = await filesOf(all, (name) => matches(start + name), stage)
+  const listing = await filesOf(all, (name) => matches(start + name), stage, {
+    follow: true,
+  })
     .catch(() => undefined);
   return listing?.files.values().filter((file) => dirname(file.real) === real)
     .toArray();
@@ -126,7 +145,7 @@ export function folderVersion(folder: string): string | undefined {
   }
   const changedMs = info.ctime?.getTime() ?? Infinity;
   return systemClock.nowMs() - changedMs > folderClockMs
-    ? `${identityOf(info)} ${changedMs}`
+    ? `${identityOf(info, folder)} ${changedMs}`
     : undefined;
 }
 
@@ -136,7 +155,7 @@ export function openFound(
   stage: StageContext,
 ): Deno.FsFile | undefined {
   const file = ifFound(() => Deno.openSync(grantedPath(path, stage)));
-  if (file === undefined || identityOf(file.statSync()) === id) return file;
+  if (file === undefined || hasIdentity(file.statSync(), id)) return file;
   file.close();
   return undefined;
 }
@@ -162,6 +181,7 @@ async function filesOf(
   pattern: PathPattern,
   matches: (name: string, path: string) => boolean,
   stage: StageContext,
+  { follow }: Pick<PathOptions, "follow">,
 ): Promise<Listing> {
   const files: FoundFile[] = [], targets: string[] = [], folders: Folder[] = [];
   const faults = new Map<string, string>(), leftovers = new Leftovers();
@@ -214,17 +234,53 @@ async function filesOf(
         if (mayBeFolder && info?.isDirectory) enter(path, real, steps);
         if (!mayBeFile || !info?.isFile) continue;
         const { size } = info, modifiedMs = info.mtime?.getTime() ?? 0;
-        files.push({ id: identityOf(info), path, real, size, modifiedMs });
+        // A followed log keeps its identity through its rotations.
+        const id = identityOf(info, follow ? stemOf(real) : real);
+        files.push({ id, path, real, size, modifiedMs });
       } catch (error) {
         faults.set(path, messageOf(error));
       }
     }
   }
   files.sort((a, b) => a.modifiedMs - b.modifiedMs);
-  const byId = new Map<string, FoundFile>();
-  for (const file of files) if (!byId.has(file.id)) byId.set(file.id, file);
+  const byId = byIdentity(files, faults);
   const entries = entryCount <= filesPerTurn ? texts : undefined;
   return { files: byId, faults, targets, folders, entries, leftovers };
+}
+
+/** Links to one file count once. Files that only seem to be one are left out, and added to `faults`. */
+export function byIdentity(
+  files: readonly FoundFile[],
+  faults: Map<string, string>,
+): Map<string, FoundFile> {
+  const byId = new Map<string, FoundFile>(), unclear = new Set<string>();
+  for (const file of files) {
+    const first = byId.getOrInsert(file.id, file);
+    if (first.real === file.real || !dependsOnPath(file.id)) continue;
+    unclear.add(file.id);
+    faults.set(first.path, sameNumberAs(file));
+    faults.set(file.path, sameNumberAs(first));
+  }
+  for (const id of unclear) byId.delete(id);
+  return byId;
+}
+
+function sameNumberAs({ path }: FoundFile): string {
+  return `its number and its time of creation are those of ${
+    JSON.stringify(path)
+  }; read these files with "follow: false"`;
+}
+
+/** The same listing, with the identities that a source knows. */
+export function asKnown(listing: Listing, recognized: Recognizer): Listing {
+  const { files } = listing;
+  if (files.values().every((file) => recognized(file) === file)) return listing;
+  const known = files.values().map((file) => {
+    const same = recognized(file);
+    // If that identity is listed too, it is a file on another disk.
+    return files.has(same.id) ? file : same;
+  });
+  return { ...listing, files: new Map(known.map((file) => [file.id, file])) };
 }
 
 export function slashed(path: string): string {

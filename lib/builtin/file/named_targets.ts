@@ -1,5 +1,7 @@
 /** The writer of one file or folder, for each path that the records name. */
 import { messageOf } from "../../base/errors.ts";
+import { thisSystem } from "../../base/platform.ts";
+import { comparedName } from "../../base/systems.ts";
 import type { FormerColumns } from "../../formats/parquet/former_columns.ts";
 import type { SinkDriver } from "../../connector/contract.ts";
 import { pathNaming } from "../../connector/files/path_names.ts";
@@ -15,12 +17,10 @@ import { driver as oneTarget } from "./sink.ts";
 import { pathsWithParts } from "./named_paths.ts";
 import { tryWrite } from "./write_trial.ts";
 
-const ignoresCase = ["darwin", "windows"].includes(Deno.build.os);
-
 const targets: Targets<FileSinkOptions> = {
   naming: {
     ...pathNaming,
-    identity: (path) => ignoresCase ? path.normalize().toLowerCase() : path,
+    identity: (path) => comparedName(path, thisSystem),
   },
   template,
   optionsFor,

@@ -6,7 +6,7 @@
 import { basename } from "node:path";
 import { systemClock } from "../../base/clock.ts";
 import { processPermits } from "../../base/permissions.ts";
-import { identityOf } from "./file_cursor.ts";
+import { hasIdentity } from "./file_identity.ts";
 import { type FoundFile, inTurns } from "./listing.ts";
 
 export class OpenWriters {
@@ -33,7 +33,7 @@ export class OpenWriters {
   /** The name comes first, because `stat` can hang on another program's file on a lost network disk. */
   #knownWriterOf({ id, real }: FoundFile): string | undefined {
     return this.#links.get(basename(real))?.find((link) =>
-      attempt(() => writes(link) && identityOf(Deno.statSync(link)) === id)
+      attempt(() => writes(link) && hasIdentity(Deno.statSync(link), id))
     )?.split("/")[2];
   }
 }

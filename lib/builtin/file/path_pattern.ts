@@ -3,11 +3,14 @@
  * used, so no pattern can take long.
  */
 import { basename, dirname, isAbsolute, resolve, sep } from "node:path";
+import { thisSystem } from "../../base/platform.ts";
+import { comparedName, type System } from "../../base/systems.ts";
 import { isLeftover } from "../../formats/lake_names.ts";
 
 export interface PathOptions {
   readonly path: string;
   readonly exclude?: readonly string[] | undefined;
+  readonly follow?: boolean | undefined;
   readonly all_files?: boolean | undefined;
 }
 
@@ -24,9 +27,15 @@ export class PathPattern {
   readonly #parts: readonly string[];
   readonly #skipsLeftovers: boolean;
   readonly #excluded: readonly (readonly string[])[];
+  readonly #system: System;
 
   /** With `folder`, the files are in that folder, even if its name has a `*`. */
-  constructor({ path, exclude = [], all_files }: PathOptions, folder?: string) {
+  constructor(
+    { path, exclude = [], all_files }: PathOptions,
+    folder?: string,
+    system: System = thisSystem,
+  ) {
+    this.#system = system;
     this.base = folder ?? baseFolder(path);
     const folders = folder === undefined ? foldersBelowBase(path) : [];
     // As the name of a file, `**` has always meant `*`.
@@ -46,14 +55,14 @@ export class PathPattern {
   }
 
   matchesFile(name: string): boolean {
-    return fits(this.#parts.at(-1)!, name, false);
+    return this.#fits(this.#parts.at(-1)!, name, false);
   }
 
   /** The steps in a subfolder, or none if nothing in it can match. `**` follows no link, so it cannot loop. */
   below(steps: Steps, name: string, isLink: boolean): Steps {
     const parts = this.#parts;
     const next = steps.filter((at) =>
-      at < parts.length - 1 && fits(parts[at]!, name, false) &&
+      at < parts.length - 1 && this.#fits(parts[at]!, name, false) &&
       !(isLink && parts[at] === anyFolders)
     ).map((at) => parts[at] === anyFolders ? at : at + 1);
     return reach(parts, next);
@@ -66,7 +75,7 @@ export class PathPattern {
   leftover(steps: Steps, name: string, folder: string): boolean | undefined {
     if (!this.#skipsLeftovers || !isLeftover(name, folder)) return undefined;
     const fitting = steps.map((at) => this.#parts[at]!)
-      .filter((part) => fits(part, name, true));
+      .filter((part) => this.#fits(part, name, true));
     const isAskedFor = fitting.some((part) =>
       part === name || isLeftover(part.replaceAll("*", "0"))
     );
@@ -83,7 +92,7 @@ export class PathPattern {
         steps = reach(
           parts,
           steps.filter((at) =>
-            at < parts.length && fits(parts[at]!, name, true)
+            at < parts.length && this.#fits(parts[at]!, name, true)
           ).map((at) => parts[at] === anyFolders ? at : at + 1),
         );
       }
@@ -92,13 +101,21 @@ export class PathPattern {
         isFolder && parts.at(-1) === "*" && steps.includes(parts.length - 1);
     });
   }
+
+  /** A `*` matches as in the system's shell, and that of macOS tells capitals apart. */
+  #fits(part: string, name: string, hidden: boolean): boolean {
+    const system = this.#system;
+    return system === "macos" && part.includes("*")
+      ? fits(part, name, hidden)
+      : fits(comparedName(part, system), comparedName(name, system), hidden);
+  }
 }
 
-/** Tests whole paths, such as the keys of a bucket. A pattern that ends with "/" stands for all files below it. */
+/** Tests whole paths exactly, such as the keys of a bucket. A pattern that ends with "/" stands for all files below it. */
 export function pathTest(pattern: string): (path: string) => boolean {
   const [base] = /^([^*]*\/)?/.exec(pattern)!;
   const rest = pattern.slice(base.length).replace(/(^|\/)$/, "$&**/*");
-  const below = new PathPattern({ path: rest });
+  const below = new PathPattern({ path: rest }, undefined, "unix");
   return (path) => {
     if (!path.startsWith(base)) return false;
     const names = path.slice(base.length).split("/"), name = names.pop()!;
@@ -122,6 +139,11 @@ export function isPathPattern(path: string): boolean {
 
 export function filesBelow(folder: string): string {
   return `${folder.replace(/\/+$/, "")}/**/*`;
+}
+
+/** The path before a rotation: `app.log` for `app.log.1`, `app.log-20240101` and `app.log.2.gz`. */
+export function stemOf(path: string): string {
+  return path.replace(/([._-]\d[\d._T-]*)?(\.gz|\.zstd?)?$/, "");
 }
 
 function foldersBelowBase(path: string): string[] {

@@ -13,7 +13,7 @@ import type { StageContext } from "../../connector/contract.ts";
 import { compressionOfName } from "../../formats/format.ts";
 import { ifFound } from "./disk.ts";
 import { isStartOf } from "./file_copy.ts";
-import { identityOf } from "./file_cursor.ts";
+import { hasIdentity, type Recognizer } from "./file_identity.ts";
 import { fingerprintOf, isWhole, unpackedFingerprint } from "./fingerprint.ts";
 import { fileQuietMs, folderClockMs, rotationScans } from "./limits.ts";
 import {
@@ -24,7 +24,8 @@ import {
   type Listing,
 } from "./listing.ts";
 import type { SourceFile } from "./open_binary_file.ts";
-import { inRotationOrder, stemOf } from "./rotation.ts";
+import { stemOf } from "./path_pattern.ts";
+import { inRotationOrder } from "./rotation.ts";
 
 export interface HeldFile {
   readonly found: FoundFile;
@@ -43,6 +44,7 @@ export interface RotationScan {
   readonly cut: readonly SourceFile[];
   /** The number of further files that may stay open. */
   readonly room: number;
+  readonly recognized: Recognizer;
   isFollowed(stem: string): boolean;
   /** True if the source reads this file anyway, or has read it. */
   isTaken(file: FoundFile): boolean;
@@ -91,6 +93,11 @@ export class QuickRotations {
     this.#stage = stage;
   }
 
+  /** The identities of the rotated files. */
+  keys(): Iterable<string> {
+    return this.#folders.values().flatMap(({ known }) => known.keys());
+  }
+
   async find(scan: RotationScan): Promise<Rotations> {
     const rotations: Rotations = { missed: [], overrun: new Set() };
     const before = this.#folders;
@@ -113,7 +120,7 @@ export class QuickRotations {
       this.#needsScan ||= files?.length !== 0;
       if (files === undefined) continue;
       folder.version = version;
-      await this.#compare(folder, files, scan, rotations);
+      await this.#compare(folder, files.map(scan.recognized), scan, rotations);
     }
     return rotations;
   }
@@ -224,7 +231,7 @@ export class QuickRotations {
     if (!log) return true;
     // The rotation can have come after the start of this scan.
     const info = ifFound(() => Deno.statSync(stem));
-    return !!info && identityOf(info) === log.id &&
+    return !!info && hasIdentity(info, log.id) &&
       !await scan.open.get(log.id)!.checkOverwritten();
   }
 

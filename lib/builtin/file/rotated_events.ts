@@ -13,7 +13,7 @@ import type { Bookmark } from "./file_cursor.ts";
 import { eventRestBytesMax } from "./limits.ts";
 import type { FoundFile } from "./listing.ts";
 import type { LogEvents } from "./log_events.ts";
-import { stemOf } from "./rotation.ts";
+import { stemOf } from "./path_pattern.ts";
 
 interface LogFile {
   readonly found: FoundFile;

@@ -5,12 +5,8 @@ import { fileComparisonsMax, rotatedArchivesMax } from "./limits.ts";
 import { bookmarkInCopy } from "./file_copy.ts";
 import type { Bookmark } from "./file_cursor.ts";
 import { type FoundFile, inTurns, type Listing } from "./listing.ts";
-import { type PathOptions, PathPattern } from "./path_pattern.ts";
-
-/** The path before a rotation: `app.log` for `app.log.1`, `app.log-20240101` and `app.log.2.gz`. */
-export function stemOf(path: string): string {
-  return path.replace(/([._-]\d[\d._T-]*)?(\.gz|\.zstd?)?$/, "");
-}
+import type { SourceFile } from "./open_binary_file.ts";
+import { type PathOptions, PathPattern, stemOf } from "./path_pattern.ts";
 
 /** The oldest file first. Quick rotations can share a time, and then the higher number is the older file. */
 export function inRotationOrder(a: FoundFile, b: FoundFile): number {
@@ -75,7 +71,7 @@ export async function findCopies(
       if (each.partition && each.partition !== partitionOf(file)) continue;
       if (++comparisons > fileComparisonsMax) return copies;
       using opened = open(file);
-      const bookmark = opened && await bookmarkInCopy(opened, each);
+      const bookmark = opened && await bookmarkInCopy(opened, file.id, each);
       if (bookmark === undefined) continue;
       left.delete(file);
       copies.set(each.id, { file, bookmark });
@@ -91,6 +87,14 @@ export interface Trace {
   readonly file: FoundFile | undefined;
   /** True if the file still has the content. */
   readonly isIntact: boolean;
+}
+
+export function traceOf(
+  { bookmark, found }: SourceFile,
+  isIntact: boolean,
+  places: Listing["files"],
+): Trace {
+  return { bookmark, file: places.get(bookmark.id) ?? found, isIntact };
 }
 
 /** The rotated files that were written after the source last saw their log. The oldest comes first. */

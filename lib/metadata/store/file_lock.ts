@@ -23,9 +23,12 @@ export class FileLock {
       await file.write(new TextEncoder().encode(`${Deno.pid}\n`));
       return new FileLock(file);
     }
-    const holder = await new Response(file.readable).text();
+    file.close();
+    // Windows lets nobody else read a locked file.
+    const pid = (await Deno.readTextFile(path).catch(() => "")).trim();
+    const holder = pid ? `process ${pid}` : "another process";
     throw new LockedError(
-      `Cannot use ${place}: process ${holder.trim() || "unknown"} uses it`,
+      `Cannot use ${place}: ${holder} uses it`,
     );
   }
 
