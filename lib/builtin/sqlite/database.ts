@@ -34,6 +34,12 @@ const ofRow = [18, 19, 20];
 /** In `rebuild`, this SQL function is `floatText`. */
 export const numberTextFunction = "conveyor_number_text";
 
+function numberText(value: SQLInputValue, scale: SQLInputValue): SQLInputValue {
+  return floatText(Number(value), Number(scale));
+}
+
+export type SqlFunction = (value: SQLInputValue) => SQLInputValue;
+
 export class Database {
   /** Names the file in errors. */
   readonly label: string;
@@ -43,6 +49,7 @@ export class Database {
   readonly #pragma: string;
   readonly #closing = new AbortController();
   readonly #statements = new Map<string, StatementSync>();
+  readonly #functions = new Map<string, SqlFunction>();
   #connection: DatabaseSync | undefined;
   #fileId: string | undefined;
   #openings = 0;
@@ -109,10 +116,7 @@ export class Database {
    */
   async rebuild<T>(work: () => T | Promise<T>): Promise<T> {
     const connection = await this.#whenFree(() => this.#connect(false));
-    connection.function(
-      numberTextFunction,
-      (value, scale) => floatText(Number(value), Number(scale)),
-    );
+    connection.function(numberTextFunction, numberText);
     connection.exec(
       "pragma foreign_keys = off; pragma legacy_alter_table = on",
     );
@@ -171,9 +175,14 @@ export class Database {
     }
   }
 
-  /** Gives the connection an SQL function with one argument, whose result depends on nothing else. */
-  define(name: string, call: (value: SQLInputValue) => SQLInputValue): void {
+  /**
+   * Gives the connection an SQL function with one argument, whose result depends on nothing else. Deno never
+   * frees `call`, so repeated work must pass the same function each time.
+   */
+  define(name: string, call: SqlFunction): void {
+    if (this.#functions.get(name) === call) return;
     this.#connection!.function(name, { deterministic: true }, call);
+    this.#functions.set(name, call);
   }
 
   /** Prepares a statement, and does not run it. A kept statement would have the columns of an earlier schema. */
@@ -263,6 +272,7 @@ export class Database {
       throw error;
     }
     this.#openings++;
+    this.#functions.clear();
     return this.#connection = connection;
   }
 

@@ -8,7 +8,7 @@ import type { DataType } from "../../../table/data_type.ts";
 import type { StageContext } from "../../../connector/contract.ts";
 import type { TableDefinition } from "../../../connector/table_definition.ts";
 import type { ListedTable } from "../../../sql/query/dialect.ts";
-import { Database, resultColumns } from "../database.ts";
+import { Database, resultColumns, type SqlFunction } from "../database.ts";
 import { exactNumber } from "../numbers.ts";
 import { definitionOf } from "./definitions.ts";
 import { type PageOptions, Pages } from "./pages.ts";
@@ -47,6 +47,15 @@ export type Answer = { readonly value: unknown } | {
 
 /** Fails when the thread must end. A copy calls it now and then, so that even an endless query stops. */
 const pulseFunction = "conveyor_pulse";
+
+const functions = new Map<string, SqlFunction>([
+  [realFunction, (value) => realJson(value as number)],
+  [numberFunction, (text) => exactNumber(text as string)!],
+  [pulseFunction, (_) => {
+    if (Atomics.load(stop, 0)) throw new Error("the read has ended");
+    return null;
+  }],
+]);
 
 type Columns = ReturnType<typeof resultColumns>;
 
@@ -191,15 +200,7 @@ export class Result {
   #read<T>(work: (database: Database) => T): Promise<T> {
     const database = this.#database;
     return database.read(() => {
-      database.define(realFunction, (value) => realJson(value as number));
-      database.define(
-        numberFunction,
-        (text) => exactNumber(text as string)!,
-      );
-      database.define(pulseFunction, (_) => {
-        if (Atomics.load(stop, 0)) throw new Error("the read has ended");
-        return null;
-      });
+      for (const [name, call] of functions) database.define(name, call);
       return work(database);
     });
   }
