@@ -3,6 +3,7 @@
  * is acknowledged. The node gets the snapshot message only when all chunks are stored and match the
  * manifest. If a transfer breaks, its chunks are kept for the next one.
  */
+import { abortable } from "../../base/abortable.ts";
 import type { Admission } from "../../metadata/consensus/peer_gate.ts";
 import { readSnapshotFrame } from "../../metadata/consensus/snapshot_frame.ts";
 import type { RaftPeerPort } from "../../metadata/consensus/transport.ts";
@@ -40,8 +41,9 @@ export class SnapshotIntake {
     admission: Admission,
   ): AsyncGenerator<SnapshotReceipt, void, void> {
     const manifest = manifestOf(message);
-    const stopped = Promise.withResolvers<never>();
-    stopped.promise.catch(() => {});
+    // A race with a lasting promise would keep each chunk until the transfer ends.
+    const stopped = new AbortController();
+    admission.ended.catch((reason) => stopped.abort(reason));
     const over = Promise.withResolvers<void>();
     const before = this.#current;
     if (before && before.from !== message.from && before.term >= message.term) {
@@ -54,7 +56,7 @@ export class SnapshotIntake {
       from: message.from,
       term: message.term,
       stop: (reason) => {
-        stopped.reject(
+        stopped.abort(
           new ConveyorError(
             Code.Aborted,
             `Snapshot transfer ended: ${reason}`,
@@ -70,7 +72,7 @@ export class SnapshotIntake {
       yield* this.#take(
         message,
         manifest,
-        () => Promise.race([admission.ended, stopped.promise, reading.next()]),
+        () => abortable(reading.next(), stopped.signal),
       );
     } finally {
       if (this.#current === transfer) this.#current = undefined;

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
+import { stillAlive } from "../../../fixtures/assertions/still_alive.ts";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { PeerGate } from "../../../../lib/metadata/consensus/peer_gate.ts";
 import {
@@ -363,3 +364,28 @@ function checkNumbers(message: Message, hint: string): void {
     assert(Number.isSafeInteger(value) && value >= 0, hint);
   }
 }
+
+Deno.test("sendSnapshot() keeps no frame that it has stored", async () => {
+  await using two = await RaftPeer.start(2);
+  const { message, data } = snapshotOf(2_000_000);
+  const sent: WeakRef<object>[] = [];
+  let kept: number | undefined;
+  async function* frames(): AsyncGenerator<SealedFrame> {
+    yield headerFrame(helloOf(1), message);
+    for (const [number, chunk] of data.entries()) {
+      if (number === 6) kept = await stillAlive(sent.slice(0, 3));
+      const frame = chunkFrame(number, chunk);
+      sent.push(new WeakRef(frame));
+      yield frame;
+    }
+  }
+  const call = {
+    signal: new AbortController().signal,
+    metadata: {},
+    peer: "test",
+  };
+  const receipts = await Array.fromAsync(
+    two.handler.sendSnapshot(frames(), call),
+  );
+  assertEquals([receipts.at(-1)?.complete, kept], [true, 0]);
+});
