@@ -28,9 +28,36 @@ export function inTime<T>(
   work: Promise<T>,
 ): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
-    const cancel = systemScheduler.after(ms, () => resolve(undefined));
-    work.finally(cancel).then(resolve, reject);
+    const waiters = waitersFor(work);
+    const cancel = systemScheduler.after(ms, () => {
+      waiters.delete(end);
+      resolve(undefined);
+    });
+    const end = (): void => {
+      cancel();
+      work.then(resolve, reject);
+    };
+    waiters.add(end);
   });
+}
+
+const waitersByWork = /* @__PURE__ */ new WeakMap<object, Set<() => void>>();
+
+/**
+ * The functions to call when `work` settles. A promise never forgets a `then`, and a loop may wait for the
+ * same work for hours. So all waits share one `then`.
+ */
+function waitersFor(work: Promise<unknown>): Set<() => void> {
+  const known = waitersByWork.get(work);
+  if (known) return known;
+  const waiters = new Set<() => void>();
+  const endAll = (): void => {
+    waitersByWork.delete(work);
+    for (const end of waiters) end();
+  };
+  waitersByWork.set(work, waiters);
+  work.then(endAll, endAll);
+  return waiters;
 }
 
 /** Resolves after the events that are waiting now. Long work calls it between its slices. */
