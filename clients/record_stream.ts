@@ -3,6 +3,7 @@
  * only if every record was sent, each has its result, and the service has said that it is done. If
  * it just ended, records could be lost silently.
  */
+import { JoinedSignal } from "../lib/base/joined_signal.ts";
 import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { callTimeoutMs } from "../lib/net/limits.ts";
 import { streamEndTimeoutMs } from "./limits.ts";
@@ -62,9 +63,7 @@ export async function* exchangeRecords<I, O, R>(
   const window = new RecordWindow(path);
   const sent: Sent = { all: false, upToSequence: 0n };
   const giveUp = new AbortController();
-  const signal = options.signal
-    ? AbortSignal.any([options.signal, giveUp.signal])
-    : giveUp.signal;
+  const joined = new JoinedSignal(options.signal, giveUp.signal);
   let timer = setTimeout(() => giveUp.abort(), callTimeoutMs);
   let opened = false;
   let done = false;
@@ -72,7 +71,7 @@ export async function* exchangeRecords<I, O, R>(
     const requests = requestsOf(protocol, records, window, sent);
     const answers = transport.stream(protocol.method, requests, {
       ...options,
-      signal,
+      signal: joined.signal,
     });
     for await (const message of answers) {
       const answer = protocol.read(message);
@@ -114,6 +113,7 @@ export async function* exchangeRecords<I, O, R>(
     if (!opened) throw notReady(path);
     if (!done) throw error;
   } finally {
+    joined.close();
     clearTimeout(timer);
     window.end();
   }

@@ -4,6 +4,7 @@
  * Each unary call carries its own id, so it can be repeated on another router and still takes
  * effect once.
  */
+import { JoinedSignal } from "../lib/base/joined_signal.ts";
 import { pause } from "../lib/base/pause.ts";
 import { systemClock } from "../lib/base/clock.ts";
 import { backoffMs, isTransient } from "../lib/base/retry.ts";
@@ -99,11 +100,8 @@ export class RouterChannel implements Transport {
   ): Promise<RouterChannel> {
     const channel = RouterChannel.open(routers, options, name);
     const urls = channel.routers;
-    const over = new AbortController();
-    const signal = AbortSignal.any([
-      over.signal,
-      ...options.signal ? [options.signal] : [],
-    ]);
+    const over = new JoinedSignal(options.signal);
+    const { signal } = over;
     const dialled = urls.map(async (url, at) => {
       if (at > 0) await pause(at * routerStaggerMs, signal);
       return [
@@ -168,8 +166,7 @@ export class RouterChannel implements Transport {
           endMs >= deadlineMs || this.#isHopeless(told, attempts)
         ) throw told ?? error;
         const { signal: closed } = this.#closed;
-        const signal = AbortSignal.any([options.signal ?? closed, closed]);
-        await pauseCall(method.path, pauseMs, signal);
+        await pauseCall(method.path, pauseMs, options.signal, closed);
       }
     }
   }

@@ -4,6 +4,7 @@
  * services of the pod. So a stream to a router ends as soon as a sidecar answers again, and the
  * next stream goes there.
  */
+import { JoinedSignal } from "../lib/base/joined_signal.ts";
 import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
 import { pause } from "../lib/base/pause.ts";
 import { systemRandom } from "../lib/base/random.ts";
@@ -52,7 +53,7 @@ export class SidecarChannel implements Transport {
     options: CallOptions = {},
   ): AsyncGenerator<O, void, void> {
     const ended = new AbortController();
-    const back = new AbortController();
+    const back = new JoinedSignal(options.signal);
     this.#sidecarInsteadOf(this.#channel.current, ended.signal).then((url) => {
       if (url === undefined) return;
       this.#channel.moveTo(url);
@@ -63,13 +64,11 @@ export class SidecarChannel implements Transport {
         ),
       );
     });
-    const signals = options.signal
-      ? [options.signal, back.signal]
-      : [back.signal];
     try {
-      const signal = AbortSignal.any(signals);
+      const { signal } = back;
       yield* this.#channel.stream(method, requests, { ...options, signal });
     } finally {
+      back.close();
       ended.abort();
     }
   }

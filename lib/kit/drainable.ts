@@ -3,6 +3,7 @@
  * waited for it would always reach its timeout. Received requests are answered. Then the stream
  * fails with Unavailable, and the router sends the rest to another instance.
  */
+import { JoinedSignal } from "../base/joined_signal.ts";
 import { abortable } from "../base/abortable.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
@@ -32,14 +33,18 @@ export function drainable<M extends { readonly [P in keyof M]: MethodTypes }>(
       wrapped[name] = (requests: AsyncIterable<unknown>, call: CallContext) =>
         handler(untilDraining(requests, draining), call);
     } else if (kind === "server_stream") {
-      wrapped[name] = (
+      wrapped[name] = async function* (
         request: unknown,
         { signal, metadata, peer }: CallContext,
-      ) => {
+      ): AsyncIterable<unknown> {
         // Also aborts handlers that wait for something other than a request.
-        const either = AbortSignal.any([signal, draining]);
-        const call = { signal: either, metadata, peer };
-        return untilDraining(handler(request, call), draining);
+        const either = new JoinedSignal(signal, draining);
+        const call = { signal: either.signal, metadata, peer };
+        try {
+          yield* untilDraining(handler(request, call), draining);
+        } finally {
+          either.close();
+        }
       };
     }
   }

@@ -3,6 +3,7 @@
  * close. If a router is lost, another one gets the heartbeats. While all are away, the service
  * keeps serving, as callers may know its address.
  */
+import { JoinedSignal } from "../base/joined_signal.ts";
 import { inTime, pause } from "../base/pause.ts";
 import type { ConnectOptions } from "../net/channel_options.ts";
 import { RegistryClient } from "../../clients/registry_client.ts";
@@ -207,8 +208,8 @@ export class Registration {
 
   /** Yields at each acknowledged heartbeat. Ends with the stream. */
   async *#beat(registry: RegistryClient): AsyncGenerator<void, void, void> {
-    const silent = new AbortController();
-    const signal = AbortSignal.any([this.#closing.signal, silent.signal]);
+    const silent = new JoinedSignal(this.#closing.signal);
+    const { signal } = silent;
     const answers = registry.heartbeats(this.#heartbeats(), { signal });
     // A dead connection may look alive for longer than the lease lasts.
     const watch = () =>
@@ -230,6 +231,7 @@ export class Registration {
         timer = watch();
       }
     } finally {
+      silent.close();
       clearTimeout(timer);
     }
   }

@@ -3,6 +3,7 @@
  * records to what the router allows. A record that is too large is rejected. The pull then skips
  * it, unless the source has `waitsAtLargeRecord`.
  */
+import { JoinedSignal } from "../base/joined_signal.ts";
 import { recordBytes } from "../../clients/record_bytes.ts";
 import { type RecordInput, withPayload } from "../../clients/records.ts";
 import type { MessageInit } from "../../proto/codec.ts";
@@ -103,11 +104,13 @@ async function* pullBatches(
     call.signal,
     `${request.partitions}`,
   );
-  const signal = AbortSignal.any([call.signal, leaving]);
+  const pulling = new JoinedSignal(call.signal, leaving);
+  const { signal } = pulling;
   const siblings = pulls.get(key) ?? new Set();
   for (const earlier of siblings) earlier.followedBy(window);
   pulls.set(key, siblings.add(window));
   void draining.during(window.closed).then(() => {
+    pulling.abort();
     siblings.delete(window);
     if (siblings.size === 0) pulls.delete(key);
   });

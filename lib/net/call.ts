@@ -2,6 +2,7 @@
  * Makes one attempt of one call over a grpc-js client. Bytes go in and out, and every failure is a
  * ConveyorError.
  */
+import { JoinedSignal } from "../base/joined_signal.ts";
 import { pause } from "../base/pause.ts";
 import type { Buffer } from "node:buffer";
 import type { ConveyorError } from "../base/errors.ts";
@@ -181,12 +182,14 @@ async function sendRequests(
   writer.end();
 }
 
-/** Waits before a call is repeated. Throws Canceled when `signal` aborts. */
+/** Waits before a call is repeated. Throws Canceled when one of `signals` aborts. */
 export async function pauseCall(
   path: string,
   ms: number,
-  signal: AbortSignal,
+  ...signals: readonly (AbortSignal | undefined)[]
 ): Promise<void> {
-  await pause(ms, signal);
-  if (signal.aborted) throw canceled(path, signal);
+  const joined = new JoinedSignal(...signals);
+  await pause(ms, joined.signal);
+  joined.close();
+  if (joined.signal.aborted) throw canceled(path, joined.signal);
 }

@@ -117,8 +117,7 @@ export class Channel implements Transport {
         const leftMs = deadlineMs - systemClock.monotonicMs();
         if (attempts >= policy.maxAttempts || pauseMs >= leftMs) throw error;
         const { signal: closed } = this.#closed;
-        const signal = AbortSignal.any([options.signal ?? closed, closed]);
-        await pauseCall(method.path, pauseMs, signal);
+        await pauseCall(method.path, pauseMs, options.signal, closed);
       }
     }
   }

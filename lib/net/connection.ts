@@ -3,6 +3,7 @@
  * notice a server that vanishes silently. The channel then replaces the whole connection.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { JoinedSignal } from "../base/joined_signal.ts";
 import { systemClock } from "../base/clock.ts";
 import {
   asConveyorError,
@@ -140,8 +141,8 @@ export async function liveConnection(
   connectTimeoutMs: number,
   closed: AbortSignal,
 ): Promise<Connection> {
-  const found = new AbortController();
-  const signal = AbortSignal.any([closed, found.signal]);
+  const found = new JoinedSignal(closed);
+  const { signal } = found;
   let other: Connection | undefined;
   const answering = async (connection: Connection): Promise<Connection> => {
     if (await connection.answers(servicePingTimeoutMs)) return connection;
