@@ -32,7 +32,7 @@ export class PodProducers {
   /** Throws Unavailable after `leave`. */
   open(requests: AsyncIterable<Uint8Array>, call: CallContext): ProducerStream {
     if (this.#isOver) throw stopping("open source");
-    this.#connections.delete(call.peer);
+    if (!this.#connections.delete(call.peer)) this.#forgetClosed();
     this.#connections.set(call.peer, call.isConnected);
     const [oldest] = this.#connections.keys();
     if (this.#connections.size > producersKeptMax) {
@@ -72,6 +72,13 @@ export class PodProducers {
   /** True while a stream to a router is open. */
   get isPassing(): boolean {
     return this.#streams.values().some(({ place }) => place === "router");
+  }
+
+  /** An entry holds the buffers of its connection. */
+  #forgetClosed(): void {
+    for (const [peer, isConnected] of this.#connections) {
+      if (!isConnected?.()) this.#connections.delete(peer);
+    }
   }
 
   get #isAnyConnected(): boolean {
