@@ -14,6 +14,7 @@ import { handoverMutants } from "./handover.ts";
 import { jsonBlockMutants } from "./json_blocks.ts";
 import { keptMutants } from "./kept.ts";
 import { leakMutants } from "./leaks.ts";
+import { leftoverMutants } from "./leftovers.ts";
 import { memberMutants } from "./members.ts";
 import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
@@ -45,6 +46,7 @@ export const mutants: readonly Mutant[] = [
   ...earlierTargetMutants,
   ...editMutants,
   ...leakMutants,
+  ...leftoverMutants,
   ...alertMutants,
   ...problemMutants,
   ...connectorMutants,
