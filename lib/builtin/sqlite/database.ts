@@ -260,6 +260,8 @@ export class Database {
       connection.exec(
         `pragma busy_timeout = 0; pragma synchronous = extra; pragma ${this.#pragma}`,
       );
+      // Without this, macOS leaves a commit in the cache of the drive. Other systems ignore it.
+      connection.exec("pragma fullfsync = on");
       // With WAL, readers do not wait for the sink. An existing file keeps its mode.
       if (creates && Deno.statSync(path).size === 0) {
         connection.exec(
