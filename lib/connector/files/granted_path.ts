@@ -8,7 +8,6 @@ import {
   resolve,
   sep,
 } from "node:path";
-import { quote } from "../../base/errors.ts";
 import type { StageContext } from "../contract.ts";
 import { linksInPathMax } from "./limits.ts";
 
@@ -25,8 +24,10 @@ export function grantedPath(
   if (dirs === undefined) return path;
   const real = realPath(path);
   if (dirs.some((folder) => isInside(folder, real))) return real;
+  // `quote` would cut a long path, whose end names the folder.
+  const whole = JSON.stringify(real);
   throw new Error(
-    `a link leads to ${quote(real)}, which connectors may not use; ` +
+    `a link leads to ${whole}, which connectors may not use; ` +
       "remove the link, or add the folder to --connector-dirs",
   );
 }

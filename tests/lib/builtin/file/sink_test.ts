@@ -219,12 +219,14 @@ Deno.test("file sink writes tabs into a .tsv file, unless the file has commas", 
 
 Deno.test("file sink follows no link out of the granted folders", () =>
   inFolder(async (folder) => {
-    const granted = `${folder}/out`, outside = `${folder}/outside`;
+    const granted = `${folder}/out`;
+    const longName = "outside".padStart(80, "_");
+    const outside = `${folder}/${longName}`;
     for (const each of [granted, outside]) Deno.mkdirSync(each);
     const stage = { ...stageOf(), dirs: [granted] };
     for (
       const [options, link, target] of [
-        [{ path: `${granted}/a` }, "a", "../outside/missing"],
+        [{ path: `${granted}/a` }, "a", `../${longName}/missing`],
         [{ path: `${granted}/b/a` }, "b", outside],
         [{ folder: `${granted}/c` }, "c", outside],
       ] as const
