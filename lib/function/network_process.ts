@@ -2,6 +2,7 @@
 import { blame } from "../base/blame.ts";
 import { Code, ConveyorError, UnansweredError } from "../base/errors.ts";
 import { permittedVariable } from "../base/permissions.ts";
+import { proxiesIn } from "../base/proxies.ts";
 import { viewOf } from "../data/byte_writer.ts";
 import { malformedAnswer } from "../data/function_answer.ts";
 import { ServerFailure } from "../records/flow/failure.ts";
@@ -39,13 +40,17 @@ export class NetworkProcess extends FunctionProcess {
     lostAnswer = (): void => {},
   ) {
     const isOpen = setup.hosts.length > 0 && !setup.standIns;
-    super(settings, output, {
-      frames: [networkProgram, JSON.stringify(setup)],
-      flags: isOpen ? [`--allow-net=${setup.hosts}`] : [],
-      env: Object.fromEntries(variables.flatMap((name) => {
+    const env: Record<string, string> = Object.fromEntries(
+      variables.flatMap((name) => {
         const value = permittedVariable(name);
         return value === undefined ? [] : [[name, value]];
-      })),
+      }),
+    );
+    const proxies = isOpen ? proxiesIn((name) => env[name]) : undefined;
+    super(settings, output, {
+      frames: [networkProgram, JSON.stringify({ ...setup, proxies })],
+      flags: isOpen ? [`--allow-net=${setup.hosts}`] : [],
+      env,
       silenceMs: functionRequestsMsMax,
     });
     this.#output = output;

@@ -4,6 +4,7 @@
  * PageRequest for a source. Each reply is a body, a Note as JSON, and the length of that JSON in four bytes.
  * A reply with a `state` is a question during a call, and the next request is its CallOrder as JSON.
  */
+import type { Proxies } from "../base/proxies.ts";
 import type {
   Effect,
   FetchStandIn,
@@ -14,6 +15,8 @@ import type { WorkerSetup } from "./sandbox/protocol.ts";
 
 export interface NetworkSetup extends NetworkSettings, WorkerSetup {
   readonly isSource: boolean;
+  /** For errors, because the Worker cannot read its variables. */
+  readonly proxies?: Proxies;
   readonly standIns?: readonly FetchStandIn[] | undefined;
 }
 

@@ -5,6 +5,7 @@ import { unescape } from "node:querystring";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { optionText } from "../../base/option_words.ts";
+import { throughOwnProxy } from "../../base/own_proxy.ts";
 import { inTime } from "../../base/pause.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { retryAfterMs } from "../../base/retry_after.ts";
@@ -39,14 +40,18 @@ export function download(
   signal: AbortSignal,
   silenceMs = downloadSilenceMs,
 ): Promise<Stream> {
-  const answered = async <T>(work: Promise<T>, failure: string): Promise<T> => {
+  const answered = async <T>(
+    work: Promise<T>,
+    failure: string,
+    route = "",
+  ): Promise<T> => {
     const result = await inTime(silenceMs, work).catch((error) => {
       const reason = messageOf(Object(error).cause ?? error);
-      throw new LostConnection(`${failure}: ${withoutRequest(reason)}`);
+      throw new LostConnection(`${failure}${route}: ${withoutRequest(reason)}`);
     });
     if (result) return result;
     throw new LostConnection(
-      `the server has sent nothing for ${silenceMs / 1000} s`,
+      `the server has sent nothing for ${silenceMs / 1000} s${route}`,
     );
   };
   const first = URL.parse(path), cookies = new CookieJar();
@@ -70,6 +75,7 @@ export function download(
     const { status, headers, body } = await answered(
       fetch(name + url.search, { headers: sent, redirect: "manual", signal }),
       `no connection to ${url.origin}`,
+      throughOwnProxy(url.origin),
     );
     cookies.keep(url, headers.getSetCookie());
     if (status === 200 || status === 204 && isLater) {
@@ -98,7 +104,8 @@ export function download(
       URL.parse(headers.get("location")!, url);
     if (!next) {
       const who = hops || !isOwn ? quote(name) : "the server";
-      throw refusal(status, headers, who, isOwn);
+      const route = throughOwnProxy(url.origin, status);
+      throw refusal(status, headers, who, isOwn, route);
     }
     if (hops < downloadRedirectsMax) return await get(next, isLater, hops + 1);
     throw new Error(`it redirects more than ${downloadRedirectsMax} times`);
@@ -117,8 +124,11 @@ function refusal(
   headers: Headers,
   who: string,
   isOwn: boolean,
+  route: string,
 ): ConveyorError {
-  const text = `${who} answered ${status} ${STATUS_CODES[status] ?? ""}`;
+  const text = `${who} answered ${status} ${
+    STATUS_CODES[status] ?? ""
+  }${route}`;
   const after = askedPause(headers);
   const isLimited = status === 403 && after !== null;
   if (isLimited || isTemporary(status)) {

@@ -1,5 +1,6 @@
 /** Decides by the status of an HTTP answer who is at fault: the server, the options or the record. */
 import { Code, ConveyorError } from "../../base/errors.ts";
+import { throughOwnProxy } from "../../base/own_proxy.ts";
 import { unknownFault } from "../sink/unknown_fault.ts";
 import { httpErrorCharsMax } from "./limits.ts";
 import { type Blame, blame } from "../../base/blame.ts";
@@ -76,9 +77,10 @@ export function answerError(
     .replace(/[\s\p{Cc}]+/gu, " ").trim();
   // The mark also lets the router find a secret that was cut.
   const mark = reason.length > httpErrorCharsMax ? "…" : "";
+  const route = throughOwnProxy(origin, status);
   return new ConveyorError(
     code,
-    `${origin} answered ${status}${line && `: ${line}${mark}`}`,
+    `${origin} answered ${status}${route}${line && `: ${line}${mark}`}`,
   );
 }
 

@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { isGivenUp } from "../../base/gateway.ts";
+import { throughOwnProxy } from "../../base/own_proxy.ts";
 import { retryAfterMs } from "../../base/retry_after.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { withSeenCuts } from "../../base/seen_cuts.ts";
@@ -164,7 +165,7 @@ export class HttpClient implements Disposable {
       if (!isUnsent) request.lostAnswer?.();
       throw new ConveyorError(
         over.signal.aborted ? Code.DeadlineExceeded : Code.Unavailable,
-        `Cannot reach ${origin}: ${reason}`,
+        `Cannot reach ${origin}${throughOwnProxy(origin)}: ${reason}`,
       );
     } finally {
       clearTimeout(timer);

@@ -5,6 +5,7 @@ import {
   ConveyorError,
   messageOf,
 } from "../../base/errors.ts";
+import { throughOwnProxy } from "../../base/own_proxy.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import type { Channel } from "../../net/channel.ts";
 import { openChannel } from "../../net/late_channel.ts";
@@ -62,14 +63,15 @@ function overHttp({ url, headers }: ExportSettings): OtlpEndpoint {
       }).catch((error) => {
         throw new ConveyorError(
           Code.Unavailable,
-          messageOf(error.cause ?? error),
+          messageOf(error.cause ?? error) + throughOwnProxy(url),
         );
       });
       await body?.cancel();
       if (ok) return;
       throw new ConveyorError(
         busyStatuses.includes(status) ? Code.Unavailable : Code.Unknown,
-        `the receiver answered with HTTP status ${status}`,
+        `the receiver answered with HTTP status ${status}` +
+          throughOwnProxy(url, status),
       );
     },
     close: () => Promise.resolve(),

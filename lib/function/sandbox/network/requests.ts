@@ -9,6 +9,7 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
 import { isGivenUp } from "../../../base/gateway.ts";
+import { throughProxy } from "../../../base/proxies.ts";
 import { retryAfterMs } from "../../../base/retry_after.ts";
 import { replaces, sentOnce, withSeenCuts } from "../../../base/seen_cuts.ts";
 import { blamesRecord, reasonToWait } from "../../../base/thrown_errors.ts";
@@ -191,6 +192,11 @@ export class Requests {
     ).trim();
   }
 
+  #route(origin: string, status?: number): string {
+    const { proxies } = this.#setup;
+    return proxies ? throughProxy(proxies, origin, status) : "";
+  }
+
   #countAnswer(origin: string): void {
     this.answers.set(origin, (this.answers.get(origin) ?? 0) + 1);
   }
@@ -240,7 +246,7 @@ export class Requests {
         request.signal.reason?.name !== "TimeoutError";
       if (isCanceled || isRedirect) throw error;
       throw new Outage(
-        `Cannot reach ${origin}: ${
+        `Cannot reach ${origin}${this.#route(origin)}: ${
           late.signal.aborted
             ? `no answer within the timeout of ${this.#timeoutMs} ms`
             : reason.replace(/^error sending request.*?\): /, "")
@@ -274,7 +280,8 @@ export class Requests {
   async #checked(response: Response, origin: string): Promise<Response> {
     const { status, headers } = response;
     const asked = headers.get("retry-after");
-    const message = `${origin} answered ${status}`;
+    const message = `${origin} answered ${status}` +
+      this.#route(origin, status);
     if (isTemporary(status) || status === 403 && asked) {
       const untilMs = systemClock.monotonicMs() +
         retryAfterMs(asked, systemClock.nowMs());
