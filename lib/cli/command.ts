@@ -15,6 +15,7 @@ import { configureLog, log, type LogFields } from "../base/log.ts";
 import { exitCodeFor, exitCodes } from "../base/exit_codes.ts";
 import { StorageError } from "../metadata/store/storage_error.ts";
 import type { Renewal } from "../net/access/guard.ts";
+import { warnAboutRelease } from "../net/runtime/deno_release.ts";
 import { CredentialFiles } from "./credential_files.ts";
 import { raiseFileLimit } from "./file_limit.ts";
 import { helpText } from "./help_text.ts";
@@ -95,6 +96,7 @@ export async function runCommand<Options>(
       level: config.text("log.level") as "INFO" | undefined,
       format: config.text("log.format") as "text" | undefined,
     }));
+    warnAboutRelease();
     warnOfMisspelt(settings);
     raiseFileLimit();
     const missing = notPermitted(command, config);

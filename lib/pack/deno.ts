@@ -8,6 +8,7 @@ import { basename, posix, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import manifest from "../../deno.json" with { type: "json" };
+import { warnAboutRelease } from "../net/runtime/deno_release.ts";
 import {
   checkout,
   copyFiles,
@@ -17,6 +18,8 @@ import {
   writeFile,
 } from "./package_files.ts";
 import { runStaged } from "./run_staged.ts";
+
+warnAboutRelease();
 
 const [tool, ...flags] = Deno.args;
 

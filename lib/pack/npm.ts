@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import packageJson from "../../package.json" with { type: "json" };
 import { print } from "../base/platform.ts";
+import { warnAboutRelease } from "../net/runtime/deno_release.ts";
 import { writeClient } from "./client/package.ts";
 import { writeCommand } from "./command_bundle.ts";
 import { compile } from "./javascript.ts";
@@ -20,6 +21,8 @@ import {
 } from "./package_files.ts";
 import { runStaged } from "./run_staged.ts";
 import { firstCopyModule, shareModules } from "./shared_modules.ts";
+
+warnAboutRelease();
 
 async function writeDist(folder: string): Promise<void> {
   const dist = resolve(folder, "dist");

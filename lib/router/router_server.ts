@@ -8,6 +8,7 @@ import { listenerUrl } from "../base/address_forms.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { requireDeno } from "../base/platform.ts";
 import type { Renewal } from "../net/access/guard.ts";
+import { warnAboutRelease } from "../net/runtime/deno_release.ts";
 import type { SidecarCoordinatorImpl } from "./handlers/sidecar_coordinator.ts";
 import {
   type ResolvedRouterOptions,
@@ -51,6 +52,7 @@ export class RouterServer implements AsyncDisposable {
   /** Checks the options. InvalidArgument names the invalid one. */
   constructor(options: RouterServerOptions = {}) {
     requireDeno("create a router", "conveyor serve");
+    warnAboutRelease();
     this.#options = resolveRouterOptions(options);
   }
 

@@ -8,6 +8,7 @@ import { optionsFor } from "../net/options_for.ts";
 import { RouterChannel } from "../../clients/router_channel.ts";
 import type { ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
+import { warnAboutRelease } from "../net/runtime/deno_release.ts";
 import { RunningSidecar, type SidecarAddresses } from "./running_sidecar.ts";
 import {
   type ResolvedSidecarOptions,
@@ -48,6 +49,7 @@ export class Sidecar implements AsyncDisposable {
   /** Checks the options. InvalidArgument names the invalid one. */
   constructor(options: SidecarOptions) {
     requireDeno("create a sidecar", "conveyor sidecar");
+    warnAboutRelease();
     this.#options = resolveSidecarOptions(options);
   }
 

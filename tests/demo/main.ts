@@ -9,6 +9,7 @@
  */
 import { parseArgs } from "@std/cli";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
+import { warnAboutRelease } from "../../lib/net/runtime/deno_release.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { airports, flightRows } from "./dataset.ts";
 import { spoiltRows } from "./dead_letters.ts";
@@ -16,6 +17,8 @@ import { LiveLine } from "./live_line.ts";
 import { flightsPipeline } from "./pipeline.ts";
 import { compare, expectedReport, type Report } from "./report.ts";
 import { startServices } from "./services.ts";
+
+warnAboutRelease();
 
 /** The number of partitions of the source. */
 const partitions = 8;

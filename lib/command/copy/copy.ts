@@ -1,5 +1,6 @@
 /** `conveyor copy` as a function. It loads its code at the first call. */
 import { requireDeno } from "../../base/platform.ts";
+import { warnAboutRelease } from "../../net/runtime/deno_release.ts";
 import type { RunOnceOptions } from "../once/run_once.ts";
 import type { CopyResult } from "./copy_result.ts";
 
@@ -73,6 +74,7 @@ export async function copy(
   options: CopyOptions = {},
 ): Promise<CopyResult> {
   requireDeno("copy", "conveyor copy");
+  warnAboutRelease();
   const { copyCall } = await import("./copy_call.ts");
   return copyCall(from, to, options);
 }

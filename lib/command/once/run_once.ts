@@ -16,6 +16,7 @@ import type {
   Pipeline,
   PipelineStage,
 } from "../../../clients/forms/pipeline.ts";
+import { warnAboutRelease } from "../../net/runtime/deno_release.ts";
 
 /** A `Pipeline` whose stages can also be data and code of the calling program. `Json` is the type of `json` in all of them. */
 // deno-lint-ignore no-explicit-any
@@ -145,6 +146,7 @@ export async function runOnce<Json = any>(
   options: RunOnceOptions = {},
 ): Promise<OnceResult> {
   requireDeno("run a pipeline", "conveyor once");
+  warnAboutRelease();
   checkOptions(options);
   const { onWarning = printWarning } = options;
   const [{ loadGiven }, { runCall }, { withOwnStages }] = await Promise.all([

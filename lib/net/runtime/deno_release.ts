@@ -3,7 +3,8 @@
  * untested: `deno task soak` shows if it can be used.
  */
 import { log } from "../../base/log.ts";
-import { denoVersion } from "../../base/platform.ts";
+import { denoVersion, thisSystem } from "../../base/platform.ts";
+import { denoAdvice } from "../../base/systems.ts";
 
 /** Releases from `from` to before `before` must not be used, for this reason. */
 interface UnfitRange {
@@ -41,7 +42,10 @@ export function releaseWarning(
 
 let isLogged = false;
 
-/** Logs the warning about `version` if there is one. It is logged once per process. */
+/**
+ * Logs the warning about `version` if there is one, once per process. Each entry calls this before its work, which an
+ * old Deno can end with an obscure error. It refuses nothing, because some work does pass there.
+ */
 export function warnAboutRelease(
   version: string | undefined = denoVersion,
 ): void {
@@ -49,7 +53,7 @@ export function warnAboutRelease(
   const warning = releaseWarning(version);
   if (warning === undefined) return;
   isLogged = true;
-  log.warn(warning);
+  log.warn(`${warning}; ${denoAdvice(thisSystem)}`);
 }
 
 /** A release candidate is older than its release. A canary ("+") is not. */

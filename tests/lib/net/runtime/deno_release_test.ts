@@ -56,6 +56,11 @@ Deno.test("warnAboutRelease() warns once about an unfit release", async () => {
   assert(lines[0]!.includes("WARN") && lines[0]!.includes("2.6.0"), lines[0]);
 });
 
+Deno.test("warnAboutRelease() says how to install the pinned release", async () => {
+  const [, command = ""] = (await written("2.7.7")).split("npm install -g");
+  assertStringIncludes(command, `deno@${pinnedDenoRelease}`);
+});
+
 Deno.test("warnAboutRelease() prints nothing for the pinned release", async () => {
   assertEquals(await written("2.9.6"), "");
 });

@@ -1,0 +1,23 @@
+/** Deno 2.6.3, under which no router can start. */
+import { existsSync } from "node:fs";
+import { serversFolder } from "./server_program.ts";
+
+const home = `${serversFolder}/old_deno`;
+
+export const oldDenoMissing: string | undefined = existsSync(`${home}/bin/deno`)
+  ? undefined
+  : "run .ci/servers/old_deno";
+
+/** Resolves with the standard error of `deno run`. */
+export async function runInOldDeno(
+  args: readonly string[],
+  cwd: string,
+): Promise<string> {
+  const { stderr } = await new Deno.Command(`${home}/bin/deno`, {
+    args: ["run", "--quiet", "--no-lock", ...args],
+    cwd,
+    // Releases overwrite each other's caches.
+    env: { DENO_DIR: `${home}/cache`, DENO_NO_UPDATE_CHECK: "1" },
+  }).output();
+  return new TextDecoder().decode(stderr);
+}
