@@ -10,6 +10,7 @@ import { rolesOf } from "../lib/connector/definition.ts";
 import { lateList, lateListText } from "../lib/pack/late_modules.ts";
 import { lateModules, readSource } from "../lib/pack/package_files.ts";
 import packageJson from "../package.json" with { type: "json" };
+import { testOrSkip } from "./fixtures/process/test_or_skip.ts";
 
 const root = new URL("../", import.meta.url);
 
@@ -148,26 +149,40 @@ Deno.test("publish: every import is one that JSR and npm's tools read", () => {
   assertEquals(odd, []);
 });
 
-Deno.test("publish: only modules that an export imports are published", async () => {
-  const said = await deno(
-    "task",
-    "publish",
-    "--dry-run",
-    "--allow-dirty",
-    "--no-check",
-  );
-  const [, stage] = /(file:\S+\/)deno\.json/.exec(said)!;
-  const files = Array.from(
-    said.matchAll(/file:\S+\.ts\b/g),
-    ([file]) => file.slice(stage!.length),
-  );
-  assert(files.includes("mod.ts"));
-  assert(!said.includes("/lib/offline/"), "a stand-in is uploaded");
-  assertEquals(
-    files.filter((file) => !file.startsWith("docs/") && !modules.has(file)),
-    [],
-  );
-});
+const dryRun = deno(
+  "task",
+  "publish",
+  "--dry-run",
+  "--allow-dirty",
+  "--no-check",
+);
+/** A dry run asks the registry about packages that are not in Deno's cache. Any other failure fails the test. */
+const registryMissing = await dryRun.then(
+  () => undefined,
+  ({ message }) =>
+    message.includes("client error (Connect)")
+      ? "npm's registry cannot be reached"
+      : undefined,
+);
+
+testOrSkip(
+  registryMissing,
+  "publish: only modules that an export imports are published",
+  async () => {
+    const said = await dryRun;
+    const [, stage] = /(file:\S+\/)deno\.json/.exec(said)!;
+    const files = Array.from(
+      said.matchAll(/file:\S+\.ts\b/g),
+      ([file]) => file.slice(stage!.length),
+    );
+    assert(files.includes("mod.ts"));
+    assert(!said.includes("/lib/offline/"), "a stand-in is uploaded");
+    assertEquals(
+      files.filter((file) => !file.startsWith("docs/") && !modules.has(file)),
+      [],
+    );
+  },
+);
 
 Deno.test("publish: package.json has the version and the exports of deno.json", () => {
   assertEquals(packageJson.version, manifest.version);

@@ -4,9 +4,12 @@ import { parseArgs } from "node:util";
 import { git } from "./runner/git.ts";
 import { listPath, readJobs } from "./runner/job_list.ts";
 import { printStatus, runSlice } from "./runner/long_run.ts";
+import { prepareRun } from "./runner/prepare_run.ts";
 import { inQueueOrder, runQueue } from "./runner/queue.ts";
 import { gateOf, type Selection } from "./runner/selection.ts";
 import { type Runnable, withCommands } from "./runner/test_files.ts";
+
+prepareRun();
 
 const usage = `Usage:
   .ci/run                     the gate

@@ -15,6 +15,7 @@ import { print, thisSystem } from "../lib/base/platform.ts";
 import { withSlashes } from "../lib/base/systems.ts";
 import { testSeed } from "./fixtures/test_seed.ts";
 import { readJobs } from "./runner/job_list.ts";
+import { prepareRun } from "./runner/prepare_run.ts";
 import { inQueueOrder, runQueue } from "./runner/queue.ts";
 import { noTestRan } from "./runner/report.ts";
 import { runDeno } from "./runner/run_deno.ts";
@@ -27,6 +28,8 @@ import {
   testsOfRouter,
   withCommands,
 } from "./runner/test_files.ts";
+
+prepareRun();
 
 const jobs = readJobs();
 

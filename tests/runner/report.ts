@@ -35,7 +35,9 @@ export function summaryOf(results: readonly Result[], seconds: number): string {
   const counts = results.map(testsOf);
   const sum = (key: keyof Counts) =>
     counts.reduce((sum, it) => sum + it[key], 0);
+  const ignored = sum("ignored") > 0 ? `, ${sum("ignored")} ignored` : "";
   return [
+    ...results.flatMap(skippedIn).map((name) => `Skipped: ${name}`),
     ...failures.flatMap((result) => [
       `\nFailed: ${result.name}`,
       ...errorsIn(result.output),
@@ -43,8 +45,14 @@ export function summaryOf(results: readonly Result[], seconds: number): string {
     ]),
     ...results.filter(isSkipped).map(({ name }) => `${name}: ${noTestRan}`),
     `\n${results.length} jobs took ${Math.round(seconds)} s`,
-    `${sum("passed")} passed, ${sum("failed")} failed`,
+    `${sum("passed")} passed, ${sum("failed")} failed${ignored}`,
   ].join("\n");
+}
+
+/** The names of the tests that `deno test`, or another run of jobs, has skipped. */
+function skippedIn({ output }: Outcome): string[] {
+  const names = output.match(/^\S.*(?= \.\.\. ignored )|(?<=^Skipped: ).*/gm);
+  return [...new Set(names)];
 }
 
 type Counts = Record<"passed" | "failed" | "ignored", number>;

@@ -199,7 +199,10 @@ Deno.test("a run of jobs fails if no test has run, and a job without a test has 
     other: [1, "true"],
   });
   repo.write("none.js", skippedTest);
-  assertStringIncludes(await repo.run("none", 1), "none: No test has run");
+  assertMatch(
+    await repo.run("none", 1),
+    /Skipped: needs a server\nnone: No test has run.*\n0 passed, 0 failed, 1 ignored\n$/s,
+  );
   assertMatch(await repo.run("all"), /none: No test has run.*1 of 2 jobs/s);
 });
 

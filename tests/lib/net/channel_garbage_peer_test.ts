@@ -6,6 +6,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { TransformClient } from "../../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
+import { ipv6Missing } from "../../fixtures/net/ipv6.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { seededRandom } from "../../fixtures/seeded_random.ts";
 import { Channel } from "../../../lib/net/channel.ts";
 import { grpc } from "../../../lib/net/runtime/grpc.ts";
@@ -163,7 +165,6 @@ Deno.test(
     const reasons = {
       "http://127.0.0.1:1":
         /within 300 ms: connect ECONNREFUSED 127\.0\.0\.1:1$/,
-      "http://[::1]:1": /within 300 ms: connect ECONNREFUSED ::1:1$/,
       "unix:/nonexistent/x.sock":
         /within 300 ms: connect ENOENT \/nonexistent\/x\.sock$/,
       "http://no-such-host.invalid:1":
@@ -176,4 +177,18 @@ Deno.test(
       assert(reason.test(message), message);
     }
   },
+);
+
+testOrSkip(
+  ipv6Missing,
+  "connect() names an IPv6 address that refuses it",
+  async () => {
+    using _ = deadlineAfterDial();
+    const { message } = await errorOf("http://[::1]:1");
+    assert(
+      message.endsWith("within 300 ms: connect ECONNREFUSED ::1:1"),
+      message,
+    );
+  },
+  unchecked,
 );

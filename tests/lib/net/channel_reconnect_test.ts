@@ -8,6 +8,8 @@ import { TransformClient } from "../../../clients/transform_client.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import type { ConnectOptions } from "../../../lib/net/channel_options.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
+import { ipv6Missing } from "../../fixtures/net/ipv6.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
   identityHandlers,
   recordOf,
@@ -26,14 +28,19 @@ async function idAt(url: string, options?: ConnectOptions): Promise<string> {
   return (await client.getCapabilities()).transformId;
 }
 
+testOrSkip(ipv6Missing, "connect() reaches an IPv6 literal", async () => {
+  await using server = await startTransform(identityHandlers(), "[::1]:0");
+  assertEquals(await idAt(server.url), "identity");
+}, unchecked);
+
 Deno.test(
-  "connect() reaches IPv6 literals, names and unix sockets",
+  "connect() reaches names and unix sockets",
   unchecked,
   async () => {
     const folder = await Deno.makeTempDir();
     try {
       for (
-        const address of ["[::1]:0", "localhost:0", `unix:${folder}/s.sock`]
+        const address of ["localhost:0", `unix:${folder}/s.sock`]
       ) {
         await using server = await startTransform(identityHandlers(), address);
         assertEquals(await idAt(server.url), "identity");
@@ -94,12 +101,13 @@ Deno.test(
   },
 );
 
-Deno.test(
-  "connect() uses TLS with an IP address that is in the certificate",
-  unchecked,
-  async () => {
-    const cert = pem("address.pem");
-    for (const address of ["127.0.0.1:0", "[::1]:0"]) {
+for (const host of ["127.0.0.1", "[::1]"]) {
+  testOrSkip(
+    host === "[::1]" ? ipv6Missing : undefined,
+    `connect() uses TLS with the address ${host}, which is in the certificate`,
+    async () => {
+      const cert = pem("address.pem");
+      const address = `${host}:0`;
       await using server = await startTransform(identityHandlers(), address, {
         tls: { cert, key: pem("address.key") },
       });
@@ -111,9 +119,10 @@ Deno.test(
       const { message, problem } = await rejection(other, Code.Unavailable);
       assertEquals(problem?.kind, "certificate");
       assert(message.includes("127.0.0.9 is not in the cert"), message);
-    }
-  },
-);
+    },
+    unchecked,
+  );
+}
 
 Deno.test(
   "connect() sends its certificate to a server that requires one",
