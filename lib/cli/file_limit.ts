@@ -10,7 +10,7 @@ interface Libc {
   readonly resource: number;
 }
 
-const libcs: Partial<Record<typeof Deno.build.os, Libc>> = {
+const libcs: Readonly<Record<string, Libc>> = {
   linux: { path: "libc.so.6", resource: 7 },
   darwin: { path: "/usr/lib/libSystem.B.dylib", resource: 8 },
 };
