@@ -29,7 +29,8 @@ export function onBeat(scheduler: Scheduler = systemScheduler): Timers {
  * A user's test can replace the global timers by fakes. Here, all connections share one timer. If a fake dropped it,
  * they would wait for ever, also after that test.
  */
-const { setImmediate, setTimeout, clearTimeout } = nodeTimers;
+const { setImmediate, setTimeout, clearTimeout, setInterval, clearInterval } =
+  nodeTimers;
 
 /** Work for the end of this turn of the event loop. */
 let ending: (() => void)[] = [];
@@ -70,6 +71,15 @@ export const systemScheduler: Scheduler = {
   ...shared(new LazyTimers(after, systemClock)),
   beat: shared(new Beat(after, systemClock)),
 };
+
+/**
+ * Runs `work` again and again, until the returned function is called. It is for a server that outlives a user's test:
+ * Deno's sanitizer blames a test for each timer that is set during it, and this sets only one.
+ */
+export function every(ms: number, work: () => void): () => void {
+  const timer = setInterval(work, ms);
+  return () => clearInterval(timer);
+}
 
 /** One timer of the runtime serves the work of all scopes. */
 function shared(timers: Timers): Timers {

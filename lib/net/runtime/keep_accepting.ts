@@ -11,11 +11,13 @@ import { messageOf } from "../../base/errors.ts";
 import { portLookMs } from "../../base/limits.ts";
 import type { Log } from "../../base/log.ts";
 import { isOutOfFiles, isOutOfFilesError } from "../../base/open_files.ts";
-import { pause } from "../../base/pause.ts";
 import { denoVersion, systemCodeOf } from "../../base/platform.ts";
 import { PortStatus } from "../../base/port_outages.ts";
-import { onBeat } from "../../base/scheduler.ts";
+import { every } from "../../base/scheduler.ts";
 import { listenBacklog, socketProbeLooks } from "../limits.ts";
+
+/** Resolves at the time of the next look, or as soon as the server closes. */
+type NextLook = () => Promise<void>;
 
 /** Call it once the server listens. Runs until `signal` aborts. */
 export async function keepAccepting(
@@ -33,23 +35,37 @@ export async function keepAccepting(
       log.warn("Connection not accepted", { address, reason });
     }
   });
-  if (denoVersion === undefined) return;
+  if (denoVersion === undefined || signal.aborted) return;
+  const nextLook = looksUntil(signal);
   using status = new PortStatus(address, log);
   for (;;) {
-    await pause(portLookMs, signal, onBeat());
+    await nextLook();
     if (signal.aborted) return;
     try {
       if (isOutOfFiles()) {
         status.failed("Too many open files");
         continue;
       }
-      if (isUnix) await reviveSocket(server, bound, signal);
+      if (isUnix) await reviveSocket(server, bound, nextLook, signal);
       else wake(server);
       status.works();
     } catch (error) {
       if (!signal.aborted) status.failed(messageOf(error));
     }
   }
+}
+
+function looksUntil(signal: AbortSignal): NextLook {
+  let next = Promise.withResolvers<void>();
+  const stop = every(portLookMs, () => {
+    next.resolve();
+    next = Promise.withResolvers();
+  });
+  signal.addEventListener("abort", () => {
+    stop();
+    next.resolve();
+  });
+  return () => next.promise;
 }
 
 function wake(server: Server): void {
@@ -59,9 +75,11 @@ function wake(server: Server): void {
 async function reviveSocket(
   server: Server,
   path: string,
+  nextLook: NextLook,
   signal: AbortSignal,
 ): Promise<void> {
-  const isStuck = !server.listening || await ignoresProbe(server, path, signal);
+  const isStuck = !server.listening ||
+    await ignoresProbe(server, path, nextLook);
   if (!isStuck || signal.aborted) return;
   // The open connections stay.
   server.close().listen(path);
@@ -71,7 +89,7 @@ async function reviveSocket(
 async function ignoresProbe(
   server: Server,
   path: string,
-  signal: AbortSignal,
+  nextLook: NextLook,
 ): Promise<boolean> {
   let hasAccepted = false;
   const note = (): void => {
@@ -82,7 +100,7 @@ async function ignoresProbe(
     if (!await probe(path)) return false;
     // A busy thread can run one long timer before it accepts, so this takes several short ones.
     for (let looks = 0; looks < socketProbeLooks; looks++) {
-      await pause(portLookMs, signal, onBeat());
+      await nextLook();
     }
     return !hasAccepted;
   } finally {
