@@ -496,3 +496,8 @@ export const notedPartitionsMax = 64;
 export const openTurnsMax = 16_384;
 /** A process warns of the numbers of one source once in this time. */
 export const usedNumbersWarnMs = 3_600_000;
+/**
+ * A push that a sidecar may have pulled counts as this much older. It is above `absenceSeenMs`, so the last records of a
+ * pod's source do not look like a producer that has taken its place.
+ */
+export const passedPullMs = 10_000;

@@ -18,6 +18,11 @@ Deno.test("a pulled source is missed after an edit, until a producer pushes", as
   await router.apply(chainOf("orders", [{ source: "shop" }, sink]));
   // The request makes the router look at its sources.
   await until(async () => !await isMissed());
+  // A sidecar passes the last records of a pulled source on like this.
+  await using pod = await SourceClient.connectToSidecar(router.url, "shop", {
+    replays: true,
+  });
+  await pod.push({ id: { partition: 1, sequenceNumber: 1n }, text: "pulled" });
   await source.close();
   await router.apply(
     chainOf("orders", [{ source: "shop" }, {
@@ -26,7 +31,11 @@ Deno.test("a pulled source is missed after an edit, until a producer pushes", as
     }]),
   );
   await until(isMissed, { pollMs: 1_000, stallMs: 120_000 });
-  await using producer = await SourceClient.connect(router.url, "shop");
+  await using producer = await SourceClient.connectToSidecar(
+    router.url,
+    "shop",
+    { pipelineId: "orders" },
+  );
   await producer.push([{ text: "pushed" }]);
   await until(async () => !await isMissed(), {
     pollMs: 1_000,

@@ -12,6 +12,7 @@ import { pauses, pressureLevel } from "../acks/budget.ts";
 import type { Fence } from "../acks/fence.ts";
 import { isLasting, Rejection, rejectionMessage } from "../acks/rejection.ts";
 import {
+  passedPullMs,
   refusedBatchesMax,
   refusedPauseMs,
   refusedPauseMsMax,
@@ -279,11 +280,14 @@ export class SourceSession implements BatchSender {
       batch.countBytes(admitted[0]!.source.account, bytes);
       context.tracer?.accepted(batch, slots);
       const buffer = batch.bufferOf(slots);
-      // A sidecar names a pipeline, and may have pulled the records.
-      const isPushed = this.#pulledFrom === undefined && pipelineId === "";
+      // A sidecar passes its pulled records on as a producer that resends and replays.
+      const mayBePulled = this.#order !== undefined && this.turns?.replays;
+      const pushedMs = mayBePulled ? nowMs - passedPullMs : nowMs;
       for (const { entries, records } of admitted) {
         for (const { run, stage } of entries) {
-          if (isPushed) run.pushedMs.set(run.pipeline.stages[stage]!.id, nowMs);
+          if (this.#pulledFrom === undefined) {
+            run.pushedMs.set(run.pipeline.stages[stage]!.id, pushedMs);
+          }
           run.enter(stage, buffer, records);
         }
       }

@@ -46,6 +46,10 @@ export class StreamTurns {
     return this.#traits.freshPartition;
   }
 
+  get replays(): boolean {
+    return this.#traits.replays ?? false;
+  }
+
   /** False if the stream has pushed only to its fresh partition. */
   get hasOffsets(): boolean {
     return this.#noted.size > 0;
@@ -142,7 +146,7 @@ export class StreamTurns {
       isNew: isNew && window.turn?.stream !== this.#session.link,
       hasKeys: view.hasAllKeys,
       mayBeOffered: this.#mayBeOffered,
-      replays: this.#traits.replays ?? false,
+      replays: this.replays,
       findsNumbers: this.#traits.findsNumbers ?? false,
     };
   }
