@@ -1,6 +1,7 @@
 /** Registration with a small router: a ServiceRegistry behind a real gRPC server. */
 import { assert, assertEquals } from "@std/assert";
 import { Code, messageOf } from "../../../lib/base/errors.ts";
+import { serveSink } from "../../../lib/kit/serve_sink.ts";
 import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
@@ -8,6 +9,7 @@ import {
   serveRegistered,
   untilHealth,
 } from "../../fixtures/routers/fake_router.ts";
+import { seededRandom } from "../../fixtures/seeded_random.ts";
 
 Deno.test("register sends identity and address, and then heartbeats", async () => {
   await using router = await FakeRouter.start();
@@ -171,4 +173,25 @@ Deno.test("register refuses an onCommand that is not a function", async () => {
     Code.InvalidArgument,
   );
   assertEquals(error.details[0]?.field, "register.onCommand");
+});
+
+Deno.test("services with one list spread over its routers only with shuffle", async () => {
+  await using a = await FakeRouter.start(), b = await FakeRouter.start();
+  using seeded = new DisposableStack();
+  seeded.adopt(Math.random, (random) => void (Math.random = random));
+  Math.random = seededRandom(1);
+  for (const shuffle of [false, true]) {
+    for (let n = 0; n < 8; n++) {
+      await using _server = await serveSink(() => {}, {
+        address: "127.0.0.1:0",
+        register: {
+          router: [a.url, b.url],
+          service: { serviceId: `sink-${n}`, name: "archive" },
+          connect: { shuffle },
+        },
+      });
+    }
+    const used = [a, b].map((it) => it.registered.splice(0).length > 0);
+    assertEquals(used, [true, shuffle]);
+  }
 });

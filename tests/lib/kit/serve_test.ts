@@ -221,6 +221,22 @@ Deno.test("serve() drains on SIGTERM, and removes its signal listener", async ()
   await server.finished;
 });
 
+Deno.test("with signals: false, a service answers after SIGTERM until close()", async () => {
+  await using server = await serveTransform((record) => record, {
+    address,
+    signals: false,
+  });
+  const other = await serveTransform((record) => record, { address });
+  Deno.kill(Deno.pid, "SIGTERM");
+  await other.finished;
+  await using client = await TransformClient.connect(server.url, "same");
+  const id = { sourceId: "shop", sequenceNumber: 1n };
+  const { results } = await client.processBatch({ records: [{ id, json: 7 }] });
+  assertEquals(results[0]!.outputRecords[0]!.json, 7);
+  await server.close();
+  await server.finished;
+});
+
 Deno.test("serve() passes errors to onError that it hides from callers", async () => {
   const told: [string, unknown][] = [];
   const fault = new Error("the disk is full");
