@@ -8,6 +8,7 @@ import {
 import { warnOfUnknownOptions } from "../lib/base/unknown_options.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
+import { doubts } from "../lib/records/flow/admission/offers.ts";
 import { recordsInFlightMax } from "../lib/records/limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { RecordId } from "../proto/messages/common.ts";
@@ -15,7 +16,7 @@ import { AckStatus } from "../proto/messages/source.ts";
 import { checkpointService } from "../proto/services.ts";
 import { batched } from "./batched.ts";
 import { FreshEvents } from "./fresh_events.ts";
-import { pushBatchRecords, pushLingerMs } from "./limits.ts";
+import { pushBatchRecords, pushCloseMs, pushLingerMs } from "./limits.ts";
 import { OwnTraits } from "./own_traits.ts";
 import { checkedIds, checkedRecords } from "./push_checks.ts";
 import { PushConnection } from "./push_connection.ts";
@@ -134,6 +135,8 @@ export class SourceClient implements AsyncDisposable {
   /** Defined once the client drains. It resolves when no call is open. */
   #drained: PromiseWithResolvers<void> | undefined;
   #closed: Promise<void> | undefined;
+  /** Set if `resumePositions` has returned an offset that counts fresh events. */
+  #partitionOfFreshEvents: number | undefined;
 
   /**
    * Uses an existing connection, to a sidecar if `sidecar` is given. `connect` and
@@ -354,8 +357,8 @@ export class SourceClient implements AsyncDisposable {
       },
       options,
     );
-    const { offsets, holds, usedNumbers } = message;
-    if (usedNumbers) this.#connection.warn(usedNumbers);
+    const { offsets, holds } = message;
+    this.#partitionOfFreshEvents = message.partitionOfFreshEvents;
     for (const [partition, { last }] of Object.entries(holds)) {
       const next = offsets[Number(partition)] ?? 0n;
       this.#ledger.resumes(Number(partition), next, last);
@@ -399,8 +402,24 @@ export class SourceClient implements AsyncDisposable {
     await this.#connection.end();
     this.#abort();
     await this.#connection.ended();
+    await this.#warnOfSkippedLog();
     await this.#transport.close();
     this.#rejections?.close();
+  }
+
+  /** The router warns at a log's first push. But a log that ends below the offset of fresh events pushes nothing. */
+  async #warnOfSkippedLog(): Promise<void> {
+    const partition = this.#partitionOfFreshEvents;
+    if (partition === undefined || this.#numbers.used.size > 0) return;
+    this.#connection.warn(doubts.fresh(partition));
+    // This question puts the warning into the router's log too.
+    await this.#transport.unary(checkpointService.methods.getSourceOffset, {
+      sourceId: this.sourceId,
+      pipelineId: this.#pipelineId,
+      partition,
+      untracked: true,
+      replays: true,
+    }, { timeoutMs: pushCloseMs }).catch(() => {});
   }
 
   #abort(): void {

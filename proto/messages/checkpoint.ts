@@ -327,8 +327,11 @@ export interface GetOffsetResponse {
    * requested.
    */
   cursors: { [key: number]: string };
-  /** For a caller that replays: why an offset is no position in its log. */
-  usedNumbers?: string | undefined;
+  /**
+   * For a caller that replays: a partition whose offset counts fresh events.
+   * The router logs a warning if that caller then asks for this partition.
+   */
+  partitionOfFreshEvents?: number | undefined;
 }
 
 /** Offsets to reset. */

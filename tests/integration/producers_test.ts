@@ -277,12 +277,23 @@ async function shopWithFreshEvents() {
 }
 
 for (const place of places) {
-  Deno.test(`a log that is offered the offset of fresh events at a ${place} is warned before it pushes`, async () => {
+  Deno.test(`a log that is offered the offset of fresh events at a ${place} is warned if it pushes nothing`, async () => {
     await using shop = await shopWithFreshEvents();
     assertEquals(await offer(await shop.producer(place)), 3);
     assertEquals(shop.skipped, []);
-    await offer(await shop.producer(place, { replays: true }));
+    const reader = await shop.producer(place, { replays: true });
+    await offer(reader);
+    await reader.close();
     assertEquals(shop.skipped.length, 2, "the router and the client");
+  });
+
+  Deno.test(`a log in another partition than fresh events at a ${place} is not warned`, async () => {
+    await using shop = await shopWithFreshEvents();
+    const reader = await shop.producer(place, { replays: true });
+    await reader.resumePositions();
+    await reader.push({ id: { partition: 1, sequenceNumber: 1n }, json: 1 });
+    await reader.close();
+    assertEquals([shop.stored, shop.skipped], [[-1, -2, 1], []]);
   });
 
   Deno.test(`the first log that pushes after fresh events at a ${place} is warned`, async () => {
@@ -292,7 +303,9 @@ for (const place of places) {
     const processes = place === "router" ? 2 : 3;
     await until(() => shop.skipped.length === processes);
     await reader.close();
-    await offer(await shop.producer(place, { replays: true }));
+    const next = await shop.producer(place, { replays: true });
+    await offer(next);
+    await next.close();
     assertEquals([shop.stored, shop.skipped.length], [[-1, -2, 3], processes]);
   });
 }

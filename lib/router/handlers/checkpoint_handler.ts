@@ -139,14 +139,13 @@ export class CheckpointHandler implements CheckpointHandlers {
     const offered = new Map<number, bigint>();
     const state = await this.#stateWithAcks(name, signal);
     // A log that is shorter than the offset pushes nothing, so its first push cannot give this warning.
-    const fresh = replays && partition === undefined
-      ? partitionOfFreshEvents(state, name)
-      : undefined;
-    const usedNumbers = fresh === undefined ? undefined : doubts.fresh(fresh);
-    if (usedNumbers) this.#flow.turns?.warnOfSkips(name, usedNumbers);
+    const fresh = replays ? partitionOfFreshEvents(state, name) : undefined;
+    if (fresh !== undefined && fresh === partition) {
+      this.#flow.turns?.warnOfSkips(name, doubts.fresh(fresh));
+    }
     const question: OffsetQuestion = {
       state,
-      usedNumbers,
+      partitionOfFreshEvents: fresh,
       name,
       includeCursors,
       resumesAt: (each, next) => {

@@ -29,8 +29,8 @@ export interface OffsetQuestion {
   readonly name: string;
   /** Only an answer for the whole source can have cursors. */
   readonly includeCursors?: boolean;
-  /** The same holds for this warning. */
-  readonly usedNumbers?: string | undefined;
+  /** The same holds for this field. */
+  readonly partitionOfFreshEvents?: number | undefined;
   /** Called for each offset of the answer, in the turn in which it is read. */
   readonly resumesAt: (partition: number, next: bigint) => void;
 }
@@ -52,7 +52,7 @@ export async function answerForSource(
   question: OffsetQuestion,
   signal: AbortSignal,
 ): Promise<MessageInit<GetOffsetResponse>> {
-  const { state, name, usedNumbers } = question;
+  const { state, name, partitionOfFreshEvents } = question;
   const parts: Uint8Array[] = [];
   for (let first: number | undefined = 0; first !== undefined;) {
     if (first > 0) await abortable(nextTurn(), signal);
@@ -64,7 +64,9 @@ export async function answerForSource(
     const cursors = Object.fromEntries(cursorsInWords(state, name));
     parts.push(codec.encode({ cursors }));
   }
-  if (usedNumbers) parts.push(codec.encode({ usedNumbers }));
+  if (partitionOfFreshEvents !== undefined) {
+    parts.push(codec.encode({ partitionOfFreshEvents }));
+  }
   const whole = new WireWriter(
     parts.reduce((bytes, { length }) => bytes + length, 0),
   );
