@@ -49,7 +49,7 @@ export interface PullStart extends Partial<CallHeaders> {
   readonly partitions: ReadonlySet<number>;
   /** True if the function should return after the records that the source has now, as for `conveyor once`. */
   readonly untilNow?: boolean;
-  /** Aborts when the router ends the pull, or when a finished pull expects no more acks. */
+  /** Aborts when the router ends the pull. */
   readonly signal: AbortSignal;
 }
 

@@ -3,7 +3,6 @@
  * records to what the router allows. A record that is too large is rejected. The pull then skips
  * it, unless the source has `waitsAtLargeRecord`.
  */
-import { JoinedSignal } from "../base/joined_signal.ts";
 import { recordBytes } from "../../clients/record_bytes.ts";
 import { type RecordInput, withPayload } from "../../clients/records.ts";
 import type { MessageInit } from "../../proto/codec.ts";
@@ -104,13 +103,12 @@ async function* pullBatches(
     call.signal,
     `${request.partitions}`,
   );
-  const pulling = new JoinedSignal(call.signal, leaving);
-  const { signal } = pulling;
+  // A program may use the signal after the pull, until the service closes. So it is no JoinedSignal.
+  const signal = AbortSignal.any([call.signal, leaving]);
   const siblings = pulls.get(key) ?? new Set();
   for (const earlier of siblings) earlier.followedBy(window);
   pulls.set(key, siblings.add(window));
   void draining.during(window.closed).then(() => {
-    pulling.abort();
     siblings.delete(window);
     if (siblings.size === 0) pulls.delete(key);
   });

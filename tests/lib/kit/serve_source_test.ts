@@ -177,3 +177,16 @@ Deno.test("serveSource() sends no empty record for data outside json", async () 
     await assertRejects(() => pull(channel).next(), Error, 'no field "total"');
   });
 });
+
+Deno.test("serveSource() aborts the signal of a finished pull only when the service closes", async () => {
+  const signals: AbortSignal[] = [];
+  const aborted = () => signals.map((signal) => signal.aborted);
+  await withSource((start) => {
+    signals.push(start.signal);
+    return counting(1n)(start);
+  }, async (channel) => {
+    assertEquals(sequences(await Array.fromAsync(pull(channel))), [1n]);
+    assertEquals(aborted(), [false]);
+  });
+  assertEquals(aborted(), [true]);
+});
