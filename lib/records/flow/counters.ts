@@ -1,7 +1,7 @@
 /** Counters of the flow since the process started. The metrics show them. */
 import { Histogram } from "../../monitor/histogram.ts";
 import type { StageRate } from "../rate/stage_rate.ts";
-import { recentCallShare } from "../limits.ts";
+import { recentCallShare, removedStagesKeptMax } from "../limits.ts";
 import type { RecentErrors } from "./recent_errors.ts";
 
 /** The counters of one router or sidecar. */
@@ -78,5 +78,24 @@ export class StageCounters {
   }
 }
 
-/** The counters of a pipeline's stages, by stage id. */
+/** The counters of a pipeline's stages, by stage id. Those of the newest version come last. */
 export type PipelineCounters = Map<string, StageCounters>;
+
+/** Returns the counters for the stages of a new version, and forgets those of stages that were removed long ago. */
+export function countersForVersion(
+  counters: PipelineCounters,
+  stages: readonly { readonly id: string }[],
+): StageCounters[] {
+  const present = stages.map(({ id }) => {
+    const known = counters.get(id) ?? new StageCounters();
+    counters.delete(id);
+    counters.set(id, known);
+    return known;
+  });
+  for (const id of counters.keys()) {
+    if (counters.size <= stages.length + removedStagesKeptMax) break;
+    counters.delete(id);
+    for (const { sent } of counters.values()) sent?.delete(id);
+  }
+  return present;
+}

@@ -15,7 +15,7 @@ import type {
   CompiledPipeline,
   ServiceSelection,
 } from "../../pipeline/types.ts";
-import { type PipelineCounters, StageCounters } from "../counters.ts";
+import { countersForVersion, type PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { StageRun } from "../stages/stage_run.ts";
 import type { PipelineScope } from "../stages/stage_scope.ts";
@@ -60,11 +60,10 @@ export class PipelineRun implements PipelineScope {
     this.context = context;
     this.pipeline = pipeline;
     this.#router = new Router(pipeline, context.ports.isOnce);
-    this.stages = pipeline.stages.map((stage) => {
-      const known = counters.get(stage.id) ?? new StageCounters();
-      counters.set(stage.id, known);
-      return new StageRun(this, stage, known);
-    });
+    const known = countersForVersion(counters, pipeline.stages);
+    this.stages = pipeline.stages.map((stage, at) =>
+      new StageRun(this, stage, known[at]!)
+    );
     for (const stage of this.stages) stage.connect(this.stages);
   }
 

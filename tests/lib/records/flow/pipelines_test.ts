@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
+import { removedStagesKeptMax } from "../../../../lib/records/limits.ts";
 import {
   batches,
   straight,
@@ -347,6 +348,32 @@ Deno.test("Flow keeps the counters of a pipeline when it is updated, or disabled
   pushOne();
   const { processed } = world.flow.report("orders")!.stages.get("archive")!;
   assertEquals(processed, 3);
+  world.flow.close();
+});
+
+Deno.test("Flow keeps the counters of only the latest removed stages", () => {
+  const world = new FlowWorld();
+  const source = world.source();
+  let pushed = 0;
+  const reportOf = (id: string) => world.flow.report("orders")!.stages.get(id)!;
+  const countAfterPushTo = (id: string): number => {
+    world.serve(id, writesAll);
+    world.flow.setPipeline(validPipeline({
+      stages: [stage("orders", "source"), stage(id, "sink")],
+      edges: [edge("orders", id)],
+    }));
+    pushed++;
+    source.push(orders(pushed, pushed));
+    assert(world.time.runUntil(() => source.acks.length === pushed));
+    return reportOf(id).processed;
+  };
+  for (let n = 0; n <= removedStagesKeptMax + 1; n++) {
+    countAfterPushTo(`sink-${n}`);
+  }
+  assertEquals(countAfterPushTo("sink-1"), 2);
+  assertEquals(countAfterPushTo("sink-0"), 1);
+  assertEquals(reportOf("orders").processed, pushed);
+  assertEquals(reportOf("orders").sent?.size, removedStagesKeptMax + 1);
   world.flow.close();
 });
 
