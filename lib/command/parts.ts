@@ -7,6 +7,7 @@ export const parts = {
   "../cli/deno_launcher": () => import("../cli/deno_launcher.ts"),
   "../cli/sidecar_command": () => import("../cli/sidecar_command.ts"),
   "../net/channel": () => import("../net/channel.ts"),
+  "../net/runtime/deno_release": () => import("../net/runtime/deno_release.ts"),
   "../once/local_services": () => import("../once/local_services.ts"),
   "../once/prepare_workers": () => import("../once/prepare_workers.ts"),
   "../apply/admin_client": () => import("../apply/admin_client.ts"),

@@ -8,7 +8,6 @@ import { setOptionStyle } from "../base/option_words.ts";
 import { subcommandHelp } from "../cli/help_text.ts";
 import { readCommandLine } from "../cli/subcommands.ts";
 import { passwordHider } from "../cli/typed_passwords.ts";
-import { warnAboutRelease } from "../net/runtime/deno_release.ts";
 import type { Call, Command } from "./command.ts";
 import { globalFlags, serviceFlags } from "./global_flags.ts";
 import { helpGroups } from "./help_groups.ts";
@@ -60,7 +59,7 @@ export async function runCtl(
         print("stdout", `${manifest.name} ${manifest.version}\n`);
         break;
       case "run": {
-        warnAboutRelease();
+        (await load("../net/runtime/deno_release")).warnAboutRelease();
         const { command, words, flags } = line;
         // Only Deno can open a data directory.
         const needsDeno = command.needsDeno || flags.text("data-dir");
