@@ -1,4 +1,6 @@
 import { assertEquals, assertGreater } from "@std/assert";
+import { thisSystem } from "../../../lib/base/platform.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 
 /** The MiB that a trim returns, when every second buffer of 64 MiB is freed. */
 async function trimmedMib(...flags: string[]): Promise<number> {
@@ -22,9 +24,11 @@ async function trimmedMib(...flags: string[]): Promise<number> {
   return Number(new TextDecoder().decode(stdout)) / 2 ** 20;
 }
 
-Deno.test(
+const hasGlibc = thisSystem === "unix" && Deno.build.env === "gnu";
+
+testOrSkip(
+  hasGlibc ? undefined : "this system lacks glibc",
   "openMallocTrim() returns the holes between buffers, if the process may call glibc",
-  { ignore: Deno.build.env !== "gnu" },
   async () => {
     assertGreater(await trimmedMib("--allow-ffi"), 16);
     assertEquals(await trimmedMib(), 0);
