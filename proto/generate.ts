@@ -44,15 +44,13 @@ export async function messageModules(
   const files = new Set(objects.map(fileOf).filter((file) => file !== ""));
   // Its messages are those of reflection.proto.
   files.delete("reflection_v1alpha.proto");
-  const modules = [...files].map(async (file) =>
-    [
-      moduleName(file),
-      await formatted(
-        moduleText(file, objects.filter((object) => fileOf(object) === file)),
-      ),
-    ] as const
-  );
-  return new Map(await Promise.all(modules));
+  const modules = new Map<string, string>();
+  // One at a time: on Windows each pipe takes one of Deno's few threads, and many would wait for each other.
+  for (const file of files) {
+    const own = objects.filter((object) => fileOf(object) === file);
+    modules.set(moduleName(file), await formatted(moduleText(file, own)));
+  }
+  return modules;
 }
 
 /** The module with the codecs of the messages that carry records. */

@@ -20,6 +20,7 @@ import {
 } from "./sandbox/limits.ts";
 import type { FunctionConsole } from "./function_console.ts";
 import type { Steering } from "./network_protocol.ts";
+import { type PipedChild, pipedChild } from "./piped_child.ts";
 import {
   type FunctionSecrets,
   LimitExit,
@@ -68,7 +69,7 @@ export class FunctionProcess {
   /** Names the bound on memory in an error. */
   readonly #bound: string;
   readonly #kind: ProcessKind;
-  readonly #child: Deno.ChildProcess;
+  readonly #child: PipedChild;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
   readonly #output: ReadableStreamBYOBReader;
   /** Resolves at the end of standard error, with true if V8 reported a full heap there. */
@@ -239,7 +240,7 @@ function mayRun(command: string): boolean {
 function spawn(
   { timeoutMs, memoryMib }: Settings,
   { flags, env }: ProcessKind,
-): Deno.ChildProcess {
+): PipedChild {
   const command = denoCommand();
   if (!mayRun(command)) {
     throw new ConveyorError(
@@ -251,7 +252,7 @@ function spawn(
   const nowhere = unusableFolder(thisSystem, Deno.execPath());
   const youngMib = Math.min(16, Math.ceil(memoryMib / 32));
   try {
-    return new Deno.Command(command, {
+    return pipedChild(command, {
       args: [
         "run",
         "--quiet",
@@ -268,7 +269,6 @@ function spawn(
         `${timeoutMs}`,
         `${memoryMib}`,
       ],
-      clearEnv: true,
       env: {
         ...env,
         ...childVariables(thisSystem, permittedVariable),
@@ -282,10 +282,7 @@ function spawn(
         NO_COLOR: "1",
         TZ: "UTC",
       },
-      stdin: "piped",
-      stdout: "piped",
-      stderr: "piped",
-    }).spawn();
+    });
   } catch (cause) {
     const isMissing = Deno.build.standalone &&
       cause instanceof Deno.errors.NotFound;

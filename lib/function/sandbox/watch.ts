@@ -5,6 +5,11 @@
 import { functionIdleWatchMs, functionWatchMs } from "./limits.ts";
 import { LimitExit, readFrame, Shared } from "./protocol.ts";
 
+// On Windows the router starts this process through a layer that can add -A. Then no function may run.
+if (Deno.permissions.querySync({ name: "run" }).state === "granted") {
+  throw new Error("the sandbox was started with all permissions");
+}
+
 const router = Deno.ppid;
 // These signals often go to a whole process group, and a draining router needs its functions.
 Deno.addSignalListener("SIGINT", () => {});
