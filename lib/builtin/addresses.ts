@@ -2,7 +2,7 @@
 import { basename } from "node:path";
 import { unescape } from "node:querystring";
 import { notAccepted } from "../base/errors.ts";
-import { driveOf, withSlashes } from "../base/systems.ts";
+import { driveOf, type System, withSlashes } from "../base/systems.ts";
 import { formatOfName } from "../formats/format.ts";
 import type { Address, Surroundings } from "../connector/address.ts";
 import { serverOf } from "../connector/place.ts";
@@ -87,7 +87,11 @@ function pathAt(
   const name = place.split("/").findLast((part) => /^[^*.]/.test(part));
   const file = { ...files, place, source: { path }, name, isMissing: !kind };
   if (path.includes("*")) {
-    return { ...file, source: { path, ...mustMatch }, ...pattern(place) };
+    return {
+      ...file,
+      source: { path, ...mustMatch },
+      ...pattern(place, system),
+    };
   }
   if (kind !== "folder" && !path.endsWith("/")) {
     return {
@@ -109,12 +113,15 @@ function pathAt(
   };
 }
 
-function pattern(place: string): Pick<Address, "sink" | "matches" | "warning"> {
+function pattern(
+  place: string,
+  system?: System,
+): Pick<Address, "sink" | "matches" | "warning"> {
   // Other tools also read the folders below.
   const warning = /\/\*\*[^/]*$/.test(place)
     ? 'In the name of a file, "**" means "*". To read the folders below too, write "**/*" in its place'
     : undefined;
-  return { sink: "it is a pattern", matches: pathTest(place), warning };
+  return { sink: "it is a pattern", matches: pathTest(place, system), warning };
 }
 
 function oneFile(

@@ -11,6 +11,15 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "folder ? steps : []",
   }],
 }, {
+  name: "files with one rounded number count as one file",
+  job: "lib/builtin/file/file_identity",
+  filter: "one rounded number",
+  edits: [{
+    file: "lib/builtin/file/file_identity.ts",
+    from: "digest([path])",
+    to: "digest([])",
+  }],
+}, {
   name: "quick rotations lose the files in the middle",
   job: "lib/builtin/file/quick_rotations",
   filter: "behind a link",

@@ -29,7 +29,6 @@ import {
   inTurns,
   type Listing,
   openFound,
-  slashed,
 } from "./listing.ts";
 import { gapOf, overrunGapOf } from "./losses.ts";
 import { type SourceFile, sourceFile } from "./open_binary_file.ts";
@@ -52,7 +51,7 @@ export class FileFinder implements Disposable {
   readonly #stage: StageContext;
   readonly lake: FileLake;
   readonly #partitionOf = ({ path }: FoundFile): number =>
-    this.lake.partitionOf(slashed(path));
+    this.lake.partitionOf(path);
   /** By identity, in the order of reading. */
   readonly open = new Map<string, SourceFile>();
   /** The bookmarks of the cursor whose files are not open. */
@@ -165,7 +164,7 @@ export class FileFinder implements Disposable {
     const opened = sourceFile(file, found, from, {
       options: this.#options,
       stage: this.#stage,
-      folders: this.lake.columnsOf(slashed(found.path)),
+      folders: this.lake.columnsOf(found.path),
       partition: this.#partitionOf(found),
     });
     // With so many files, the source cannot watch each one for a minute.

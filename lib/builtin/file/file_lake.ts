@@ -45,8 +45,8 @@ export class FileLake extends Lake {
     if (this.adopt(all.leftovers)) return await this.#list(countMax);
     const files = new Map(all.files);
     for (const { id, path } of all.files.values()) {
-      if (!this.isRemoved(slashed(path))) this.see(slashed(path));
-      else if (files.delete(id)) all.leftovers.add(slashed(path));
+      if (!this.isRemoved(path)) this.see(path);
+      else if (files.delete(id)) all.leftovers.add(path);
     }
     this.report(all.leftovers);
     return { ...all, files };

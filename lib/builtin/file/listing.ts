@@ -25,6 +25,7 @@ import {
 
 export interface FoundFile {
   readonly id: string;
+  /** With "/" on each system, because the rules for names know no other form. */
   readonly path: string;
   /** The path without links. */
   readonly real: string;
@@ -211,11 +212,11 @@ async function filesOf(
     const parent = folder === folders[0] ? "" : basename(folder.path);
     entries.sort((a, b) => a.name < b.name ? -1 : 1);
     for (const { name, isSymlink, isFile } of entries) {
-      const path = start + name;
+      const path = slashed(start + name);
       const leftover = pattern.leftover(folder.steps, name, parent);
       if (leftover !== undefined) {
-        if (leftover) leftovers.add(slashed(path));
-        else leftovers.noteTable(slashed(path));
+        if (leftover) leftovers.add(path);
+        else leftovers.noteTable(path);
         continue;
       }
       const mayBeFile = hasFiles && matches(name, path);

@@ -111,13 +111,19 @@ export class PathPattern {
   }
 }
 
-/** Tests whole paths exactly, such as the keys of a bucket. A pattern that ends with "/" stands for all files below it. */
-export function pathTest(pattern: string): (path: string) => boolean {
+/** Tests whole paths, by default as the keys of a bucket. A pattern that ends with "/" stands for all files below it. */
+export function pathTest(
+  pattern: string,
+  system: System = "unix",
+): (path: string) => boolean {
   const [base] = /^([^*]*\/)?/.exec(pattern)!;
   const rest = pattern.slice(base.length).replace(/(^|\/)$/, "$&**/*");
-  const below = new PathPattern({ path: rest }, undefined, "unix");
+  const below = new PathPattern({ path: rest }, undefined, system);
   return (path) => {
-    if (!path.startsWith(base)) return false;
+    const start = path.slice(0, base.length);
+    if (comparedName(start, system) !== comparedName(base, system)) {
+      return false;
+    }
     const names = path.slice(base.length).split("/"), name = names.pop()!;
     const steps = names.reduce(
       (steps, folder) => below.below(steps, folder, false),

@@ -84,7 +84,7 @@ async function foundOnDisk(
       const folder = slashed(join(baseFolder(path), "x").slice(0, -1));
       return {
         folder,
-        sizes: new Map(all.map((it) => [slashed(it.path), it.size])),
+        sizes: new Map(all.map((it) => [it.path, it.size])),
       };
     }
     const file = stack.use(all[0] && openFound(all[0], stage));

@@ -108,13 +108,16 @@ export class FolderRewrite {
     signal: AbortSignal,
   ): Promise<boolean> {
     const store = this.#store, schema = this.#schema, { type } = schema;
+    // This closes the file before it is replaced, as some file systems of Windows demand.
+    async function* widened(file: StoredFile): AsyncGenerator<Uint8Array> {
+      using input = store.open(file, signal);
+      yield* widenedFiles(input, type, schema.styleOf(type));
+    }
     let hasChanged = false;
     for (const file of files) {
       if (schema.type !== type) return true;
       try {
-        using input = store.open(file, signal);
-        const parts = widenedFiles(input, type, schema.styleOf(type));
-        await store.replace(file, joinedFile(parts), signal);
+        await store.replace(file, joinedFile(widened(file)), signal);
       } catch (error) {
         if (error instanceof TooNarrow) await schema.accept(error.needed);
         if (schema.type !== type) return true;

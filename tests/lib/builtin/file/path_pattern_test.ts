@@ -26,6 +26,13 @@ Deno.test("the keys of a bucket match exactly on each system", () => {
   assertEquals(["a.csv", "B.CSV"].filter(pathTest("*.csv")), ["a.csv"]);
 });
 
+Deno.test("on Windows, a pattern covers a target with other capitals", () => {
+  assertEquals(
+    systems.filter((it) => pathTest("c:/in/*.csv", it)("C:/in/ALL.CSV")),
+    ["windows"],
+  );
+});
+
 Deno.test("no file of Windows has the name of a pattern", () => {
   assertEquals(systems.filter((it) => !canExist("in/*.csv", it)), ["windows"]);
   assertEquals(systems.filter((it) => !canExist("in/a.csv", it)), []);

@@ -138,6 +138,8 @@ async function outcomeOf(
       refused.push(`${from} ${error}`);
     }
   }
+  // `close` alone gives the rewriting only a moment.
+  await sink.finish?.(0);
   await sink.close?.();
   const files = Array.from(Deno.readDirSync(options.folder), (it) => it.name)
     .filter((name) => name.endsWith(".parquet")).sort()
