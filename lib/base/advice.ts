@@ -20,6 +20,8 @@ export const advice = {
     phrases: [
       /connect ECONNREFUSED/,
       /Connection refused \(os error/,
+      // Windows translates its words, so only its number counts.
+      /\(os error 10061\)/,
       /\d: connection refused$/,
     ],
   },

@@ -4,9 +4,9 @@
 import { Code, ConveyorError, messageOf } from "./errors.ts";
 
 const reasons: readonly (readonly [text: RegExp, reason: string])[] = [
-  [/EADDRINUSE|os error 98\)|already in use/, "the address is in use"],
+  [/EADDRINUSE|os error (98|10048)\)|already in use/, "the address is in use"],
   [
-    /EADDRNOTAVAIL|EINVAL|os error 99\)|not available/,
+    /EADDRNOTAVAIL|EINVAL|os error (99|10049)\)|not available/,
     "this machine does not have the address",
   ],
   [

@@ -69,9 +69,10 @@ const lostConnection: readonly RegExp[] = [
 
 /**
  * Text of grpc-js if no connection can be made. After the reason come the time and an empty note.
+ * On Windows, an unknown local address can come first.
  */
 const unconnected =
-  /^No connection established\. Last error: (?:Error: )?(.*?)(?: \(\d{4}-[^)]*\))?\. Resolution note: /s;
+  /^No connection established\. Last error: (?:Error: )?(.*?)(?: - Local \(undefined:undefined\))?(?: \(\d{4}-[^)]*\))?\. Resolution note: /s;
 
 /** Text of grpc-js for a call that started just after the server had sent GOAWAY. */
 const startedTooLate =

@@ -10,6 +10,7 @@ import { explained } from "../../../lib/monitor/problems/usual_causes.ts";
 const phrases = [
   ["connect ECONNREFUSED 127.0.0.1:1", advice.refused],
   ["Connection refused (os error 111)", advice.refused],
+  ["the target machine actively refused it. (os error 10061)", advice.refused],
   ["connection refused", advice.refused],
   ["getaddrinfo ENOTFOUND db", advice.unknownHost],
   ["failed to lookup address information: Try again", advice.unknownHost],

@@ -29,6 +29,8 @@ Deno.test("bindError() contains the reason, the address and the name of its opti
       "No address added out of total 1 resolved errors: [listen ENOENT: no such file or directory /x/y]",
       "the folder does not exist",
     ],
+    ["(os error 10048)", "the address is in use"],
+    ["(os error 10049)", "this machine does not have the address"],
     ["something else", "something else"],
   ];
   for (const [cause, reason] of cases) {
