@@ -10,6 +10,8 @@ import type { HostedFunction } from "../../lib/function/hosted_function.ts";
 import { hosted, resultsOf } from "../fixtures/drivers/function_calls.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { until } from "../fixtures/time/until.ts";
+import { thisSystem } from "../../lib/base/platform.ts";
+import { withSlashes } from "../../lib/base/systems.ts";
 
 const evaluate = `type Context = { config: object };
 export default (r: { text: string }, { config }: Context) => eval(r.text);`;
@@ -81,7 +83,7 @@ Deno.test("a function has no network, files or environment", () =>
       onListen() {},
     }, () => new Response(`${++requests}`));
     const url = `http://127.0.0.1:${server.addr.port}/a.js`;
-    const file = `${folder}/a.js`;
+    const file = withSlashes(`${folder}/a.js`, thisSystem);
     await Deno.writeTextFile(file, "export default (r) => r");
     const none = "a function has no network, files or environment";
     await using it = hosted(evaluate);

@@ -10,6 +10,7 @@ import {
   unusableFolder,
   withSlashes,
 } from "../../../lib/base/systems.ts";
+import { thisSystem } from "../../../lib/base/platform.ts";
 
 async function logOf(work: () => Promise<void>): Promise<string[]> {
   const lines: string[] = [];
@@ -58,9 +59,10 @@ Deno.test("a child process gets SystemRoot on Windows, and no variable elsewhere
 });
 
 Deno.test("Deno starts with the unusable folder of each system, and nothing can be created there", async () => {
-  for (const system of ["windows", "unix"] as const) {
+  for (const system of ["windows", thisSystem] as const) {
     const folder = unusableFolder(system, Deno.execPath());
-    assertThrows(() => Deno.statSync(`${folder}/.`), Deno.errors.NotADirectory);
+    assertEquals(Deno.statSync(folder).isDirectory, false);
+    assertThrows(() => Deno.mkdirSync(`${folder}/a`, { recursive: true }));
     const { code } = await new Deno.Command(Deno.execPath(), {
       args: ["run", "--no-config", "data:text/javascript,Deno.exit(7)"],
       clearEnv: true,

@@ -17,6 +17,8 @@ import {
 import { type Service, serviceOf } from "../../../proto/service.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { recordOf } from "../../fixtures/services/transform_server.ts";
+import { signalsMissing } from "../../fixtures/process/system_lacks.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 
 const address = "127.0.0.1:0";
 const health: Service<HealthMethods> = serviceOf("grpc.health.v1.Health");
@@ -215,11 +217,15 @@ Deno.test("close() sets the health to NOT_SERVING and ends health watches", asyn
   assertEquals(watched, [ServingStatus.Serving, ServingStatus.NotServing]);
 });
 
-Deno.test("serve() drains on SIGTERM, and removes its signal listener", async () => {
-  const server = await serveTransform((record) => record, { address });
-  Deno.kill(Deno.pid, "SIGTERM");
-  await server.finished;
-});
+testOrSkip(
+  signalsMissing,
+  "serve() drains on SIGTERM, and removes its signal listener",
+  async () => {
+    const server = await serveTransform((record) => record, { address });
+    Deno.kill(Deno.pid, "SIGTERM");
+    await server.finished;
+  },
+);
 
 Deno.test("with signals: false, a service answers after SIGTERM until close()", async () => {
   await using server = await serveTransform((record) => record, {

@@ -15,6 +15,8 @@ import {
   recordOf,
   startTransform,
 } from "../../fixtures/services/transform_server.ts";
+import { unixSocketsMissing } from "../../fixtures/process/system_lacks.ts";
+import { inFolder } from "../../fixtures/process/in_folder.ts";
 
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 
@@ -33,22 +35,21 @@ testOrSkip(ipv6Missing, "connect() reaches an IPv6 literal", async () => {
   assertEquals(await idAt(server.url), "identity");
 }, unchecked);
 
-Deno.test(
-  "connect() reaches names and unix sockets",
+Deno.test("connect() reaches a name", unchecked, async () => {
+  await using server = await startTransform(identityHandlers(), "localhost:0");
+  assertEquals(await idAt(server.url), "identity");
+});
+
+testOrSkip(
+  unixSocketsMissing,
+  "connect() reaches a Unix socket",
+  () =>
+    inFolder(async (folder) => {
+      const address = `unix:${folder}/s.sock`;
+      await using server = await startTransform(identityHandlers(), address);
+      assertEquals(await idAt(server.url), "identity");
+    }),
   unchecked,
-  async () => {
-    const folder = await Deno.makeTempDir();
-    try {
-      for (
-        const address of ["localhost:0", `unix:${folder}/s.sock`]
-      ) {
-        await using server = await startTransform(identityHandlers(), address);
-        assertEquals(await idAt(server.url), "identity");
-      }
-    } finally {
-      await Deno.remove(folder, { recursive: true });
-    }
-  },
 );
 
 Deno.test(

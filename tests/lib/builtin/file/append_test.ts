@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { append } from "../../../../lib/builtin/file/append.ts";
 import type { WriteCall } from "../../../../lib/connector/contract.ts";
+import { thisSystem } from "../../../../lib/base/platform.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const call = {
@@ -9,7 +10,7 @@ const call = {
 } as WriteCall;
 
 Deno.test("append() writes at the end, and cuts off a failed write, in the mode of each system", async () => {
-  for (const system of ["windows", "unix"] as const) {
+  for (const system of ["windows", thisSystem] as const) {
     using stack = new DisposableStack();
     const path = stack.adopt(Deno.makeTempFileSync(), Deno.removeSync);
     const add = (rows: string) =>

@@ -11,6 +11,8 @@ import { parquetOf } from "../../../fixtures/formats/parquet_bytes.ts";
 import { zipOf } from "../../../fixtures/formats/zips.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 import { until } from "../../../fixtures/time/until.ts";
+import { unlinkMissing } from "../../../fixtures/process/system_lacks.ts";
+import { testOrSkip } from "../../../fixtures/process/test_or_skip.ts";
 
 /** Three rows. The first and the last are long, and hardly compress. */
 function rowsWith(middle: string): string[] {
@@ -69,35 +71,39 @@ function withoutSum(cursor: string): string {
 }
 
 for (const [name, form] of Object.entries(forms)) {
-  Deno.test(`file tells a corrected ${name} from the same bytes`, async () => {
-    const [first, second] = [
-      await form(rowsWith("1")),
-      await form(rowsWith("2")),
-    ];
-    assertEquals(first.length, second.length);
-    for (const [way, replace] of Object.entries(ways)) {
-      await inFolder(async (folder) => {
-        const path = `${folder}/${name}`, follow = !name.endsWith(".gz");
-        write(path, first, 1);
-        using running = new Follower(path, "", { follow });
-        assertEquals((await running.read()).length, 3);
-        const keys = new Set(running.keys);
-        let { cursor } = running;
-        for (const [bytes, count] of [[first, 0], [second, 3]] as const) {
-          replace(path, bytes, 2 + count);
-          using restarted = new Follower(path, cursor, { follow: false });
-          for (const files of follow ? [running, restarted] : [restarted]) {
-            const rows = [...await files.read(), ...await files.read()];
-            assertEquals(rows.length, count, way);
-            if (count === 0) continue;
-            assert(/(^|")m2("|$)/.test(rows[1]!), way);
-            assert(keys.isDisjointFrom(new Set(files.keys.slice(-3))), way);
+  for (const [way, replace] of Object.entries(ways)) {
+    testOrSkip(
+      way === "a rename" ? unlinkMissing : undefined,
+      `file tells a corrected ${name} from the same bytes after ${way}`,
+      async () => {
+        const [first, second] = [
+          await form(rowsWith("1")),
+          await form(rowsWith("2")),
+        ];
+        assertEquals(first.length, second.length);
+        await inFolder(async (folder) => {
+          const path = `${folder}/${name}`, follow = !name.endsWith(".gz");
+          write(path, first, 1);
+          using running = new Follower(path, "", { follow });
+          assertEquals((await running.read()).length, 3);
+          const keys = new Set(running.keys);
+          let { cursor } = running;
+          for (const [bytes, count] of [[first, 0], [second, 3]] as const) {
+            replace(path, bytes, 2 + count);
+            using restarted = new Follower(path, cursor, { follow: false });
+            for (const files of follow ? [running, restarted] : [restarted]) {
+              const rows = [...await files.read(), ...await files.read()];
+              assertEquals(rows.length, count, way);
+              if (count === 0) continue;
+              assert(/(^|")m2("|$)/.test(rows[1]!), way);
+              assert(keys.isDisjointFrom(new Set(files.keys.slice(-3))), way);
+            }
+            cursor = restarted.cursor;
           }
-          cursor = restarted.cursor;
-        }
-      });
-    }
-  });
+        });
+      },
+    );
+  }
 
   Deno.test(`file adds the sum to an earlier cursor of a touched ${name}, and reads nothing twice`, () =>
     inFolder(async (folder) => {
@@ -165,28 +171,32 @@ Deno.test("file warns once of a touched file whose earlier cursor can miss a cor
     }
   }));
 
-Deno.test("file deletes no file whose earlier cursor can miss a correction, and loads its copy", () =>
-  inFolder(async (folder) => {
-    const path = `${folder}/a.parquet`, form = forms["a.parquet"]!;
-    write(path, await form(rowsWith("1")), 1);
-    using first = new Follower(`${folder}/*`);
-    await first.read();
-    write(path, await form(rowsWith("2")), 2);
-    Deno.copyFileSync(path, `${folder}/b.parquet`);
-    using second = new Follower(`${folder}/*`, withoutSum(first.cursor), {
-      when_done: { delete: true, after: "1ms" },
-    });
-    const rows = await second.read();
-    assertEquals([rows.length, JSON.parse(rows[1]!).v], [3, "m2"]);
-    const names = () =>
-      Array.from(Deno.readDirSync(folder), ({ name }) => name);
-    await until(async () => {
-      second.files.stored(second.cursor);
-      await second.read(performance.now());
-      return !names().includes("b.parquet");
-    });
-    assertEquals(names(), ["a.parquet"]);
-  }));
+testOrSkip(
+  unlinkMissing,
+  "file deletes no file whose earlier cursor can miss a correction, and loads its copy",
+  () =>
+    inFolder(async (folder) => {
+      const path = `${folder}/a.parquet`, form = forms["a.parquet"]!;
+      write(path, await form(rowsWith("1")), 1);
+      using first = new Follower(`${folder}/*`);
+      await first.read();
+      write(path, await form(rowsWith("2")), 2);
+      Deno.copyFileSync(path, `${folder}/b.parquet`);
+      using second = new Follower(`${folder}/*`, withoutSum(first.cursor), {
+        when_done: { delete: true, after: "1ms" },
+      });
+      const rows = await second.read();
+      assertEquals([rows.length, JSON.parse(rows[1]!).v], [3, "m2"]);
+      const names = () =>
+        Array.from(Deno.readDirSync(folder), ({ name }) => name);
+      await until(async () => {
+        second.files.stored(second.cursor);
+        await second.read(performance.now());
+        return !names().includes("b.parquet");
+      });
+      assertEquals(names(), ["a.parquet"]);
+    }),
+);
 
 Deno.test("file does not read a gzip file again for the time in its header", () =>
   inFolder(async (folder) => {

@@ -1,8 +1,14 @@
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { append, Follower } from "../../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 import { until } from "../../../fixtures/time/until.ts";
+import {
+  linksMissing,
+  unlinkMissing,
+} from "../../../fixtures/process/system_lacks.ts";
+import { testOrSkip } from "../../../fixtures/process/test_or_skip.ts";
 
 function copyTruncate(path: string, copy: string): void {
   Deno.copyFileSync(path, copy);
@@ -75,49 +81,57 @@ for (const name of ["app.log", "app.log*"]) {
   }
 }
 
-Deno.test("FileFinder follows a rotation behind a link", async () => {
-  for (
-    const [rotate, end] of [[Deno.renameSync, ""], [compress, ".gz"]] as const
-  ) {
-    await inFolder(async (folder) => {
-      const path = `${folder}/pods/0.log`, link = `${folder}/app.log`;
-      Deno.mkdirSync(`${folder}/pods`);
-      append(path, "1\n");
-      Deno.symlinkSync("pods/0.log", link);
-      using first = new Follower(link);
-      await first.read();
-      append(path, "2\n");
-      rotate(path, `${path}.20240101-120000${end}`);
-      append(path, "3\n");
-      using second = new Follower(link, first.cursor);
-      assertEquals([await second.read(), second.gaps], [["2", "3"], []]);
-    });
-  }
-});
+testOrSkip(
+  linksMissing,
+  "FileFinder follows a rotation behind a link",
+  async () => {
+    for (
+      const [rotate, end] of [[Deno.renameSync, ""], [compress, ".gz"]] as const
+    ) {
+      await inFolder(async (folder) => {
+        const path = `${folder}/pods/0.log`, link = `${folder}/app.log`;
+        Deno.mkdirSync(`${folder}/pods`);
+        append(path, "1\n");
+        Deno.symlinkSync(join("pods", "0.log"), link, { type: "file" });
+        using first = new Follower(link);
+        await first.read();
+        append(path, "2\n");
+        rotate(path, `${path}.20240101-120000${end}`);
+        append(path, "3\n");
+        using second = new Follower(link, first.cursor);
+        assertEquals([await second.read(), second.gaps], [["2", "3"], []]);
+      });
+    }
+  },
+);
 
-Deno.test("FileFinder continues in a copy with the same keys, unless a byte differs", () =>
-  inFolder(async (folder) => {
-    const path = `${folder}/a`, long = "x".repeat(2_000);
-    const save = (text: string): void => {
-      append(`${folder}/.draft`, text);
-      Deno.renameSync(`${folder}/.draft`, path);
-    };
-    save(`${long}\nold\n1\n`);
-    using running = new Follower(path);
-    await running.read();
-    const { cursor } = running;
-    save(`${long}\nold\n1\n2\n`);
-    using restarted = new Follower(path, cursor);
-    assertEquals([await running.read(), await restarted.read()], [["2"], [
-      "2",
-    ]]);
-    assertEquals(restarted.keys, running.keys.slice(3));
-    save(`${long}\nnew\n1\n2\n`);
-    assertEquals(await running.read(), [long, "new", "1", "2"]);
-    Deno.writeTextFileSync(path, `${long}\nodd\n1\n2\n`);
-    setLater(path, 1);
-    assertEquals(await running.read(), [long, "odd", "1", "2"]);
-  }));
+testOrSkip(
+  unlinkMissing,
+  "FileFinder continues in a copy with the same keys, unless a byte differs",
+  () =>
+    inFolder(async (folder) => {
+      const path = `${folder}/a`, long = "x".repeat(2_000);
+      const save = (text: string): void => {
+        append(`${folder}/.draft`, text);
+        Deno.renameSync(`${folder}/.draft`, path);
+      };
+      save(`${long}\nold\n1\n`);
+      using running = new Follower(path);
+      await running.read();
+      const { cursor } = running;
+      save(`${long}\nold\n1\n2\n`);
+      using restarted = new Follower(path, cursor);
+      assertEquals([await running.read(), await restarted.read()], [["2"], [
+        "2",
+      ]]);
+      assertEquals(restarted.keys, running.keys.slice(3));
+      save(`${long}\nnew\n1\n2\n`);
+      assertEquals(await running.read(), [long, "new", "1", "2"]);
+      Deno.writeTextFileSync(path, `${long}\nodd\n1\n2\n`);
+      setLater(path, 1);
+      assertEquals(await running.read(), [long, "odd", "1", "2"]);
+    }),
+);
 
 Deno.test("FileFinder reads files with the same content, and an empty file that grows", () =>
   inFolder(async (folder) => {
@@ -130,31 +144,35 @@ Deno.test("FileFinder reads files with the same content, and an empty file that 
     assertEquals(await files.read(), ["same", "more", "same"]);
   }));
 
-Deno.test("FileFinder reports a gap only if a lost file can have had unread lines", () =>
-  inFolder(async (folder) => {
-    const path = `${folder}/a`, once = { follow: false };
-    append(path, "1\n2\n");
-    using followed = new Follower(path), whole = new Follower(path, "", once);
-    await followed.read();
-    await whole.read();
-    Deno.removeSync(path);
-    append(path, "3\n");
-    const gapsAfter = async (cursor: string, given = {}) => {
-      using files = new Follower(path, cursor, given);
-      assertEquals(await files.read(), ["3"]);
-      using next = new Follower(path, files.cursor, given);
-      assertEquals([await next.read(), next.gaps], [[], []]);
-      return files.gaps;
-    };
-    const gaps = await gapsAfter(followed.cursor);
-    assertMatch(gaps[0]!.what, /was deleted.*after byte 4/);
-    assertEquals(await gapsAfter(followed.cursor), gaps);
-    assertEquals(await gapsAfter(whole.cursor, once), []);
-    assertMatch(
-      (await gapsAfter(whole.records[0]!.cursor, once))[0]!.what,
-      /byte 2/,
-    );
-  }));
+testOrSkip(
+  unlinkMissing,
+  "FileFinder reports a gap only if a lost file can have had unread lines",
+  () =>
+    inFolder(async (folder) => {
+      const path = `${folder}/a`, once = { follow: false };
+      append(path, "1\n2\n");
+      using followed = new Follower(path), whole = new Follower(path, "", once);
+      await followed.read();
+      await whole.read();
+      Deno.removeSync(path);
+      append(path, "3\n");
+      const gapsAfter = async (cursor: string, given = {}) => {
+        using files = new Follower(path, cursor, given);
+        assertEquals(await files.read(), ["3"]);
+        using next = new Follower(path, files.cursor, given);
+        assertEquals([await next.read(), next.gaps], [[], []]);
+        return files.gaps;
+      };
+      const gaps = await gapsAfter(followed.cursor);
+      assertMatch(gaps[0]!.what, /was deleted.*after byte 4/);
+      assertEquals(await gapsAfter(followed.cursor), gaps);
+      assertEquals(await gapsAfter(whole.cursor, once), []);
+      assertMatch(
+        (await gapsAfter(whole.records[0]!.cursor, once))[0]!.what,
+        /byte 2/,
+      );
+    }),
+);
 
 Deno.test("FileFinder reports a file that was cut while the source did not look", () =>
   inFolder(async (folder) => {
@@ -182,27 +200,31 @@ Deno.test("FileFinder continues from a cursor of the second release", () =>
     assertEquals([await next.read(), next.keys], [["2"], first.keys.slice(1)]);
   }));
 
-Deno.test("FileFinder names a link that it cannot or may not follow, and reads it later", () =>
-  inFolder(async (folder) => {
-    const granted = `${folder}/in`;
-    Deno.mkdirSync(granted);
-    append(`${folder}/outside`, "secret\n");
-    Deno.symlinkSync("../outside", `${granted}/a`);
-    using files = new Follower(`${granted}/*`, "", {}, [granted]);
-    await assertRejects(() => files.read(), Error, "--connector-dirs");
-    Deno.symlinkSync("b", `${granted}/b`);
-    append(`${granted}/c`, "3\n");
-    assertEquals([await files.read(), await files.read()], [["3"], []]);
-    assertEquals(files.stage.logged.length, 2);
-    assertMatch(
-      files.stage.logged.join(),
-      /in.a.*--connector-dirs.*in.b.*loop/s,
-    );
-    Deno.removeSync(`${granted}/a`);
-    append(`${granted}/.inside`, "1\n");
-    Deno.symlinkSync(".inside", `${granted}/a`);
-    assertEquals(await files.read(), ["1"]);
-  }));
+testOrSkip(
+  linksMissing,
+  "FileFinder names a link that it cannot or may not follow, and reads it later",
+  () =>
+    inFolder(async (folder) => {
+      const granted = `${folder}/in`;
+      Deno.mkdirSync(granted);
+      append(`${folder}/outside`, "secret\n");
+      Deno.symlinkSync(join("..", "outside"), `${granted}/a`, { type: "file" });
+      using files = new Follower(`${granted}/*`, "", {}, [granted]);
+      await assertRejects(() => files.read(), Error, "--connector-dirs");
+      Deno.symlinkSync("b", `${granted}/b`, { type: "file" });
+      append(`${granted}/c`, "3\n");
+      assertEquals([await files.read(), await files.read()], [["3"], []]);
+      assertEquals(files.stage.logged.length, 2);
+      assertMatch(
+        files.stage.logged.join(),
+        /in.a.*--connector-dirs.*in.b.*loop/s,
+      );
+      Deno.removeSync(`${granted}/a`);
+      append(`${granted}/.inside`, "1\n");
+      Deno.symlinkSync(".inside", `${granted}/a`, { type: "file" });
+      assertEquals(await files.read(), ["1"]);
+    }),
+);
 
 Deno.test("FileFinder notices a file that is cut while a read waits at an earlier file", () =>
   inFolder(async (folder) => {

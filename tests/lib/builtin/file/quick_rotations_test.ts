@@ -10,6 +10,11 @@ import { append, Follower } from "../../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { testSeed } from "../../../fixtures/test_seed.ts";
+import {
+  linksMissing,
+  unlinkMissing,
+} from "../../../fixtures/process/system_lacks.ts";
+import { testOrSkip } from "../../../fixtures/process/test_or_skip.ts";
 
 interface Method {
   readonly copies: boolean;
@@ -105,38 +110,48 @@ for (const method of methods) {
       }));
   }
 
-  Deno.test(`a source reports a gap if rotations with ${JSON.stringify(method)} keep too few files`, () =>
-    inFolder(async (folder) => {
-      const path = `${folder}/app.log`;
-      append(path, "0\n");
-      using source = new Follower(path);
-      await source.read();
-      for (const line of "1234") {
-        append(path, `${line}\n`);
-        Array.from(rotation(path, method, 2));
-      }
-      assertEquals((await source.read()).slice(-2), ["3", "4"]);
-      assertMatch(source.gaps[0]!.what, /app.log" was rotated so often/);
-    }));
+  testOrSkip(
+    method.copies ? undefined : unlinkMissing,
+    `a source reports a gap if rotations with ${
+      JSON.stringify(method)
+    } keep too few files`,
+    () =>
+      inFolder(async (folder) => {
+        const path = `${folder}/app.log`;
+        append(path, "0\n");
+        using source = new Follower(path);
+        await source.read();
+        for (const line of "1234") {
+          append(path, `${line}\n`);
+          Array.from(rotation(path, method, 2));
+        }
+        assertEquals((await source.read()).slice(-2), ["3", "4"]);
+        assertMatch(source.gaps[0]!.what, /app.log" was rotated so often/);
+      }),
+  );
 }
 
-Deno.test("a source follows quick rotations behind a link, and waits for the end of an archive", () =>
-  inFolder(async (folder) => {
-    const path = `${folder}/pods/0.log`;
-    Deno.mkdirSync(`${folder}/pods`);
-    append(path, "1\n");
-    Deno.symlinkSync(path, `${folder}/app.log`);
-    using source = new Follower(`${folder}/*.log`);
-    await source.read();
-    Deno.renameSync(path, `${path}.20240101-120000`);
-    const archive = `${path}.20240101-120001.gz`;
-    Deno.writeFileSync(archive, gzipSync("2\n").subarray(0, -4));
-    append(path, "3\n");
-    assertEquals(await source.read(), ["3"]);
-    for (let scan = 0; scan <= rotationScans; scan++) await source.read();
-    Deno.writeFileSync(archive, gzipSync("2\n"));
-    assertEquals([await source.read(), source.gaps], [["2"], []]);
-  }));
+testOrSkip(
+  linksMissing,
+  "a source follows quick rotations behind a link, and waits for the end of an archive",
+  () =>
+    inFolder(async (folder) => {
+      const path = `${folder}/pods/0.log`;
+      Deno.mkdirSync(`${folder}/pods`);
+      append(path, "1\n");
+      Deno.symlinkSync(path, `${folder}/app.log`);
+      using source = new Follower(`${folder}/*.log`);
+      await source.read();
+      Deno.renameSync(path, `${path}.20240101-120000`);
+      const archive = `${path}.20240101-120001.gz`;
+      Deno.writeFileSync(archive, gzipSync("2\n").subarray(0, -4));
+      append(path, "3\n");
+      assertEquals(await source.read(), ["3"]);
+      for (let scan = 0; scan <= rotationScans; scan++) await source.read();
+      Deno.writeFileSync(archive, gzipSync("2\n"));
+      assertEquals([await source.read(), source.gaps], [["2"], []]);
+    }),
+);
 
 Deno.test("a source takes no backup and no other log for a rotation", () =>
   inFolder(async (folder) => {

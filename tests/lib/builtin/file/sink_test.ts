@@ -1,3 +1,4 @@
+import { normalize } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
@@ -12,6 +13,8 @@ import {
   textOf,
 } from "../../../fixtures/drivers/direct_stage.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
+import { linksMissing } from "../../../fixtures/process/system_lacks.ts";
+import { testOrSkip } from "../../../fixtures/process/test_or_skip.ts";
 
 Deno.test("file sink writes a file for each batch, and removes the draft of a crash", () =>
   inFolder(async (folder) => {
@@ -217,33 +220,42 @@ Deno.test("file sink writes tabs into a .tsv file, unless the file has commas", 
     }
   }));
 
-Deno.test("file sink follows no link out of the granted folders", () =>
-  inFolder(async (folder) => {
-    const granted = `${folder}/out`;
-    const longName = "outside".padStart(80, "_");
-    const outside = `${folder}/${longName}`;
-    for (const each of [granted, outside]) Deno.mkdirSync(each);
-    const stage = { ...stageOf(), dirs: [granted] };
-    for (
-      const [options, link, target] of [
-        [{ path: `${granted}/a` }, "a", `../${longName}/missing`],
-        [{ path: `${granted}/b/a` }, "b", outside],
-        [{ folder: `${granted}/c` }, "c", outside],
-      ] as const
-    ) {
-      await using sink = await openSink(
-        driver,
-        optionsOf(fileSink, options),
-        stage,
-      );
-      Deno.symlinkSync(target, `${granted}/${link}`);
-      const error = await rejection(sink.write(["1"]), Code.FailedPrecondition);
-      assertMatch(error.message, /outside.*--connector-dirs/);
-      Deno.removeSync(`${granted}/${link}`);
-      assertEquals(await sink.write(["1"]), ["ok"]);
-    }
-    assertEquals([...Deno.readDirSync(outside)], []);
-  }));
+testOrSkip(
+  linksMissing,
+  "file sink follows no link out of the granted folders",
+  () =>
+    inFolder(async (folder) => {
+      const granted = `${folder}/out`;
+      const longName = "outside".padStart(80, "_");
+      const outside = `${folder}/${longName}`;
+      for (const each of [granted, outside]) Deno.mkdirSync(each);
+      const stage = { ...stageOf(), dirs: [granted] };
+      for (
+        const [options, link, target] of [
+          [{ path: `${granted}/a` }, "a", `../${longName}/missing`],
+          [{ path: `${granted}/b/a` }, "b", outside],
+          [{ folder: `${granted}/c` }, "c", outside],
+        ] as const
+      ) {
+        await using sink = await openSink(
+          driver,
+          optionsOf(fileSink, options),
+          stage,
+        );
+        Deno.symlinkSync(normalize(target), `${granted}/${link}`, {
+          type: target === outside ? "dir" : "file",
+        });
+        const error = await rejection(
+          sink.write(["1"]),
+          Code.FailedPrecondition,
+        );
+        assertMatch(error.message, /outside.*--connector-dirs/);
+        Deno.removeSync(`${granted}/${link}`);
+        assertEquals(await sink.write(["1"]), ["ok"]);
+      }
+      assertEquals([...Deno.readDirSync(outside)], []);
+    }),
+);
 
 Deno.test("file sink warns if a file will not be what its name says", () =>
   inFolder(async (folder) => {

@@ -3,6 +3,8 @@ import { ConveyorError, messageOf } from "../../../../lib/base/errors.ts";
 import { Grants } from "../../../../lib/hosting/stages/grants.ts";
 import { resolveRouterOptions } from "../../../../lib/router/router_options.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
+import { linksMissing } from "../../../fixtures/process/system_lacks.ts";
+import { testOrSkip } from "../../../fixtures/process/test_or_skip.ts";
 
 /** The flag that a refusal names, or "" if there is no refusal. */
 function flagFor(use: () => void): string {
@@ -48,26 +50,30 @@ Deno.test("Grants matches a host with any port, or with the named one", () => {
   );
 });
 
-Deno.test("Grants refuses a path that leaves its folder", () =>
-  inFolder(async (folder) => {
-    await Deno.mkdir(`${folder}/in`);
-    await Deno.symlink(folder, `${folder}/in/up`);
-    const grants = new Grants(false, { dirs: [`${folder}/in`] });
-    assertEquals(
-      [
-        "in",
-        "in/new/a",
-        "in/..a",
-        "in2/a",
-        "in/../a",
-        "in/up/a",
-        "in/new/../../a",
-        "in/new/../up/a",
-        "in/up/../a",
-      ]
-        .filter((path) =>
-          flagFor(() => grants.requirePath(`${folder}/${path}`)) === ""
-        ),
-      ["in", "in/new/a", "in/..a"],
-    );
-  }));
+testOrSkip(
+  linksMissing,
+  "Grants refuses a path that leaves its folder",
+  () =>
+    inFolder(async (folder) => {
+      await Deno.mkdir(`${folder}/in`);
+      await Deno.symlink(folder, `${folder}/in/up`);
+      const grants = new Grants(false, { dirs: [`${folder}/in`] });
+      assertEquals(
+        [
+          "in",
+          "in/new/a",
+          "in/..a",
+          "in2/a",
+          "in/../a",
+          "in/up/a",
+          "in/new/../../a",
+          "in/new/../up/a",
+          "in/up/../a",
+        ]
+          .filter((path) =>
+            flagFor(() => grants.requirePath(`${folder}/${path}`)) === ""
+          ),
+        ["in", "in/new/a", "in/..a"],
+      );
+    }),
+);

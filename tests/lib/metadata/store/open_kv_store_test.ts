@@ -35,6 +35,7 @@ import {
   run,
   save,
 } from "../../../fixtures/store/store_jobs.ts";
+import { thisSystem } from "../../../../lib/base/platform.ts";
 
 const identity = { clusterId: "test", nodeId: 1 };
 
@@ -80,7 +81,10 @@ Deno.test("openKvStore() creates the directory, and refuses one whose store is o
     {
       await using store = await openKvStore({ directory, identity });
       const said = await refusal(directory, "locked");
-      assert(said.includes(`process ${Deno.pid} uses it`), said);
+      const holder = thisSystem === "windows"
+        ? "another process"
+        : `process ${Deno.pid}`;
+      assert(said.includes(`${holder} uses it`), said);
       await run(store, { entries: [entry(1, 1)] });
     }
     await using store = await openKvStore({ directory, identity });

@@ -10,6 +10,8 @@ import {
   identityHandlers,
   transformService,
 } from "../../../fixtures/services/transform_server.ts";
+import { unixSocketsMissing } from "../../../fixtures/process/system_lacks.ts";
+import { testOrSkip } from "../../../fixtures/process/test_or_skip.ts";
 
 const { processBatch, processStream, getCapabilities } =
   transformService.methods;
@@ -156,25 +158,29 @@ Deno.test("listen() fails with the address if it is malformed or in use", async 
   }
 });
 
-Deno.test("listen() replaces the socket file of a dead process, but not of a live one", async () => {
-  const folder = await Deno.makeTempDir();
-  try {
-    const path = `${folder}/server.sock`;
-    const dead = new Deno.Command(Deno.execPath(), {
-      args: [
-        "eval",
-        `Deno.listen({ transport: "unix", path: "${path}" }); Deno.exit(0);`,
-      ],
-    });
-    await dead.output();
-    await using server = new RpcServer({}, () => {});
-    assertEquals(await server.listen(`unix:${path}`), `unix:${path}`);
-    await using other = new RpcServer({}, () => {});
-    await rejection(other.listen(`unix:${path}`), Code.Unavailable);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-});
+testOrSkip(
+  unixSocketsMissing,
+  "listen() replaces the socket file of a dead process, but not of a live one",
+  async () => {
+    const folder = await Deno.makeTempDir();
+    try {
+      const path = `${folder}/server.sock`;
+      const dead = new Deno.Command(Deno.execPath(), {
+        args: [
+          "eval",
+          `Deno.listen({ transport: "unix", path: "${path}" }); Deno.exit(0);`,
+        ],
+      });
+      await dead.output();
+      await using server = new RpcServer({}, () => {});
+      assertEquals(await server.listen(`unix:${path}`), `unix:${path}`);
+      await using other = new RpcServer({}, () => {});
+      await rejection(other.listen(`unix:${path}`), Code.Unavailable);
+    } finally {
+      await Deno.remove(folder, { recursive: true });
+    }
+  },
+);
 
 Deno.test("add() ends a handler that starts reading after its caller has left", async () => {
   const gone = Promise.withResolvers<void>();
