@@ -19,8 +19,10 @@ import { ListMachine } from "../fixtures/consensus/list_machine.ts";
 import { until } from "../fixtures/consensus/metadata_cluster.ts";
 import { raftService } from "../fixtures/consensus/raft_peer.ts";
 import { MemoryDisk, MemoryStore } from "../fixtures/store/memory_store.ts";
+import { clockWithoutStalls } from "../fixtures/time/clock_without_stalls.ts";
 
 const ids = [1, 2, 3];
+const heartbeatIntervalMs = 30;
 const command = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 /** Writes go to the leader in this test, so no node forwards them. */
@@ -92,8 +94,10 @@ class Node implements AsyncDisposable {
       connect: (events) =>
         new GrpcTransport(this.#gate, events, { peerDeadMs: 300 }),
       leader: nobody,
+      // A leader resigns after a stall of an election timeout, and could not forward its writes.
+      clock: clockWithoutStalls(heartbeatIntervalMs),
       settings: resolveConsensusOptions({
-        heartbeatIntervalMs: 30,
+        heartbeatIntervalMs,
         electionTimeoutMs: 300,
         snapshotLogBytes: 20_000,
         logTailEntries: 10,
