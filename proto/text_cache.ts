@@ -14,8 +14,10 @@ const cachedTextsMax = 2_048;
 /** Longer texts are decoded each time they are read. */
 const cachedTextBytesMax = 128;
 
-const keys: (Uint8Array | undefined)[] = Array(cachedTextsMax).fill(undefined);
-const texts: string[] = Array(cachedTextsMax).fill("");
+const cachedBytes: (Uint8Array | undefined)[] = Array(cachedTextsMax).fill(
+  undefined,
+);
+const cachedTexts: string[] = Array(cachedTextsMax).fill("");
 
 /** The UTF-8 text in a range of `buf`. Throws a WireError if it is not UTF-8. */
 export function cachedText(
@@ -30,17 +32,17 @@ export function cachedText(
     hash = Math.imul(hash ^ buf[i]!, 0x01000193);
   }
   const slot = (hash ^ hash >>> 16) & cachedTextsMax - 1;
-  const key = keys[slot];
+  const key = cachedBytes[slot];
   if (
     key !== undefined && key.length === end - start &&
     sameBytes(key, buf, start)
   ) {
-    return texts[slot]!;
+    return cachedTexts[slot]!;
   }
   const found = textIn(buf, start, end);
   // The `slice` of a Buffer is a view, whose bytes may change.
-  keys[slot] = new Uint8Array(buf.subarray(start, end));
-  texts[slot] = found;
+  cachedBytes[slot] = new Uint8Array(buf.subarray(start, end));
+  cachedTexts[slot] = found;
   return found;
 }
 

@@ -22,17 +22,25 @@ export class Inspector implements Disposable {
   }
 
   static async connect(port: number): Promise<Inspector> {
+    const inspector = await Inspector.connectToMain(port);
+    await inspector.attachWorkers();
+    return inspector;
+  }
+
+  static async connectToMain(port: number): Promise<Inspector> {
     const [main] = await (await fetch(`http://127.0.0.1:${port}/json`)).json();
     const socket = new WebSocket(main.webSocketDebuggerUrl);
     await once(socket, "open");
-    const inspector = new Inspector(socket);
+    return new Inspector(socket);
+  }
+
+  async attachWorkers(): Promise<void> {
     const params = {
       autoAttach: true,
       flatten: true,
       waitForDebuggerOnStart: false,
     };
-    await inspector.#call("main", "Target.setAutoAttach", params, 60_000);
-    return inspector;
+    await this.#call("main", "Target.setAutoAttach", params, 60_000);
   }
 
   /** "main", and the number of each Worker. */

@@ -28,6 +28,8 @@ const skippedTypes = new Set(["code", "object shape", "number", "bigint"]);
 /** A timer counts once, without its parts. */
 const timerPart =
   /^(Timeout\.|TimersList\.|variable (invokeCallback|timerListMap)$)/;
+/** The local values of a waiting generator. Otherwise the latest messages of all open streams would share a label. */
+const generatorFrame = "parameters_and_registers";
 const container = /^(Object|Array|Map|Set|Promise|(Async)?Generator|system.*)$/;
 
 /** The live objects, functions and strings of a heap snapshot, without those that only `skipped` fields hold. */
@@ -64,13 +66,20 @@ export function heapCensus(text: string, skipped: ReadonlySet<string>): Census {
       if (name === "Timeout" && field === "_onTimeout") {
         census.set(id, `timer of ${nameOf(child)}()`);
       }
+      // Functions without a name are told apart by the id of their code.
+      const isCode = type === "closure" && field === "shared";
+      if (isCode && nameOf(node) === "" && census.has(id)) {
+        census.set(id, `function @${nodes[child + 2]} in ${holder}`);
+      }
       if (kind === "weak" || holders.has(child)) continue;
       if (skippedTypes.has(typeOf(child))) continue;
       // Such a cell waits for a finalizer, which runs at no certain time.
       if (nameOf(child) === "system / WeakCell") continue;
       let own = holder;
       if (kind === "context") own = `variable ${field}`;
-      else if (kind === "property" && isOwner) own = `${name}.${field}`;
+      else if (kind === "internal" && field === generatorFrame) {
+        own = `${holder.split(",")[0]}, frame of ${name}`;
+      } else if (kind === "property" && isOwner) own = `${name}.${field}`;
       if (!skipped.has(own)) holders.set(child, own);
     }
   }
