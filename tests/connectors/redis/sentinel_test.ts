@@ -80,8 +80,10 @@ testOrSkip(
 
     // The old primary still takes writes after its replica is promoted.
     await ask("FAILOVER");
-    const isPromoted = async () =>
-      (await second.use((redis) => redis.role()))[0] === "master";
+    // Sentinel closes all connections of the replica that it promotes, also that of this question.
+    const isPromoted = () =>
+      second.use((redis) => redis.role())
+        .then((role) => role[0] === "master", () => false);
     await until(async () => await isPromoted() || (await writeNext(), false));
     const last = writeNext();
     await until(async () =>
