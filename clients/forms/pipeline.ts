@@ -1289,6 +1289,28 @@ export type PipelineConnector = {
     replace?: boolean | undefined;
     /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
+    /** Keeps totals in the table, in place of the records. */
+    aggregate?: {
+      /** For each column: `count`, or `count`, `sum`, `min`, `max` or `avg` of a record part. */
+      values: { [name: string]: string };
+      /** The columns that make a group. */
+      by?: { [name: string]: string } | undefined;
+      /** Gives a group one row for each time window. */
+      window?: {
+        /** A divisor of an hour, such as `10s`, `5m` or `1h`, or else `1d`, `1w` or `1mo`. */
+        size: string;
+        /** The time of an event, as ISO 8601. */
+        time: string;
+        /** The unit of a time that is a number since 1970. */
+        unit?: "s" | "ms" | "us" | "ns" | undefined;
+        /** The time zone of all borders, and of times without an offset. @default "UTC" */
+        zone?: string | undefined;
+        /** A record whose window ended longer ago becomes a dead letter. The ledger forgets such windows. Default: never. */
+        close_after?: string | undefined;
+      } | undefined;
+      /** The record parts that identify an event. Default: the idempotency key. */
+      id?: ReadonlyArray<string> | string | undefined;
+    } | undefined;
   } | {
     /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
     url: string;
@@ -1632,6 +1654,28 @@ export type PipelineConnector = {
     replace?: boolean | undefined;
     /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
+    /** Keeps totals in the table, in place of the records. */
+    aggregate?: {
+      /** For each column: `count`, or `count`, `sum`, `min`, `max` or `avg` of a record part. */
+      values: { [name: string]: string };
+      /** The columns that make a group. */
+      by?: { [name: string]: string } | undefined;
+      /** Gives a group one row for each time window. */
+      window?: {
+        /** A divisor of an hour, such as `10s`, `5m` or `1h`, or else `1d`, `1w` or `1mo`. */
+        size: string;
+        /** The time of an event, as ISO 8601. */
+        time: string;
+        /** The unit of a time that is a number since 1970. */
+        unit?: "s" | "ms" | "us" | "ns" | undefined;
+        /** The time zone of all borders, and of times without an offset. @default "UTC" */
+        zone?: string | undefined;
+        /** A record whose window ended longer ago becomes a dead letter. The ledger forgets such windows. Default: never. */
+        close_after?: string | undefined;
+      } | undefined;
+      /** The record parts that identify an event. Default: the idempotency key. */
+      id?: ReadonlyArray<string> | string | undefined;
+    } | undefined;
   } | {
     /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
     url: string;
@@ -2148,6 +2192,28 @@ export type PipelineConnector = {
     replace?: boolean | undefined;
     /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
     require_empty?: boolean | undefined;
+    /** Keeps totals in the table, in place of the records. */
+    aggregate?: {
+      /** For each column: `count`, or `count`, `sum`, `min`, `max` or `avg` of a record part. */
+      values: { [name: string]: string };
+      /** The columns that make a group. */
+      by?: { [name: string]: string } | undefined;
+      /** Gives a group one row for each time window. */
+      window?: {
+        /** A divisor of an hour, such as `10s`, `5m` or `1h`, or else `1d`, `1w` or `1mo`. */
+        size: string;
+        /** The time of an event, as ISO 8601. */
+        time: string;
+        /** The unit of a time that is a number since 1970. */
+        unit?: "s" | "ms" | "us" | "ns" | undefined;
+        /** The time zone of all borders, and of times without an offset. @default "UTC" */
+        zone?: string | undefined;
+        /** A record whose window ended longer ago becomes a dead letter. The ledger forgets such windows. Default: never. */
+        close_after?: string | undefined;
+      } | undefined;
+      /** The record parts that identify an event. Default: the idempotency key. */
+      id?: ReadonlyArray<string> | string | undefined;
+    } | undefined;
   } | {
     /** The file of the database. */
     path: string;

@@ -22,7 +22,7 @@ import type { Block } from "../data/block.ts";
 import type { DataType } from "../table/data_type.ts";
 import type { TypeRule } from "../table/usual_type.ts";
 import type { Pulse } from "./connection/pulse.ts";
-import type { SinksBehind } from "./facts.ts";
+import type { KeyOrigins, SinksBehind } from "./facts.ts";
 import type { Listener, RequestReport } from "./listener_contract.ts";
 import type { Inspector, StoredCursor } from "./inspection.ts";
 import type { TimeAnswer, TimeQuestion } from "./source/start_time.ts";
@@ -46,8 +46,8 @@ export interface StageContext extends StageName {
   readonly log: Log;
   /** The folders of `--connector-dirs`. Undefined if all are granted. */
   readonly dirs?: readonly string[] | undefined;
-  /** Adds to the router's metric of values that are not stored as their records have them. */
-  countValues(kind: ValueWarningKind, count: number): void;
+  /** Adds to the router's metric of values that are not stored as their records have them, or to that of repeats. */
+  countValues(kind: CountKind, count: number): void;
   /** Set under `once` and `peek`, which end with their input. */
   readonly run?: StageRun | undefined;
   /** Set while a source of files reads one table of a set. `columns` gets the names in its headers. */
@@ -66,6 +66,8 @@ export interface StageContext extends StageName {
   readonly types?: PipelineTypes;
   /** For a source. An edit of the pipeline can change the answer while it runs. */
   readonly sinksBehind?: () => Promise<SinksBehind>;
+  /** For a sink with `aggregate`. An edit can change this answer too. */
+  readonly keyOrigins?: () => Promise<KeyOrigins>;
 }
 
 export interface StageRun {
@@ -155,6 +157,9 @@ export type ValueWarningKind =
   | "empty_column"
   | "rounded"
   | "changed";
+
+/** A repeat is a record that `aggregate` has counted before. */
+export type CountKind = ValueWarningKind | "repeat";
 
 export interface Recopy {
   /** Names or patterns. If there is none, all tables are copied. */
@@ -259,6 +264,8 @@ export interface Writer {
    * of the stage makes one call at a time, but a call that timed out can overlap with its retry.
    */
   write(batch: BatchView, call: WriteCall): Promise<readonly Failure[]>;
+  /** True if the host must not write a refused record again without the fields of its folders. */
+  readonly needsAllFields?: boolean;
   /**
    * For a sink that `worksBetweenWrites`. `once` calls it after the last write, and waits for the rest of
    * that work. Rejects with Unavailable if a server stays away for `waitMs`.

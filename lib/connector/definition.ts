@@ -39,6 +39,8 @@ export interface Spec<Options = unknown> {
   load(): Promise<{ readonly driver: Driver<Options, unknown> }>;
   /** Set for a sink that can be a mirror. With `mirror: true` it replaces `load`. */
   readonly loadMirror?: Spec<Options>["load"];
+  /** Set for a sink that can keep totals. With `aggregate` it replaces `load`. */
+  readonly loadAggregate?: Spec<Options>["load"];
   /** Gets valid options. Their texts can have references to secrets. */
   facts(options: Options, stage: StageName): Facts;
   /**

@@ -51,6 +51,13 @@ export interface SinksBehind {
   readonly replaceRows?: boolean;
 }
 
+/** The names that go into the idempotency keys at a sink. */
+export interface KeyOrigins {
+  readonly sources: readonly string[];
+  /** The way to the sink. It counts only for a split record, and for one without a key of its own. */
+  readonly edges: readonly string[];
+}
+
 export interface LocalFiles {
   /** The folder that has all of its files. It has no pattern and no placeholder. */
   readonly folder: string;
@@ -144,6 +151,10 @@ interface SinkFacts {
     /** True if `require_empty`, and not `replace`, has it written at the end of the run. */
     readonly isNew?: boolean;
   };
+  /** Set with `aggregate`. `forgets` is true if its ledger has a bound. */
+  readonly totals?: Readonly<
+    Record<"hasId" | "hasWindow" | "forgets", boolean>
+  >;
   readonly needsJson?: boolean;
   /** True if its mirror writes several tables in one transaction of SQL. */
   readonly hasTransactions?: boolean;

@@ -23,7 +23,7 @@ export type OptionType = Shape & {
   readonly levelOf?: (value: unknown) => number;
   /** The placeholders that a text can have: those of a record, or these. @default none */
   readonly placeholders?: "record" | readonly string[];
-  /** True if a text can stand for the mapping. See `withShorthand`. */
+  /** True if a text can stand for the mapping or the list. See `withShorthand`. */
   readonly hasShorthand?: true;
 };
 
@@ -185,7 +185,7 @@ export function checked<T>(
   };
 }
 
-/** Lets a text stand for the mapping that `expand` makes of it. */
+/** Lets a text stand for the mapping or the list that `expand` makes of it. */
 export function withShorthand<T>(
   { type, read }: Option<T>,
   expand: (text: string) => object,

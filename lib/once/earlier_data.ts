@@ -1,5 +1,6 @@
-/** Warns before a run of `once` if it adds to earlier rows, or if the rows before a cursor are gone. */
-import { quote } from "../base/errors.ts";
+/** Warns before a run of `once` if it adds to earlier rows, or if the rows before a cursor are gone. Refuses a run that could count events twice. */
+import { Code, ConveyorError, quote } from "../base/errors.ts";
+import { dataDirAdvice } from "../base/option_words.ts";
 import { advised, hasRows } from "../base/problem.ts";
 import type { Warn } from "../base/log.ts";
 import type { StageMemory } from "../connector/contract.ts";
@@ -32,7 +33,10 @@ export async function checkEarlierData(
   for (const stage of hostedStages(plan)) {
     const sink = plan.stages.find(({ id }) => id === stage.stageId);
     if (stage.kind !== "connector" || stage.role !== "sink" || !sink) continue;
-    const { appends, mayHaveData, table } = sink.facts;
+    const { appends, mayHaveData, table, totals } = sink.facts;
+    if (totals && !totals.hasId && !keepsState) {
+      if (await runStep(host, stage, "hasData")) throw secondCount(sink);
+    }
     if (mayHaveData || table?.isReplaced) continue;
     // The run itself reports a server that does not answer.
     const hasData = () => runStep(host, stage, "hasData").catch(() => {});
@@ -61,4 +65,14 @@ export async function checkEarlierData(
       await memory.save(unusedName, "true").catch(() => {});
     }
   };
+}
+
+function secondCount({ id }: PlannedStage): ConveyorError {
+  return new ConveyorError(
+    Code.FailedPrecondition,
+    `Stage ${
+      quote(id)
+    } has totals in its table, and a run without state could count their events again. ` +
+      `${dataDirAdvice()}. Or delete all rows of the table, to count from the start. With an "id" in "aggregate", runs need no state`,
+  );
 }

@@ -23,6 +23,7 @@ function brokenRule(
   if (facts.table?.isReplaced) {
     return 'must not have "replace", which would delete earlier dead letters';
   }
+  if (facts.totals) return 'must not have "aggregate", which keeps no records';
   return facts.needsProtocol &&
     `must take JSON, but it takes only ${facts.needsProtocol}`;
 }

@@ -9,6 +9,7 @@ import { type LongForm, longForm } from "../records/pipeline/long_form.ts";
 import type { PipelineResult } from "../records/pipeline/pipeline.ts";
 import type { CompiledPipeline } from "../records/pipeline/types.ts";
 import { addressFaults } from "./address_checks.ts";
+import { aggregateFaults, aggregateWarnings } from "./aggregate_checks.ts";
 import { batchWarnings } from "./batch_checks.ts";
 import { bufferFaults, bufferWarnings } from "./buffer_checks.ts";
 import { compileWithFacts } from "./compile.ts";
@@ -112,6 +113,7 @@ export class Plan {
       ...edgeFaults(this),
       ...replaceFaults(this),
       ...snapshotFaults(this),
+      ...aggregateFaults(this),
       ...letterSinkFaults(this),
       ...secretFaults(this),
       ...addressFaults(this),
@@ -122,6 +124,7 @@ export class Plan {
   /** The warnings about a valid pipeline that need neither a server nor other pipelines. */
   get warnings(): readonly string[] {
     return [
+      ...aggregateWarnings(this),
       ...batchWarnings(this),
       ...bufferWarnings(this),
       ...edgeWarnings(this),

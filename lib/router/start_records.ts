@@ -51,6 +51,7 @@ import { functionSecrets } from "../hosting/stages/secrets.ts";
 import type { SourceLags } from "../hosting/stages/source_lags.ts";
 import { SnapshotMemory } from "../hosting/stages/snapshot_memory.ts";
 import { SourceRequests } from "../hosting/stages/source_requests.ts";
+import { storedOrigins } from "../plan/aggregate_checks.ts";
 import { ValueCounts } from "../hosting/stages/value_counts.ts";
 import { LetterCounts } from "./letters/letter_counts.ts";
 import { letterEnvelopes } from "./letters/letter_envelopes.ts";
@@ -355,6 +356,7 @@ async function openTargets(
       feedOf(host, replicated.state, stage),
     sinksBehind: (stage: StageName) =>
       storedSinksBehind(replicated.state, stage),
+    keyOrigins: (stage: StageName) => storedOrigins(replicated.state, stage),
   };
   const { messageBytesMax } = dial;
   const pullsChanged = (): void => pulls()?.changed();

@@ -24,3 +24,20 @@ export const blockPauseRowsMax = 1_000_000;
 export const rememberedColumnsCharsMax = 16 * 1024;
 /** After this time without a value for a vanished column, a write counts as clean. Clean writes for as long end the problem. */
 export const vanishedFieldMs = 5 * 60_000;
+/** Records and bytes of a batch for `aggregate`. More go into the next batch. */
+export const aggregateBatchRecords = 10_000;
+export const aggregateBatchBytes = 4 * 1024 * 1024;
+/** Digits before the point, and after it, of a number that `aggregate` adds. A longer number makes a dead letter. */
+export const totalDigitsMax = 300;
+/** Digits that an average has after those of its sum. The rest is rounded. */
+export const averageDigits = 20;
+/** Characters of a value of `by`. A longer one makes a dead letter. */
+export const groupCharsMax = 16_000;
+/** Pages that one transaction deletes from a ledger, which is more than it can add. The next one goes on. */
+export const forgottenPagesMax = 2 * aggregateBatchRecords;
+/** The longest `close_after`. A longer one is refused. */
+export const closeAfterMsMax = 36_500 * 86_400_000;
+/** Time for a database to check or create the tables of `aggregate`. Then the sink tries again. */
+export const aggregateSetupMs = 20_000;
+/** Time for which a router may be silent while it has the turn at a table of totals. Then the server rolls back. */
+export const aggregateIdleMs = 5_000;

@@ -204,7 +204,7 @@ async function useBundle(user: Shell): Promise<void> {
       const all = await import(lib + "/builtin/" + name + "/definition.js");
       const { source, sink, lookup } = Object.values(all).find((each) => each.name === name);
       for (const spec of [source, sink, lookup]) {
-        for (const load of ["load", "loadMirror"]) await spec?.[load]?.();
+        for (const load of ["load", "loadMirror", "loadAggregate"]) await spec?.[load]?.();
       }
     }
     for (const name of ${

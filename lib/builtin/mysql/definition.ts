@@ -15,6 +15,11 @@ import {
   text,
   type ValueOf,
 } from "../../connector/option.ts";
+import {
+  aggregateConflict,
+  aggregateFacts,
+  aggregateField,
+} from "../../sql/aggregate/options.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
@@ -48,10 +53,11 @@ const tableOptions = group(
     ...rowFields,
     replace: replaceField,
     require_empty: requireEmptyField,
+    aggregate: aggregateField,
   },
   (options) => {
     const all = { ...options, mirror: false, replace_rows: false };
-    return tableConflict(all) ?? replaceConflict(all);
+    return aggregateConflict(all) ?? tableConflict(all) ?? replaceConflict(all);
   },
 );
 
@@ -83,6 +89,7 @@ export type LookupOptions = ValueOf<typeof lookupOptions>;
 export const mysqlSink: Spec<SinkOptions> = {
   options: since(4, sinkOptions),
   load: driverAt(new URL("./sink.ts", import.meta.url)),
+  loadAggregate: driverAt(new URL("./sink/aggregate.ts", import.meta.url)),
   facts: (options) => ({
     ...tableFacts(options, `the table "${options.table}"`),
     ...serverFacts(options),
@@ -90,6 +97,7 @@ export const mysqlSink: Spec<SinkOptions> = {
     replacesBy: [],
     batch: { maxRecords: mysqlBatchRecords, maxBytes: mysqlBatchBytes },
     writes: { servers: [placeOf(options.url)], name: options.table },
+    ...aggregateFacts(options, `the table "${options.table}"`),
   }),
 };
 

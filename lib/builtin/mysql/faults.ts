@@ -35,6 +35,14 @@ export function isTemporary({ errno, sqlState }: ServerError): boolean {
   return temporaryNumbers.has(errno) || temporaryStates.test(sqlState);
 }
 
+/** Values, constraints, and the SIGNAL of a trigger. */
+export const rowStates: RegExp = /^(21|22|23|45)/;
+const rowNumbers = [1118, 1265, 1364, 1366, 1526, 3819];
+
+export function isOfRow({ errno, sqlState }: ServerError): boolean {
+  return rowStates.test(sqlState) || rowNumbers.includes(errno);
+}
+
 export function serverOf({ url }: ServerOptions): string {
   return `MySQL at ${addressOf(loginPlanOf(url))}`;
 }

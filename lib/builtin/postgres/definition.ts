@@ -33,6 +33,11 @@ import {
 } from "../../connector/option.ts";
 import { loopBy, serverAt } from "../../connector/place.ts";
 import { hasReference } from "../../connector/references/secret_references.ts";
+import {
+  aggregateConflict,
+  aggregateFacts,
+  aggregateField,
+} from "../../sql/aggregate/options.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
@@ -112,9 +117,11 @@ const sinkOptions = group(
     ),
     replace: replaceField,
     require_empty: requireEmptyField,
+    aggregate: aggregateField,
   },
   (options) =>
-    tableConflict(options) ?? replaceConflict(options) ??
+    aggregateConflict(options) ?? tableConflict(options) ??
+      replaceConflict(options) ??
       unmetNeed(options, targetFields, "mirror") ??
       (options.mirror && !/^$|^[^.]+\..|\$\{/s.test(options.table)
         ? 'has a "table" without a schema: a mirror needs a template such as "copy.{{table}}"'
@@ -254,11 +261,13 @@ export const postgresSink: Spec<SinkOptions> = {
   options: sinkOptions,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/sink.ts", import.meta.url)),
+  loadAggregate: driverAt(new URL("./sink/aggregate.ts", import.meta.url)),
   facts: (options) => {
     const { url, table, mirror } = options, maxRecords = postgresBatchRecords;
     const blockBatch = { maxRecords, maxBytes: postgresBlockBatchBytes };
+    const words = `the table "${table.replace(/^public\./, "")}"`;
     return {
-      ...tableFacts(options, `the table "${table.replace(/^public\./, "")}"`),
+      ...tableFacts(options, words),
       ...replaceFacts(options, url),
       ...serverFacts(options),
       replacesBy: [],
@@ -268,6 +277,7 @@ export const postgresSink: Spec<SinkOptions> = {
       takesBlocks: mirror || !options.columns && blockBatch,
       // A mirror asks the servers whether it is in a loop.
       writes: mirror ? undefined : { servers: databasesOf(url), name: table },
+      ...aggregateFacts(options, words),
     };
   },
 };

@@ -18,6 +18,11 @@ import {
   type ValueOf,
 } from "../../connector/option.ts";
 import { pathOption } from "../../connector/files/path_option.ts";
+import {
+  aggregateConflict,
+  aggregateFacts,
+  aggregateField,
+} from "../../sql/aggregate/options.ts";
 import { queryField } from "../../sql/lookup_options.ts";
 import { rowFields, tableConflict, tableFacts } from "../../sql/options.ts";
 import {
@@ -44,24 +49,30 @@ const path = required(
   "The file of the database.",
 );
 
-const sinkOptions = group({
-  path,
-  table: optional(
-    nameOption(text(), /schema|table/),
-    "The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`.",
-    { unset: "required; for a mirror `{{schema}}_{{table}}`", readAs: "" },
-  ),
-  ...mirrorFields,
-  keep_text: keepTextField("`numeric`, which keep the zeros of `1.50`"),
-  ...rowFields,
-  mixed_columns: optional(
-    flag,
-    "With `create`, a column that gets numbers and texts keeps both as they are. Otherwise it becomes text.",
-    { unset: "`false`", since: 7 },
-  ),
-  replace: replaceField,
-  require_empty: requireEmptyField,
-}, (options) => tableConflict(options) ?? replaceConflict(options));
+const sinkOptions = group(
+  {
+    path,
+    table: optional(
+      nameOption(text(), /schema|table/),
+      "The table. It can have [placeholders](../connectors.md#placeholders): `orders_{{json.country}}`.",
+      { unset: "required; for a mirror `{{schema}}_{{table}}`", readAs: "" },
+    ),
+    ...mirrorFields,
+    keep_text: keepTextField("`numeric`, which keep the zeros of `1.50`"),
+    ...rowFields,
+    mixed_columns: optional(
+      flag,
+      "With `create`, a column that gets numbers and texts keeps both as they are. Otherwise it becomes text.",
+      { unset: "`false`", since: 7 },
+    ),
+    replace: replaceField,
+    require_empty: requireEmptyField,
+    aggregate: aggregateField,
+  },
+  (options) =>
+    aggregateConflict(options) ?? tableConflict(options) ??
+      replaceConflict(options),
+);
 
 const sourceOptions = group({
   path,
@@ -97,17 +108,16 @@ export const sqliteSink: Spec<SinkOptions> = {
   options: since(3, sinkOptions),
   load: driverAt(new URL("./sink_driver.ts", import.meta.url)),
   loadMirror: driverAt(new URL("./mirror/store.ts", import.meta.url)),
+  loadAggregate: driverAt(new URL("./aggregate.ts", import.meta.url)),
   facts: (options) => ({
-    ...tableFacts(
-      options,
-      `the table "${options.table}" of "${normalize(options.path)}"`,
-    ),
+    ...tableFacts(options, tableWords(options)),
     ...replaceFacts(options, resolve(options.path)),
     replacesBy: [],
     hasTransactions: true,
     ...fileFacts(options),
     batch: { maxRecords: sqliteBatchRecords, maxBytes: sqliteBatchBytes },
     takesBlocks: !options.mirror && !options.columns,
+    ...aggregateFacts(options, tableWords(options)),
   }),
 };
 
@@ -126,6 +136,10 @@ export const sqlite: Connector = {
   lookup: sqliteLookup,
   peek: { needs: "query" },
 };
+
+function tableWords({ table, path }: SinkOptions): string {
+  return `the table "${table}" of "${normalize(path)}"`;
+}
 
 /** SQLite keeps its journal beside the file. */
 function fileFacts({ path }: { readonly path: string }): Facts {

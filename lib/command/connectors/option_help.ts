@@ -41,7 +41,9 @@ function defaultText(field: Field): string {
 }
 
 function typeText(type: OptionType): string {
-  if (type.hasShorthand) return "text or mapping";
+  if (type.hasShorthand) {
+    return type.kind === "list" ? "text or list" : "text or mapping";
+  }
   switch (type.kind) {
     case "text":
     case "duration":

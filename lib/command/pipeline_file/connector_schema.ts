@@ -85,7 +85,10 @@ function fieldSchema(field: Field): JsonSchema {
 }
 
 function typeSchema({ hasShorthand, ...type }: OptionType): JsonSchema {
-  if (hasShorthand) return { ...typeSchema(type), type: ["object", "string"] };
+  if (hasShorthand) {
+    const long = type.kind === "list" ? "array" : "object";
+    return { ...typeSchema(type), type: [long, "string"] };
+  }
   switch (type.kind) {
     case "text":
       // Any text can refer to a secret, so it has no pattern.

@@ -23,6 +23,7 @@ export class FolderFallback {
     batch: BatchView,
     call: WriteCall,
   ): Promise<readonly Failure[]> {
+    if (writer.needsAllFields) return await writer.write(batch, call);
     try {
       const failures = await writer.write(batch, call);
       return failures.length === 0

@@ -27,7 +27,7 @@ import {
   advanceCursor,
   type CursorStore,
 } from "../../connector/cursor/cursor_store.ts";
-import type { Facts, SinksBehind } from "../../connector/facts.ts";
+import type { Facts, KeyOrigins, SinksBehind } from "../../connector/facts.ts";
 import { Link } from "../worker/link.ts";
 import type {
   DriverCalls,
@@ -75,6 +75,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly memoryOf: (stage: StageName) => Required<StageMemory>;
   readonly feedOf?: (stage: StageName) => MirrorFeed;
   readonly sinksBehind?: (stage: StageName) => SinksBehind;
+  readonly keyOrigins?: (stage: StageName) => KeyOrigins;
   /** The routers that have the files of a stored stage. */
   readonly homeOf?: (stage: StageName) => readonly number[] | undefined;
   /** The services that are registered now. */
@@ -269,6 +270,7 @@ export class RemoteDriver implements Tenant {
       isFeedDirect: () => host.feedOf!(stage).isDirect(),
       typeRules: () => host.feedOf!(stage).typeRules(),
       sinksBehind: () => host.sinksBehind!(stage),
+      keyOrigins: () => host.keyOrigins!(stage),
       admit: (batches) => {
         this.#acks.release();
         return this.#admit(batches);

@@ -1,5 +1,5 @@
-/** Counts the values that sinks did not store as their records had them. */
-import type { StageName, ValueWarningKind } from "../../connector/contract.ts";
+/** Counts the values that sinks did not store as their records had them, and the repeats that totals left out. */
+import type { CountKind, StageName } from "../../connector/contract.ts";
 import type { Metric, Sample } from "../../monitor/sample.ts";
 
 export class ValueCounts {
@@ -8,13 +8,14 @@ export class ValueCounts {
 
   add(
     { pipelineId: pipeline, stageId: stage }: StageName,
-    kind: ValueWarningKind,
+    kind: CountKind,
     count: number,
   ): void {
     const samples = this.#pipelines.get(pipeline) ?? new Map<string, Sample>();
     const key = `${kind} ${stage}`;
     const value = (samples.get(key)?.value ?? 0) + count;
-    samples.set(key, { labels: { pipeline, stage, kind }, value });
+    const labels = { pipeline, stage, ...kind !== "repeat" && { kind } };
+    samples.set(key, { labels, value });
     this.#pipelines.set(pipeline, samples);
   }
 
@@ -26,11 +27,17 @@ export class ValueCounts {
     const samples = [...this.#pipelines.values()].flatMap((each) => [
       ...each.values(),
     ]);
-    return samples.length === 0 ? [] : [{
+    const metrics: Metric[] = [{
       name: "conveyor_stage_value_warnings_total",
       kind: "counter",
       help: "Values that a sink did not store as their records had them.",
-      samples,
+      samples: samples.filter(({ labels }) => labels?.kind),
+    }, {
+      name: "conveyor_stage_repeats_total",
+      kind: "counter",
+      help: "Records that a sink with aggregate had counted before.",
+      samples: samples.filter(({ labels }) => !labels?.kind),
     }];
+    return metrics.filter(({ samples }) => samples.length > 0);
   }
 }

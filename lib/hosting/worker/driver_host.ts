@@ -140,6 +140,7 @@ export class DriverHost implements DriverCalls {
         },
         types: new StageTypes(stageId, log, memory),
         sinksBehind: () => this.#router.call("sinksBehind", undefined),
+        keyOrigins: () => this.#router.call("keyOrigins", undefined),
       },
       hide: secretHider(secrets),
     };
@@ -150,14 +151,18 @@ export class DriverHost implements DriverCalls {
   }
 
   async check(
-    { source, sinks, holdsPort, behind }: CheckRequest,
+    { source, sinks, holdsPort, behind, origins }: CheckRequest,
   ): Promise<readonly string[]> {
     const { driver, options, setup, stage, hide } = this.#loaded;
     const { listens } = this.#definition[setup.role]!.facts(options, stage);
     const after = sinks.map((each) =>
       resolveDefined(this.#definition, { ...each, role: "sink" })
     );
-    const planned = { ...stage, sinksBehind: () => Promise.resolve(behind) };
+    const planned = {
+      ...stage,
+      sinksBehind: () => Promise.resolve(behind),
+      keyOrigins: () => Promise.resolve(origins),
+    };
     return [
       ...await driver.check?.(options, planned, source, after) ?? [],
       ...holdsPort ? [] : portWarnings(listens),

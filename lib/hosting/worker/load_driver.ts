@@ -26,6 +26,7 @@ export async function loadDriver(
   options: unknown,
 ): Promise<Driver<unknown, unknown>> {
   if (isMirror(options)) return (await spec.loadMirror!()).driver;
+  if (Object(options).aggregate) return (await spec.loadAggregate!()).driver;
   const { driver } = await spec.load();
   // A sink of files has `value_schema` too, but its driver reads that option itself.
   if (!("registry" in spec.options.type.fields && hasSchema(options))) {

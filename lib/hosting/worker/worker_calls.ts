@@ -18,6 +18,7 @@ import type {
 } from "../../records/pull/local_source.ts";
 import type { BacklogCounts } from "../../connector/backlog.ts";
 import type {
+  CountKind,
   Draft,
   MirrorFeed,
   ReadGap,
@@ -25,7 +26,6 @@ import type {
   Role,
   SourceTables,
   StageName,
-  ValueWarningKind,
 } from "../../connector/contract.ts";
 import type { SavedCursor } from "../../connector/cursor/cursor_store.ts";
 import type {
@@ -34,7 +34,7 @@ import type {
   MirrorInspector,
   SourceInspector,
 } from "../../connector/inspection.ts";
-import type { SinksBehind } from "../../connector/facts.ts";
+import type { KeyOrigins, SinksBehind } from "../../connector/facts.ts";
 import type { TableRows } from "../../connector/snapshot.ts";
 import type { RequestReport } from "../../connector/listener_contract.ts";
 import type { Lag } from "../../connector/lag.ts";
@@ -132,8 +132,9 @@ export interface CheckRequest {
   readonly sinks: readonly ConnectorConfig[];
   /** True if the running version of the pipeline listens on the port of this stage. */
   readonly holdsPort: boolean;
-  /** Of the pipeline that is checked, which is not stored yet. */
+  /** Both are of the pipeline that is checked, which is not stored yet. */
   readonly behind: SinksBehind;
+  readonly origins: KeyOrigins;
 }
 
 /** The methods of all inspectors. A batch crosses as a serialized RecordBatch. */
@@ -215,7 +216,7 @@ export interface DriverCalls {
 /** The methods of the router for a stage. */
 export interface RouterCalls {
   log(lines: readonly LogLine[]): void;
-  countValues(values: { kind: ValueWarningKind; count: number }): void;
+  countValues(values: { kind: CountKind; count: number }): void;
   reportRequests(report: RequestReport): void;
   /** Saves the router its calls of `lag`, until undefined takes it back. */
   steadyLag(steady: SteadyLag | undefined): void;
@@ -254,6 +255,7 @@ export interface RouterCalls {
   isFeedDirect(): Promise<boolean>;
   typeRules: MirrorFeed["typeRules"];
   sinksBehind(): SinksBehind;
+  keyOrigins(): KeyOrigins;
 }
 
 export type PartitionCursor = SavedCursor & { readonly partition: number };

@@ -13,6 +13,10 @@ export function withDatabases(
       driver.check!(options, ...rest).catch((error) =>
         missingIn(error, options) ? [] : Promise.reject(error)
       ),
+    hasData: (options, stage) =>
+      driver.hasData!(options, stage).catch((error) =>
+        missingIn(error, options) ? false : Promise.reject(error)
+      ),
     async open(options, stage) {
       const created = new Set<string>();
       const creating = async <T>(work: () => T | Promise<T>): Promise<T> => {

@@ -11,7 +11,14 @@ import type { CommitCall, TablePart } from "../../../sql/shared_connections.ts";
 import { TableChanged, TableKeeper } from "../../../sql/table_keeper.ts";
 import type { Connection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
-import { isServerError, isTemporary, serverOf, wordsOf } from "../faults.ts";
+import {
+  isOfRow,
+  isServerError,
+  isTemporary,
+  rowStates,
+  serverOf,
+  wordsOf,
+} from "../faults.ts";
 import {
   mysqlLockTimeoutMs,
   mysqlScriptChars,
@@ -21,9 +28,6 @@ import { CreatedTable } from "./created_table.ts";
 import { statementsOf } from "./statements.ts";
 import { type MySqlColumn, versionIn, versionOf } from "./table.ts";
 
-/** Values, constraints, and the SIGNAL of a trigger. */
-const rowStates = /^(21|22|23|45)/;
-const rowNumbers = [1118, 1265, 1364, 1366, 1526, 3819];
 const missingGrants = [1044, 1142, 1143];
 
 export class TableSession {
@@ -90,9 +94,7 @@ export class TableSession {
       if (indexes.length <= 1 || !rowStates.test(error.sqlState)) {
         await this.#requireVersion(rows, indexes);
       }
-      if (
-        !rowStates.test(error.sqlState) && !rowNumbers.includes(error.errno)
-      ) {
+      if (!isOfRow(error)) {
         // The stage finds out with other records whether a row is the cause.
         throw new ConveyorError(
           Code.Aborted,

@@ -33,7 +33,7 @@ import { declaredTypes } from "./declared_types.ts";
 import { type PostgresColumn, readCatalog } from "./table.ts";
 
 /** Writers take turns, and each reads the table again when it has the lock. */
-const lockSql = [
+export const lockSql: readonly string[] = [
   "begin isolation level read committed",
   // The user's own timeout could end each rewrite of a large table.
   "set local statement_timeout = 0",

@@ -1,0 +1,220 @@
+/** Keeps the totals of `aggregate` in PostgreSQL. A write has three round trips: load, save and commit. */
+import type { SinkDriver } from "../../../connector/contract.ts";
+import { aggregateDriver } from "../../../sql/aggregate/driver.ts";
+import type {
+  Changes,
+  Store,
+  Stored,
+  Write,
+} from "../../../sql/aggregate/store.ts";
+import {
+  contentColumns,
+  type Dialect,
+  type Found,
+  groupColumn,
+  headIn,
+  headQuery,
+  isUpdated,
+  stateColumn,
+  tablesOf,
+} from "../../../sql/aggregate/tables.ts";
+import { identifier, namesOf } from "../../../sql/clauses.ts";
+import { aggregateIdleMs, forgottenPagesMax } from "../../../sql/limits.ts";
+import { tableMisfit } from "../../../sql/table.ts";
+import { rowFault, type Sql, textParameter } from "../database.ts";
+import type { SinkOptions } from "../definition.ts";
+import { joinDatabase, type PooledClient } from "../pool.ts";
+import { locate } from "../replace/catalog.ts";
+import { lockSql } from "./created_table.ts";
+import { requirePrimary } from "./rights.ts";
+
+export const driver: SinkDriver<SinkOptions> = aggregateDriver(
+  (options: SinkOptions) => joinDatabase(options),
+  storeOn,
+);
+
+type Session = Awaited<ReturnType<Sql["reserve"]>>;
+/** The text of a statement, and its parameters. */
+type Statement = readonly [string, ...(string | null)[]];
+
+const dialect: Dialect = {
+  identifier,
+  literal: (text) => `e'${text.replace(/['\\]/g, "$&$&")}'`,
+  types: {
+    time: "timestamptz",
+    text: "text",
+    count: "bigint",
+    number: "numeric",
+    key: 'text collate "C"',
+    state: "text",
+  },
+  ignoresCase: false,
+  unlessNamed: "on conflict do nothing",
+  createTable: (table, columns, index) => [
+    `create table if not exists ${table} (${columns})`,
+    ...index
+      ? [
+        `create index if not exists ${index.name} on ${table} (${index.column})`,
+      ]
+      : [],
+  ],
+};
+
+/** The types have no length, because a cast would cut a text that an assignment refuses. */
+const foundSql = `
+  select to_regclass($2) is not null as "hasLedger", to_regclass($3) is not null as "hasHeads",
+    to_json(array(
+      select json_build_object(
+        'name', attname,
+        'type', format_type(coalesce(nullif(typbasetype, 0), atttypid), -1),
+        'isRequired', attnotnull and not atthasdef and attidentity = '',
+        'isKey', exists(select from pg_index where indrelid = attrelid and indisunique and indimmediate
+          and indpred is null and indnkeyatts = 1 and indkey[0] = attnum))
+      from pg_attribute join pg_type on pg_type.oid = atttypid
+      where attrelid = to_regclass($1) and attnum > 0 and not attisdropped)) as columns`;
+
+/** Other routers wait for the head, so the server must end the transaction of a router that has stopped. */
+const settingsSql = `
+  select set_config('statement_timeout', $1, true), set_config('lock_timeout', $1, true),
+    set_config('idle_in_transaction_session_timeout', '${aggregateIdleMs}', true),
+    case when current_setting('transaction_timeout', true) is not null
+      then set_config('transaction_timeout', $1, true) end,
+    case current_setting('synchronous_commit')
+      when 'off' then set_config('synchronous_commit', 'on', true) end`;
+
+function storeOn({ sql }: PooledClient, options: SinkOptions): Store {
+  const location = async () => (await locate(sql, [options.table]))[0]!;
+  return {
+    dialect,
+    async find() {
+      const { schema, name } = await location();
+      if (schema === null) throw tableMisfit(options, "it needs a schema");
+      const inSchema = (it: string) => [schema, it].map(identifier).join(".");
+      const tables = tablesOf(name, inSchema);
+      const [found] = await sql.unsafe<Found[]>(
+        foundSql,
+        [tables.totals, tables.ledger, tables.heads]
+          .map((name) => textParameter(sql, name)),
+      );
+      return { ...found!, tables };
+    },
+    query: <Row>(text: string) => sql.unsafe<(Row & object)[]>(text),
+    async requireRights({ ledger, heads }, lacksTables) {
+      await requirePrimary(sql, options);
+      if (!lacksTables || (await location()).mayCreate) return;
+      throw tableMisfit(
+        options,
+        `"aggregate" needs it, ${ledger} and ${heads}, and the user lacks the CREATE privilege for the missing ones`,
+      );
+    },
+    async create(statements) {
+      const { schema, hasSchema } = await location();
+      const first = hasSchema
+        ? []
+        : [`create schema if not exists ${identifier(schema!)}`];
+      const all = [...lockSql, ...first, ...statements];
+      await inTransaction(sql, (it) => run(it, all.map((text) => [text])));
+    },
+    transact: (write, decide) =>
+      inTransaction(sql, async (session) => {
+        const changes = decide(await load(session, write));
+        const [rows] = await run(session, savingOf(write, changes));
+        if (rows!.count === changes.rows.length) return changes;
+        throw tableMisfit(options, "a trigger has skipped a row of totals");
+      }),
+    rowFault: (error) => rowFault(error, () => Promise.resolve()),
+  };
+}
+
+/** `work` sends BEGIN with its first statements. */
+async function inTransaction<T>(
+  sql: Sql,
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  // A client that is not reserved could reconnect, and then commit nothing without an error.
+  using session = await sql.reserve();
+  try {
+    const result = await work(session);
+    await session`commit`;
+    return result;
+  } catch (error) {
+    // If the connection is closed, the first error has the reason.
+    await session`rollback`.catch(() => {});
+    throw error;
+  }
+}
+
+/** Takes one round trip. */
+function run(
+  session: Session,
+  statements: readonly Statement[],
+): Promise<Awaited<ReturnType<Sql["unsafe"]>>[]> {
+  return session.batch(statements.map(([text, ...values]) => {
+    const parameters = values.map((value) => textParameter(session, value));
+    return session.unsafe(text, parameters, { simple: false });
+  }));
+}
+
+/** The last statement begins after the lock, so it sees all that the previous writer has committed. */
+async function load(
+  session: Session,
+  { tables, pages, groups, timeoutMs }: Write,
+): Promise<Stored> {
+  const listOf = (table: string, key: string, others: string, keys: string) =>
+    `to_json(array(select json_build_array(${key}, ${others}) from ${table}
+      where ${key} = any(array(select json_array_elements_text(${keys}::json)))))`;
+  const [, , heads, contents] = await run(session, [
+    ["begin isolation level read committed"],
+    [settingsSql, `${Math.ceil(timeoutMs)}`],
+    [`${headQuery(dialect, tables)} for update`],
+    [
+      `select extract(epoch from now()) as now, ${contentColumns(tables)},
+        ${listOf(tables.ledger, "page", "entries, last_end", "$1")} as pages,
+        ${
+        listOf(tables.totals, groupColumn, `${stateColumn}::text`, "$2")
+      } as states`,
+      JSON.stringify(pages),
+      JSON.stringify(groups),
+    ],
+  ]);
+  const row = contents![0]!;
+  return {
+    head: headIn(heads!),
+    now: Number(row.now),
+    hasRows: row.has_rows,
+    hasPages: row.has_pages,
+    pages: row.pages,
+    states: row.states,
+  };
+}
+
+/** The first statement writes the rows. */
+function savingOf(
+  { tables: { totals, ledger, heads, name }, columns }: Write,
+  { head, pages, rows, forgetUpTo }: Changes,
+): readonly Statement[] {
+  const cells = columns.map(({ kind, type }, at) =>
+    `(value->>${at})::${kind === "number" ? "numeric" : type}`
+  );
+  const updates = namesOf(columns.filter(isUpdated))
+    .map((name) => `${name} = excluded.${name}`);
+  return [[
+    `insert into ${totals} (${namesOf(columns)})
+      select ${cells} from jsonb_array_elements($1::jsonb)
+      on conflict (${groupColumn}) do update set ${updates}`,
+    JSON.stringify(rows.map(({ cells }) => cells)),
+  ], [
+    `insert into ${ledger} (page, entries, last_end)
+      select value->>0, value->>1, (value->>2)::bigint from jsonb_array_elements($1::jsonb)
+      on conflict (page) do update set entries = excluded.entries, last_end = excluded.last_end`,
+    JSON.stringify(pages),
+  ], [
+    `delete from ${ledger} where page = any(array(
+      select page from ${ledger} where last_end <= ${forgetUpTo} order by last_end limit ${forgottenPagesMax}))`,
+  ], [
+    `update ${heads} set definition = $1, origins = $2, closed = ${head.closed} where name = $3`,
+    head.definition,
+    head.origins,
+    name,
+  ]];
+}

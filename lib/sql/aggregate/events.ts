@@ -1,0 +1,178 @@
+// Pure: no I/O, no clock, no randomness.
+/** Finds the page, the group and the inputs of each record, and refuses the records that cannot be counted. */
+import { hash } from "node:crypto";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import type { BatchView } from "../../data/batch_view.ts";
+import { fieldNamed, type RecordField } from "../../data/field.ts";
+import { changeEntry } from "../../data/table_change.ts";
+import { isTombstone } from "../../data/tombstone.ts";
+import { groupCharsMax, totalDigitsMax } from "../limits.ts";
+import { decimalOf } from "./decimal.ts";
+import type { Definition } from "./definition.ts";
+import type { Value, WindowOptions } from "./options.ts";
+import { pageKey, type PagePlace, placeOfId, placeOfKey } from "./pages.ts";
+import { RecordTexts } from "./record_texts.ts";
+import { timeReader, timeRule } from "./times.ts";
+import type { Input } from "./totals.ts";
+import { type Window, windowFinder } from "./windows.ts";
+
+export interface Event {
+  /** The record's place in its batch. */
+  readonly i: number;
+  readonly page: string;
+  readonly entry: string;
+  readonly hasLineage: boolean;
+  /** The events of one row share this object. */
+  readonly group: Group;
+  readonly inputs: readonly Input[];
+}
+
+export interface Group {
+  /** The row's `_conveyor_group`. */
+  readonly key: string;
+  readonly window: Window | undefined;
+  readonly by: readonly (string | null)[];
+}
+
+/** The groups that differ only in their windows. */
+interface Series {
+  readonly digest: string;
+  readonly groups: Map<number, Group>;
+}
+
+const opField = fieldNamed("json.op")!;
+/** The operations of the sources of changes, and Debezium's letters for them. */
+const changeOp = /^(update|delete|truncate|[udt])$/;
+
+/** Reads the records of one batch. */
+export class EventReader {
+  readonly #batch: BatchView;
+  readonly #definition: Definition;
+  readonly #pipelineId: string;
+  readonly #texts: RecordTexts;
+  readonly #window: (() => Window) | undefined;
+  readonly #pages = new Map<string, string>();
+  readonly #series = new Map<string | null, Series>();
+
+  constructor(batch: BatchView, definition: Definition, pipelineId: string) {
+    this.#batch = batch;
+    this.#definition = definition;
+    this.#pipelineId = pipelineId;
+    this.#texts = new RecordTexts(batch);
+    this.#window = definition.window && this.#windowReader(definition.window);
+  }
+
+  /** Undefined for the notice of a table, which is no event. Throws InvalidArgument. */
+  read(i: number): Event | undefined {
+    const batch = this.#batch, type = batch.recordType(i);
+    if (type.endsWith(".notice") && changeEntry.notice in batch.metadata(i)) {
+      return undefined;
+    }
+    this.#texts.moveTo(i);
+    this.#refuseChange(i, type);
+    const { name, entry, hasLineage } = this.#place();
+    const page = this.#pages.getOrInsertComputed(name, pageKey);
+    const group = this.#group();
+    const inputs = this.#definition.values.map((it) => this.#input(it));
+    return { i, page, entry, hasLineage, group, inputs };
+  }
+
+  /** The type shows a change also after a function has taken the row out of it. */
+  #refuseChange(i: number, type: string): void {
+    const batch = this.#batch, texts = this.#texts;
+    if (isTombstone(batch, i)) {
+      throw changeRefusal("a tombstone", "Give the source tombstones: skip");
+    }
+    const isEnvelope = texts.has("before") || texts.has("after");
+    const op = isEnvelope && texts.text(opField) ||
+      type.slice(type.lastIndexOf(".") + 1);
+    if (op === "" || !changeOp.test(op)) return;
+    const metadata = batch.metadata(i);
+    if (isEnvelope || "postgres.lsn" in metadata || "mysql.gtid" in metadata) {
+      throw changeRefusal(
+        `the change ${quote(op)} of a row`,
+        "Let a function drop such changes, or use a mirror with a view",
+      );
+    }
+  }
+
+  #place(): PagePlace {
+    const { id } = this.#definition;
+    if (!id) return placeOfKey(this.#texts.idempotencyKey(), this.#pipelineId);
+    const parts = id.map((field) => {
+      const text = this.#texts.text(field);
+      if (text && text.isWellFormed()) return text;
+      throw refusal("id", field, "must be a number or a text", text);
+    });
+    // The lengths keep the parts apart, and the last digits stay at the end.
+    return placeOfId(parts.reduce((a, b) => `${a.length}:${a}:${b}`));
+  }
+
+  #group(): Group {
+    const window = this.#window?.(), start = window?.start ?? 0;
+    const by = this.#definition.by
+      .map(({ field }) => this.#texts.text(field) ?? null);
+    const name = by.length === 1 ? by[0]! : JSON.stringify(by);
+    let series = this.#series.get(name);
+    if (!series) this.#series.set(name, series = this.#newSeries(by));
+    let group = series.groups.get(start);
+    if (!group) {
+      group = { key: `${start}:${series.digest}`, window, by };
+      series.groups.set(start, group);
+    }
+    return group;
+  }
+
+  #newSeries(by: Group["by"]): Series {
+    for (const [at, text] of by.entries()) {
+      if (text && (text.length > groupCharsMax || !text.isWellFormed())) {
+        const rule =
+          `must have at most ${groupCharsMax} characters, and no half of a surrogate pair`;
+        throw refusal("group", this.#definition.by[at]!.field, rule, text);
+      }
+    }
+    const digest = hash("sha256", JSON.stringify(by), "hex").slice(0, 32);
+    return { digest, groups: new Map() };
+  }
+
+  #windowReader(options: WindowOptions): () => Window {
+    const timeIn = timeReader(options), windowAt = windowFinder(options);
+    return () => {
+      const text = this.#texts.text(options.time), time = timeIn(text ?? "");
+      if (time !== undefined) return windowAt(time);
+      throw refusal("time", options.time, timeRule(options), text);
+    };
+  }
+
+  #input({ kind, field }: Value): Input {
+    if (!field) return true;
+    const text = this.#texts.text(field);
+    if (kind === "count") return text === undefined ? undefined : true;
+    if (!text) return undefined;
+    const number = decimalOf(text);
+    if (number) return number;
+    const rule =
+      `must be a number such as 12.5, with at most ${totalDigitsMax} digits on each side of the point`;
+    throw refusal("value", field, rule, text);
+  }
+}
+
+function refusal(
+  role: string,
+  { part }: RecordField,
+  rule: string,
+  text: string | undefined,
+): ConveyorError {
+  const found = text === undefined ? "none" : quote(text);
+  return new ConveyorError(
+    Code.InvalidArgument,
+    `The ${role} ${part} ${rule}, found ${found}`,
+  );
+}
+
+function changeRefusal(what: string, wayOut: string): ConveyorError {
+  return new ConveyorError(
+    Code.InvalidArgument,
+    `The record is ${what}, and "aggregate" cannot take back what it has counted. ${wayOut}`,
+  );
+}

@@ -1,0 +1,66 @@
+// Pure: no I/O, no clock, no randomness.
+/** The head is a table's row in `_conveyor_aggregates`. It says what the table's totals were made of. */
+import { quote } from "../../base/errors.ts";
+import type { KeyOrigins } from "../../connector/facts.ts";
+import type { Definition } from "./definition.ts";
+
+export interface Head {
+  /** The `text` of a definition. */
+  readonly definition: string;
+  /** The JSON of all `KeyOrigins` of the counted keys. */
+  readonly origins: string;
+  /** The windows that end at this second or before are closed. It never falls. */
+  readonly closed: number | null;
+}
+
+export const noOrigins: KeyOrigins = { sources: [], edges: [] };
+
+const rebuildAdvice =
+  'Name another "table", or delete all rows of this one and send the records again';
+
+/** The head of a table without rows. */
+export function firstHead({ text }: Definition): Head {
+  return { definition: text, origins: JSON.stringify(noOrigins), closed: null };
+}
+
+/** Why this sink must not add to a table that has rows. */
+export function headConflict(
+  head: Head | undefined,
+  { text }: Definition,
+  origins: KeyOrigins,
+): string | undefined {
+  if (!head?.definition) {
+    return `it has rows, but no ledger of the counted events. ${rebuildAdvice}`;
+  }
+  if (head.definition !== text) {
+    return `it has the totals of another "aggregate": ${head.definition}. ${rebuildAdvice}`;
+  }
+  const counted: KeyOrigins = JSON.parse(head.origins);
+  for (const kind of ["sources", "edges"] as const) {
+    // A name that only comes, or only goes, changes no key.
+    const gone = counted[kind].find((it) => !origins[kind].includes(it));
+    const added = origins[kind].find((it) => !counted[kind].includes(it));
+    if (gone === undefined || added === undefined) continue;
+    return `it has counted the records of ${quote(gone)}. Those of ${
+      quote(added)
+    } have other idempotency keys, so an event could count twice. ` +
+      'If this is a rename, keep the keys with "was". If no counted event can come again, set "id: idempotency_key" in "aggregate"';
+  }
+}
+
+/** The head after a write at the second `now` of the database. */
+export function nextHead(
+  head: Head,
+  { window }: Definition,
+  origins: KeyOrigins,
+  now: number,
+): Head {
+  const counted: KeyOrigins = JSON.parse(head.origins);
+  const sources = [...new Set([...counted.sources, ...origins.sources])];
+  const edges = [...new Set([...counted.edges, ...origins.edges])];
+  const afterMs = window?.close_after;
+  const closed = afterMs === undefined
+    ? head.closed
+    : Math.max(head.closed ?? -Infinity, Math.floor(now - afterMs / 1_000));
+  return { ...head, origins: JSON.stringify({ sources, edges }), closed };
+}

@@ -1,0 +1,187 @@
+/** Goal: no edit, rerun or replay counts an event twice. Method: the user's commands, with totals in SQLite. */
+import { DatabaseSync } from "node:sqlite";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { readSource } from "../../../lib/pack/package_files.ts";
+import { withCommand } from "../../fixtures/manual/manual_blocks.ts";
+import { blocksOf } from "../../fixtures/manual/page_blocks.ts";
+import { Recipe } from "../../fixtures/manual/recipe.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
+import { runInProcess } from "../../fixtures/process/in_process.ts";
+import { OnceFolder } from "../../fixtures/process/once_folder.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
+
+const page = "docs/tasks/totals.md";
+const [orders] = blocksOf(page, "jsonl") as [string];
+const [salesFile] = blocksOf(page, "yaml") as [string];
+const state = "--data-dir data";
+const read = { connector: { file: { path: "*.jsonl" } } };
+const twice = { function: "export default (r) => [r, r]" };
+const same = { function: "export default (r) => r" };
+
+function totals(more: object = {}): object {
+  const values = { orders: "count", revenue: "sum(json.total)" };
+  const sqlite = { path: "sales.db", table: "sales", create: true };
+  return {
+    connector: { sqlite: { ...sqlite, aggregate: { values, ...more } } },
+  };
+}
+
+function rowsIn(folder: string, query: string): string {
+  using db = new DatabaseSync(`${folder}/sales.db`, { timeout: 60_000 });
+  return db.prepare(query).all().map((it) => Object.values(it).join(" "))
+    .join();
+}
+
+class Sales extends OnceFolder {
+  constructor() {
+    super();
+    this.write("orders.jsonl", orders);
+  }
+
+  async assertCounts(count: number, flags = state, code = 0): Promise<void> {
+    await this.once(flags, code);
+    assertEquals(
+      rowsIn(this.path, "select sum(orders) from sales"),
+      `${count}`,
+    );
+  }
+
+  async assertRefused(words: string, flags = state): Promise<void> {
+    const line = `once p.yaml ${flags}`.trim().split(" ");
+    const { code, stderr } = await runInProcess("conveyor", line, {
+      cwd: this.path,
+    });
+    assertStringIncludes(stderr, words);
+    assertEquals(code, 78);
+  }
+}
+
+Deno.test("a second run needs its state, an empty table, or an id", async () => {
+  using sales = new Sales().pipeline({ read, sum: totals() });
+  await sales.assertCounts(5, "");
+  await sales.assertRefused("Add --data-dir", "");
+  await sales.assertCounts(5);
+  rowsIn(sales.path, "delete from sales");
+  await sales.assertCounts(5, "");
+  rowsIn(sales.path, "delete from sales");
+  sales.pipeline({ read, sum: totals({ id: "json.id" }) });
+  await sales.assertCounts(4, "");
+  await sales.write("copy.jsonl", orders).assertCounts(4, "");
+});
+
+Deno.test("an edit is refused only if it gives counted events new keys", async () => {
+  const sum = totals();
+  using sales = new Sales().pipeline({ read, sum });
+  await sales.assertCounts(5);
+  await sales.pipeline({ input: read, sum }).assertRefused(
+    '"p/input" have other',
+  );
+  await sales.pipeline({ read, sum }, { id: "q" }).assertRefused('"q/read"');
+  await sales.pipeline({ read, sum: { ...sum, own_keys: true } })
+    .assertRefused("with own keys");
+  await sales.pipeline({ read, same, other: sum }).assertCounts(
+    5,
+    "--data-dir new",
+  );
+  sales.pipeline({ input: { ...read, was: "read" }, sum }, {
+    id: "q",
+    was: "p",
+  });
+  await sales.write("more.jsonl", "{}\n").assertCounts(6);
+  const csv = { connector: { file: { path: "west.csv" } } };
+  sales.pipeline({ csv, sum: totals({ id: "idempotency_key" }) }, {
+    id: "west",
+  });
+  await sales.write("west.csv", "id,total\n1,0.10\n2,\n").assertCounts(8);
+  assertEquals(rowsIn(sales.path, "select revenue from sales"), "47.9");
+});
+
+Deno.test("the parts of a split record count, and their way must stay", async () => {
+  const sum = totals();
+  using sales = new Sales().pipeline({ read, twice, sum });
+  await sales.assertCounts(10);
+  await sales.assertCounts(10, "--data-dir new");
+  await sales.pipeline({ read, twice, other: sum }).assertRefused("-> other");
+  await sales.pipeline({ read, twice, same, sum }).assertRefused("-> same");
+});
+
+Deno.test("two branches into one table both count", async () => {
+  const edges = ["read -> a", "read -> same -> b"];
+  using sales = new Sales()
+    .pipeline({ read, same, a: totals(), b: totals() }, { edges });
+  await sales.assertCounts(10);
+  await sales.assertCounts(10, "--data-dir new");
+});
+
+Deno.test("a bad value in a folder's name is not counted as NULL", async () => {
+  const lake = { connector: { file: { path: "lake/*/*.jsonl" } } };
+  using sales = new Sales().pipeline({ lake, sum: totals() });
+  for (const total of ["1", "many"]) {
+    Deno.mkdirSync(`${sales.path}/lake/total=${total}`, { recursive: true });
+    sales.write(`lake/total=${total}/a.jsonl`, '{"id":1}\n');
+  }
+  await sales.assertCounts(1, state, 1);
+});
+
+Deno.test("the commands and the queries of the page give what it says", async () => {
+  using sales = new Sales().write("sales.yaml", salesFile);
+  await using reader = new Recipe(readSource(page), sales.path, withCommand);
+  await reader.run();
+  const [withZeros, final] = blocksOf(page, "sql") as [string, string];
+  assertMatch(rowsIn(sales.path, withZeros), /:00Z 3,.*10:01:00Z 0,.*:00Z 1$/);
+  assertEquals(rowsIn(sales.path, final), "");
+  sales.write("p.yaml", salesFile.replace("1m", "1m, close_after: 48h"));
+  sales.write("orders.jsonl", JSON.stringify({ id: 5, at: new Date() }));
+  await sales.assertCounts(5);
+  assertMatch(rowsIn(sales.path, final), /^(2026-03-01T\S+ \w+ \d,?){3}$/);
+});
+
+Deno.test("at a router, a replay and a reset count once, and the page's steps rebuild the table", async () => {
+  const http = `127.0.0.1:${freePort()}`;
+  await using router = await HostedRouter.start({ http });
+  const query = (text: string) => rowsIn(router.folder, text);
+  const hasOrders = (list: string) =>
+    until(() => query("select orders from sales order by 1") === list);
+  const run = async (line: string): Promise<string> => {
+    const { code, stdout, stderr } = await router.ctl(...line.split(" "));
+    assertEquals(code, 0, stderr);
+    return stdout;
+  };
+  const [disable, reset] = readSource(page)
+    .match(/(?<=`conveyor )(disable|offsets)[^`]+/g) as [string, string];
+  const file = salesFile.replace(/ *id: json.id\n/, "");
+  await Deno.writeTextFile(`${router.folder}/orders.jsonl`, orders);
+  query("create table sales (_conveyor_group primary key, orders, shop)");
+  query(`create trigger picky before insert on sales when new.shop = 'south'
+    begin select raise(abort, 'not yet'); end`);
+  await router.apply(file);
+  await until(async () =>
+    (await run("letters list")).split("not yet").length === 3
+  );
+  await hasOrders("1,2");
+  query("drop trigger picky");
+  await run(disable);
+  await run(reset);
+  await run("enable sales");
+  await hasOrders("1,2,2");
+  await run("letters replay --stage totals");
+  await until(async () =>
+    (await (await fetch(`http://${http}/metrics`)).text())
+      .includes(
+        'conveyor_stage_repeats_total{pipeline="sales",stage="totals"} 5',
+      )
+  );
+  await hasOrders("1,2,2");
+
+  const hourly = file.replace("1m", "1h");
+  assertStringIncludes(
+    (await router.tryApply(hourly)).stderr,
+    'of another "aggregate"',
+  );
+  await run(disable);
+  query("delete from sales");
+  await run(reset);
+  await router.apply(hourly);
+  await hasOrders("2,3");
+});
