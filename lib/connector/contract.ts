@@ -67,7 +67,7 @@ export interface StageContext extends StageName {
   /** For a source. An edit of the pipeline can change the answer while it runs. */
   readonly sinksBehind?: () => Promise<SinksBehind>;
   /** For a sink with `aggregate`. An edit can change this answer too. */
-  readonly keyOrigins?: () => Promise<KeyOrigins>;
+  readonly keyOrigins?: () => Promise<KeyOrigins | undefined>;
 }
 
 export interface StageRun {

@@ -1,18 +1,15 @@
 /** Finds what could make a sink with `aggregate` count an event twice. */
 import { type FieldViolation, quote } from "../base/errors.ts";
-import type { StageName } from "../connector/contract.ts";
 import type { KeyOrigins } from "../connector/facts.ts";
 import { hostedName } from "../metadata/state/pipeline_outline.ts";
-import type { State } from "../metadata/state/state.ts";
 import { pollsBy } from "../records/pipeline/function_settings.ts";
 import { stagesBehind } from "./edge_checks.ts";
 import { nameOf } from "./edits/effect.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 import { sourcesOf } from "./replace_checks.ts";
-import { storedPlan } from "./stored_plan.ts";
 
-export const idAdvice =
+const idAdvice =
   'Set "id" in "aggregate" to the parts that identify an event, such as json.id';
 
 export function aggregateFaults(plan: Plan): readonly FieldViolation[] {
@@ -46,17 +43,18 @@ export function aggregateWarnings(plan: Plan): string[] {
   });
 }
 
-/** The origins of the keys that this pipeline brings to the table of a sink. Ledgers store these texts. */
-export function keyOrigins(plan: Plan, sinkId: string): KeyOrigins {
+/** The origins of the keys that this pipeline brings to the table of a sink. Ledgers store these texts. Undefined if the stage counts no keys. */
+export function keyOrigins(plan: Plan, sinkId: string): KeyOrigins | undefined {
   const { config, running } = plan, all = totalsSinks(plan);
   const scope = all.find(({ id }) => id === sinkId)?.facts.keyScope;
   const sinks = all.filter(({ facts }) => facts.keyScope === scope);
-  if (scope === undefined) return { sources: [], edges: [] };
+  if (scope === undefined) return undefined;
   const sources = sinks.flatMap((sink) => {
     const isExtended = running.pipeline?.sinks
       .some(({ id, extendsKeys }) => id === sink.id && extendsKeys);
     return sourcesOf(plan, sink).map((source) =>
-      sourceName(config.id, source) + (isExtended ? " with own keys" : "")
+      sourceName(config.id, source) +
+      (isExtended ? ` with the own keys of ${sink.id}` : "")
     );
   });
   const buffer = config.buffer ? " with a buffer" : "";
@@ -66,17 +64,6 @@ export function keyOrigins(plan: Plan, sinkId: string): KeyOrigins {
     `${hostedName(config.id, fromStage)} -> ${toStage}${buffer}`
   );
   return { sources, edges };
-}
-
-/** In the present version of the sink's pipeline. The last writes of a deleted one bring no new origin. */
-export function storedOrigins(
-  { pipelines }: Pick<State, "pipelines">,
-  { pipelineId, stageId }: StageName,
-): KeyOrigins {
-  const pipeline = pipelines.get(pipelineId);
-  return pipeline
-    ? keyOrigins(storedPlan(pipeline), stageId)
-    : { sources: [], edges: [] };
 }
 
 function totalsSinks({ stages }: Plan): readonly PlannedStage[] {

@@ -41,7 +41,7 @@ import { DedupeFiles } from "../hosting/stages/dedupe_files.ts";
 import { HostedLifecycle } from "../hosting/stages/hosted_lifecycle.ts";
 import { HostedStages } from "../hosting/stages/hosted_stages.ts";
 import { lateWritesOf, targetKeyOf } from "../hosting/stages/late_writes.ts";
-import { feedOf, storedSinksBehind } from "../hosting/stages/mirror_copies.ts";
+import { feedOf } from "../hosting/stages/mirror_copies.ts";
 import { gapMetric } from "../hosting/stages/open_gaps.ts";
 import type { ConnectorHost } from "../hosting/stages/remote_driver.ts";
 import { replicatedCursors } from "../hosting/stages/replicated_cursors.ts";
@@ -51,7 +51,7 @@ import { functionSecrets } from "../hosting/stages/secrets.ts";
 import type { SourceLags } from "../hosting/stages/source_lags.ts";
 import { SnapshotMemory } from "../hosting/stages/snapshot_memory.ts";
 import { SourceRequests } from "../hosting/stages/source_requests.ts";
-import { storedOrigins } from "../plan/aggregate_checks.ts";
+import { stageSurroundings } from "../hosting/stages/stage_surroundings.ts";
 import { ValueCounts } from "../hosting/stages/value_counts.ts";
 import { LetterCounts } from "./letters/letter_counts.ts";
 import { letterEnvelopes } from "./letters/letter_envelopes.ts";
@@ -354,9 +354,7 @@ async function openTargets(
     registry: () => replicated.state,
     feedOf: (stage: StageName): MirrorFeed =>
       feedOf(host, replicated.state, stage),
-    sinksBehind: (stage: StageName) =>
-      storedSinksBehind(replicated.state, stage),
-    keyOrigins: (stage: StageName) => storedOrigins(replicated.state, stage),
+    ...stageSurroundings(replicated),
   };
   const { messageBytesMax } = dial;
   const pullsChanged = (): void => pulls()?.changed();

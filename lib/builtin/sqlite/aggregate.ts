@@ -113,7 +113,7 @@ async function find(
   database: Database,
   { table, create }: SinkOptions,
 ): Promise<Found> {
-  const name = tableNaming.identity(table);
+  const name = tableNaming.identity!(table);
   const tables = { ...tablesOf(name, identifier), totals: identifier(table) };
   if (create && !database.exists) {
     return { tables, columns: [], hasLedger: false, hasHeads: false };

@@ -75,7 +75,7 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly memoryOf: (stage: StageName) => Required<StageMemory>;
   readonly feedOf?: (stage: StageName) => MirrorFeed;
   readonly sinksBehind?: (stage: StageName) => SinksBehind;
-  readonly keyOrigins?: (stage: StageName) => KeyOrigins;
+  readonly keyOrigins?: (stage: StageName) => KeyOrigins | undefined;
   /** The routers that have the files of a stored stage. */
   readonly homeOf?: (stage: StageName) => readonly number[] | undefined;
   /** The services that are registered now. */

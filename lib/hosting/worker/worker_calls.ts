@@ -134,7 +134,7 @@ export interface CheckRequest {
   readonly holdsPort: boolean;
   /** Both are of the pipeline that is checked, which is not stored yet. */
   readonly behind: SinksBehind;
-  readonly origins: KeyOrigins;
+  readonly origins: KeyOrigins | undefined;
 }
 
 /** The methods of all inspectors. A batch crosses as a serialized RecordBatch. */
@@ -255,7 +255,7 @@ export interface RouterCalls {
   isFeedDirect(): Promise<boolean>;
   typeRules: MirrorFeed["typeRules"];
   sinksBehind(): SinksBehind;
-  keyOrigins(): KeyOrigins;
+  keyOrigins(): KeyOrigins | undefined;
 }
 
 export type PartitionCursor = SavedCursor & { readonly partition: number };

@@ -51,12 +51,15 @@ export async function checkHosted(
   requireRoom(plan, pipelines, hosted.bounds);
   const present = pipelines.get(config.id);
   const before = present && storedPlan(present);
+  const rivals = () => keyRivals(before ? [plan, before] : [plan], pipelines);
+  // A table of totals judges the keys that its sinks will really have.
+  const hasTotals = plan.stages.some(({ facts }) => facts.totals);
   const { faults, warnings, homes } = await hosted.check(
-    plan,
+    hasTotals ? withOwnKeys(plan, before, rivals()) : plan,
     before && { plan: before, homes: present.homes },
   );
   refuse(config, faults);
-  const stored = keyRivals(before ? [plan, before] : [plan], pipelines);
+  const stored = rivals();
   const keyed = withOwnKeys(plan, before, stored);
   return {
     bytes: configCodec.encode(keyed.config),

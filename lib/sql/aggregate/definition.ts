@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /** The meaning of a table's totals. Its columns are sorted by name here, so their order in the options may change. */
 import type { RecordField } from "../../data/field.ts";
 import type { Aggregate, Value, WindowOptions } from "./options.ts";

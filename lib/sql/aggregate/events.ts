@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /** Finds the page, the group and the inputs of each record, and refuses the records that cannot be counted. */
 import { hash } from "node:crypto";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";

@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /**
  * Splits the id of an event into the name of a page, and its entry on that page. Ledgers store both, so this
  * split never changes. Different ids never get the same pair, and the neighbours in a source share a page.

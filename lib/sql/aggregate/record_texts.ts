@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /** Reads the parts of records as `fieldText` gives them. It cuts plain members out of the batch, which saves a parse. */
 import { Buffer } from "node:buffer";
 import type { BatchView } from "../../data/batch_view.ts";

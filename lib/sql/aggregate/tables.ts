@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /** The three tables of `aggregate`, and the statements about them that all databases write alike. */
 import { quote } from "../../base/errors.ts";
 import { boundedName } from "../definitions/names.ts";

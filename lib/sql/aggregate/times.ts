@@ -1,4 +1,3 @@
-// Pure: no I/O, no clock, no randomness.
 /** Reads the time of an event, as whole seconds since 1970. No window is shorter. */
 import { decimalOf } from "./decimal.ts";
 import type { WindowOptions } from "./options.ts";

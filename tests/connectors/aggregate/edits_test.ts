@@ -6,7 +6,6 @@ import { withCommand } from "../../fixtures/manual/manual_blocks.ts";
 import { blocksOf } from "../../fixtures/manual/page_blocks.ts";
 import { Recipe } from "../../fixtures/manual/recipe.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
-import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -48,10 +47,7 @@ class Sales extends OnceFolder {
   }
 
   async assertRefused(words: string, flags = state): Promise<void> {
-    const line = `once p.yaml ${flags}`.trim().split(" ");
-    const { code, stderr } = await runInProcess("conveyor", line, {
-      cwd: this.path,
-    });
+    const { code, stderr } = await this.run(`once p.yaml ${flags}`.trim());
     assertStringIncludes(stderr, words);
     assertEquals(code, 78);
   }
@@ -79,7 +75,7 @@ Deno.test("an edit is refused only if it gives counted events new keys", async (
   );
   await sales.pipeline({ read, sum }, { id: "q" }).assertRefused('"q/read"');
   await sales.pipeline({ read, sum: { ...sum, own_keys: true } })
-    .assertRefused("with own keys");
+    .assertRefused("with the own keys");
   await sales.pipeline({ read, same, other: sum }).assertCounts(
     5,
     "--data-dir new",

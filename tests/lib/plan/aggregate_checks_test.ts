@@ -100,7 +100,7 @@ Deno.test("the origins of keys keep their stored form", () => {
   };
   const edges = "read -> sum, hook -> sum, app -> again, read -> other";
   assertEquals(keyOrigins(planFrom(stages, edges), "sum"), {
-    sources: ["p/read", "http", "shop with own keys"],
+    sources: ["p/read", "http", "shop with the own keys of again"],
     edges: ["p/read -> sum", "p/hook -> sum", "p/app -> again"],
   });
   assertEquals(keyOrigins(planFrom(stages, edges, buffer), "other"), {

@@ -35,7 +35,7 @@ import { versionOf } from "./table.ts";
 import { partsOf } from "./table_names.ts";
 
 export const driver: SinkDriver<SinkOptions> = withDatabases(
-  aggregateDriver(joinDatabase, storeOn),
+  aggregateDriver<SinkOptions, Connection>(joinDatabase, storeOn),
 );
 
 type Result = readonly Readonly<Record<string, string>>[];

@@ -1,0 +1,37 @@
+/** Goal: the head remembers what could make an event count twice. */
+import { assertEquals, assertMatch } from "@std/assert";
+import type { Definition } from "../../../../lib/sql/aggregate/definition.ts";
+import {
+  firstHead,
+  headConflict,
+  nextHead,
+  noOrigins,
+} from "../../../../lib/sql/aggregate/head.ts";
+
+const closingAfter = (ms?: number) =>
+  ({ text: "{}", window: { close_after: ms } }) as Definition;
+const open = closingAfter();
+const from = (...sources: string[]) => ({ sources, edges: [] });
+
+Deno.test("a source may come or go, but not take another's place, also in two steps", () => {
+  const both = nextHead(firstHead(open), open, from("a", "b"), 0);
+  assertEquals(headConflict(both, open, from("a", "b", "c")), undefined);
+  assertEquals(headConflict(both, open, from("a")), undefined);
+  const later = nextHead(both, open, from("a"), 0);
+  assertMatch(`${headConflict(later, open, from("a", "c"))}`, /"b".*"c"/);
+});
+
+Deno.test("the closed time falls neither with the clock nor with the option", () => {
+  const head = nextHead(firstHead(open), closingAfter(1_500), noOrigins, 100);
+  const closed = (ms: number | undefined, now: number) =>
+    nextHead(head, closingAfter(ms), noOrigins, now).closed;
+  assertEquals(
+    [
+      closed(1_000, 50),
+      closed(9_000, 101),
+      closed(undefined, 200),
+      closed(1_000, 200),
+    ],
+    [98, 98, 98, 199],
+  );
+});
