@@ -19,7 +19,7 @@ import { eventCaller } from "../fixtures/services/event_caller.ts";
 const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const grpcurl = `${serversFolder}/grpcurl/bin/grpcurl`;
 const lastWithoutPush = "a257a774";
-const page = ["docs/reference/services.md", "One call"] as const;
+const page = ["docs/reference/producers.md", "One call"] as const;
 
 Deno.test("each field of an event arrives, and a paused pipeline fails the call with advice that works", async () => {
   await using setup = await RouterSetup.start();

@@ -16,6 +16,7 @@ import { runPage, weatherSteps } from "./weather_steps.ts";
 
 const test = testOrSkip.bind(null, python.missing);
 const reference = "docs/reference/services.md";
+const producers = "docs/reference/producers.md";
 
 /** A block of the manual, with another port for its service. */
 async function block(
@@ -117,7 +118,7 @@ testOrSkip(
       registered(setup.url, "wall"),
     );
     await (await setup.admin()).createPipeline(line("wall"));
-    const script = await block("The push protocol", "python", 0, reference);
+    const script = await block("The push protocol", "python", 0, producers);
     project.write(
       "push.py",
       `${script.replace("127.0.0.1:50051", new URL(nginx.url).host)}
