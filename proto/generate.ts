@@ -342,6 +342,8 @@ function comment(text: string | null | undefined, indent = 0): string {
 }
 
 if (import.meta.main) {
+  // First, so that no file changes if protoc is missing, or refuses a `.proto`.
+  const descriptors = await descriptorModule("protoc");
   const root = parseContract();
   for (const [name, text] of await messageModules(root)) {
     await Deno.writeTextFile(new URL(`messages/${name}`, folder), text);
@@ -353,6 +355,6 @@ if (import.meta.main) {
   await Deno.writeTextFile(new URL("texts.ts", folder), textsModule());
   await Deno.writeTextFile(
     new URL("descriptor_set.ts", folder),
-    await descriptorModule("protoc"),
+    descriptors,
   );
 }

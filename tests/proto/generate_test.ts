@@ -3,6 +3,7 @@
  * even if protoc is not installed. Method: the generator runs again, and an independent
  * implementation reads the descriptors.
  */
+import { fileURLToPath } from "node:url";
 import {
   assert,
   assertEquals,
@@ -27,6 +28,7 @@ import {
   parseFiles,
   protoFiles,
 } from "../../proto/proto_files.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
 
 const folder = new URL("../../proto/messages/", import.meta.url);
 
@@ -219,3 +221,17 @@ Deno.test("descriptorModule() names the package to install if protoc is missing"
     'Cannot make the descriptors: "no-such-protoc" is not installed (Debian: protobuf-compiler)',
   );
 });
+
+Deno.test("the generator writes nothing if protoc is missing", () =>
+  inFolder(async (empty) => {
+    const proto = fileURLToPath(new URL("../", folder));
+    // A write before the check would end with another error.
+    const { stderr } = await new Deno.Command(Deno.execPath(), {
+      args: ["run", "-A", `--deny-write=${proto}`, `${proto}generate.ts`],
+      env: { PATH: empty },
+    }).output();
+    assertStringIncludes(
+      new TextDecoder().decode(stderr),
+      '"protoc" is not installed',
+    );
+  }));
