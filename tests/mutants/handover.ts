@@ -314,6 +314,14 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
       "false",
     ],
   ],
+  "lib/records/pull/pull_supervisor": [
+    [
+      "commits the offsets of a connector without their generation",
+      "lib/records/pull/pull_supervisor.ts",
+      "this.#isPulledAnywhere(id) || state.services.get(id)",
+      "this.#isPulledAnywhere(id) && state.services.get(id)",
+    ],
+  ],
   "lib/records/flow/acks/fence": [
     [
       "takes the UNAVAILABLE of a proxy for a refusal",

@@ -3,6 +3,7 @@ import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { nodeLeaseMs } from "../../../../lib/metadata/limits.ts";
 import { ChannelPool } from "../../../../lib/net/channel_pool.ts";
 import { RpcServer } from "../../../../lib/net/rpc/server.ts";
+import type { LocalSource } from "../../../../lib/records/pull/local_source.ts";
 import { PullSupervisor } from "../../../../lib/records/pull/pull_supervisor.ts";
 import { ServiceType } from "../../../../proto/messages/common.ts";
 import { adminService } from "../../../../proto/services.ts";
@@ -30,6 +31,7 @@ async function pulling(
     pulls: () => number | undefined,
   ) => Promise<void>,
   writersOf: () => [] = () => [],
+  locals: readonly LocalSource[] = [],
 ): Promise<void> {
   const { replicated, leases, calls } = cluster.node(nodeId);
   const { time } = cluster;
@@ -37,7 +39,7 @@ async function pulling(
   const port = Number((await server.listen("127.0.0.1:0")).split(":")[1]);
   await using channels = new ChannelPool();
   const supervisor = new PullSupervisor({
-    localSources: () => [],
+    localSources: () => locals,
     replicated,
     nodeId,
     clusterId: "c",
@@ -134,6 +136,51 @@ Deno.test("PullSupervisor.commit() commits offsets of owned partitions after ano
     assert(nodes.generation > generation);
     assertEquals(offsets.get("ticks", 0)?.offset, 7n);
   });
+});
+
+Deno.test("PullSupervisor.commit() leaves the offset of a connector's partition to its new owner", async () => {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1);
+  const { nodes, offsets } = replicated.state;
+  const sourceId = "orders/read";
+  const partitions = [0, 1, 2, 3, 4, 5, 6, 7];
+  const locals: LocalSource[] = [];
+  const work = async (supervisor: PullSupervisor) => {
+    locals.push({
+      sourceId,
+      key: sourceId,
+      url: "kafka",
+      partitions: partitions.length,
+      trouble: undefined,
+      usefulBytes: 1,
+      messageBytesMax: 1,
+      read: () => Promise.reject(new ConveyorError(Code.Unavailable, "away")),
+      mayLog: () => false,
+      keepUntil: () => {},
+    });
+    // The first look begins the pulls. The second forgets the sources that no node pulls.
+    for (const _look of [1, 2]) {
+      supervisor.changed();
+      await cluster.time.advance(pullLookMs);
+    }
+    const { node } = nodeNamed(50);
+    await replicated.change("come", { registerNode: { node } });
+    await supervisor.commit(
+      partitions.map((partition) => ({
+        sourceId,
+        partition,
+        offset: 7n,
+        hold: undefined,
+        epoch: 0,
+      })),
+    );
+    const owned = partitions.filter((at) =>
+      nodes.pullOwner(sourceId, at)?.nodeId === 1
+    );
+    assert(owned.length > 0 && owned.length < partitions.length);
+    assertEquals(partitions.filter((at) => offsets.get(sourceId, at)), owned);
+  };
+  await pulling(cluster, 1, work, undefined, locals);
 });
 
 Deno.test("an idle share gets no look until its record, its pipeline or a service changes", async () => {
