@@ -10,10 +10,12 @@ import { mysqlSite, postgresSite, type Site, sqliteSite } from "./sites.ts";
 
 const update = { table: "t", key: "id" };
 const view = { table: "v", into: "t" };
+/** Without it, a run that has written nothing gives up after one second of trouble. */
+const waitMs = 60_000;
 
 async function edits(t: Deno.TestContext, from: Site, to: Site): Promise<void> {
   const run = async (options: CopyOptions) =>
-    `${(await copy(from.url, to.url, options)).warnings}`;
+    `${(await copy(from.url, to.url, { waitMs, ...options })).warnings}`;
   const migrate = async (...statements: string[]) => {
     for (const sql of statements) await from.query(sql);
   };
