@@ -1,6 +1,6 @@
 /** Goal: a standstill stays a problem until its advice is followed. Method: routers as processes, and kill -9. */
 import { cpSync, rmSync } from "node:fs";
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { AdminClient, RegistryClient, ServiceType } from "@conveyor/grpc";
 import { serveSink, serveSource } from "@conveyor/grpc/connector";
 import type { ListedProblem } from "../../proto/messages/router.ts";
@@ -97,6 +97,26 @@ edges: [in -> well, in -> dead]`;
     await router.ctl("letters", "replay", "--pipeline", "both");
     return got.dead.size === count;
   });
+});
+
+test("a service that refuses connections gets the advice to check its address", async () => {
+  await using router = await HostedRouter.start();
+  const address = `127.0.0.1:${freePorts(1)[0]}`;
+  await router.apply(`id: refused
+enabled: true
+stages:
+  - { id: in, connector: { generate: { count: 1, template: hello } } }
+  - { id: out, sink: { url: "http://${address}" } }
+edges: [in -> out]`);
+  const [problem] = await opens(router, "stage_waiting");
+  assertMatch(problem!.advice, /^Nothing listens/, problem!.detail);
+  const got: string[] = [];
+  await using _out = await serveSink(({ text }) => got.push(text), {
+    address,
+    signals: false,
+  });
+  await opens(router);
+  await until(() => got.includes("hello"));
 });
 
 test("the loss of the only pipeline is a problem, whose file brings it back", async () => {

@@ -32,9 +32,14 @@ const phrasesMax = 5;
 
 /** The cause is like `UNAVAILABLE, no healthy instance of service "billing"`. */
 export function explained(
-  { code, message }: { readonly code: string; readonly message: string },
+  failure: {
+    readonly code: string;
+    readonly message: string;
+    readonly nextStep?: string;
+  },
 ): Pick<Finding, "cause" | "detail" | "nextStep"> {
-  const { detail, nextStep } = splitAdvice(message);
+  const { code, message } = failure;
+  const { detail, nextStep = failure.nextStep } = splitAdvice(message);
   const found = [...new Set(detail.match(known))].slice(0, phrasesMax);
   return { cause: [code, ...found].join(", "), detail, nextStep };
 }

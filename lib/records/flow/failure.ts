@@ -1,6 +1,12 @@
 // Pure: no I/O, no clock, no randomness.
 /** Describes failures for dead letters and reports, with the name of a gRPC status code. */
-import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import { advice } from "../../base/advice.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  UnansweredError,
+} from "../../base/errors.ts";
 import { InvariantViolation } from "../../base/invariant.ts";
 import type { Problem } from "../../base/problem.ts";
 import { letters } from "../../base/released_texts.ts";
@@ -13,6 +19,8 @@ export interface Failure {
   readonly problem?: Problem;
   /** The options that end the wait of a bad record. They are no part of the message, which a dead letter keeps. */
   readonly wayOut?: string;
+  /** The next step of its problem, if the message has none. */
+  readonly nextStep?: string;
 }
 
 const codeNames: Readonly<Record<Code, string>> = {
@@ -41,10 +49,20 @@ export function codeName(code: Code): string {
 
 /** Describes an error as a failure. */
 export function failureOf(error: ConveyorError): Failure {
-  const failure = { code: codeNames[error.code], message: error.message };
+  const failure = {
+    code: codeNames[error.code],
+    message: error.message,
+    ...isRefusedConnection(error) && { nextStep: advice.refused.text },
+  };
   const problem = [error, error.cause].map((each) => Object(each).problem)
     .find((each) => each?.kind);
   return problem ? { ...failure, problem } : failure;
+}
+
+/** The answer of a service does not count, because it can have the same phrase about another address. */
+function isRefusedConnection(error: ConveyorError): boolean {
+  return error instanceof UnansweredError &&
+    advice.refused.phrases.some((phrase) => phrase.test(error.message));
 }
 
 /** Appends the way out of a failure, if it has one. */

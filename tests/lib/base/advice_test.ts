@@ -6,6 +6,12 @@ import {
   withAdviceByPhrase,
 } from "../../../lib/base/advice.ts";
 import { explained } from "../../../lib/monitor/problems/usual_causes.ts";
+import {
+  Code,
+  ConveyorError,
+  UnansweredError,
+} from "../../../lib/base/errors.ts";
+import { failureOf } from "../../../lib/records/flow/failure.ts";
 
 const phrases = [
   ["connect ECONNREFUSED 127.0.0.1:1", advice.refused],
@@ -57,4 +63,12 @@ Deno.test("a user's name or text gets no advice", () => {
     assertEquals(withAdviceByPhrase(message), message);
     assertEquals(explained({ code: "UNKNOWN", message }).nextStep, undefined);
   }
+});
+
+Deno.test("a refused connection to a service has a next step, but not one within the service", () => {
+  const text = "connect ECONNREFUSED 127.0.0.1:1";
+  const unsent = new UnansweredError("unsent", Code.Unavailable, text, {});
+  assertEquals(explained(failureOf(unsent)).nextStep, advice.refused.text);
+  const answered = new ConveyorError(Code.Unavailable, text);
+  assertEquals(explained(failureOf(answered)).nextStep, undefined);
 });
