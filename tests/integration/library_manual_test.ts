@@ -1,11 +1,6 @@
-/** The programs of the two pages of the library, each in a folder outside the checkout. library_test.ts and readme_test.ts run the others. */
+/** The programs of the pages of the library, each in a folder outside the checkout. library_test.ts and readme_test.ts run the others. */
 import { assertEquals, assertLessOrEqual } from "@std/assert";
 import { DatabaseSync } from "node:sqlite";
-import {
-  serveLookup,
-  serveSink,
-  serveTransform,
-} from "@conveyor/grpc/connector";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { blockUnder } from "../fixtures/manual/manual_blocks.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
@@ -17,8 +12,6 @@ const page = "docs/tasks/library.md";
 const table = await blockUnder(page, "Copy data", "ts");
 const load = await blockUnder(page, "Your own data and code", "ts");
 const sum = await blockUnder(page, "Run once", "ts");
-const shout = await blockUnder(page, "A router", "ts");
-const clients = await blockUnder(page, "Clients", "ts");
 const [router] = blocksOf("docs/reference/library.md", "ts");
 
 /** V8 grows both generations at moments that depend on the load of the machine, and their garbage would move the peak. */
@@ -72,7 +65,7 @@ Deno.test("a million objects pass two closures into SQLite in 350 MiB", () =>
     assertLessOrEqual(Number(mib), 350);
   }));
 
-Deno.test("the router starts and assigns its pipeline, and leaves globals and signals alone", () =>
+Deno.test("the router starts, and leaves globals and signals alone", () =>
   inFolder(async (folder) => {
     const program = router!.replaceAll("50051", `${freePort()}`)
       .replaceAll("50052", `${freePort()}`);
@@ -85,24 +78,17 @@ Deno.test("the router starts and assigns its pipeline, and leaves globals and si
       await import("./router.ts");
       const added = Reflect.ownKeys(globalThis).filter((name) => !before.includes(name));
       console.log(added, signals, process.eventNames().filter((name) => /^SIG|^un/.test(name)));`;
-    assertEquals(await outputOf(folder, guarded), "1 0\n[] [] []\n");
+    assertEquals(await outputOf(folder, guarded), "[] [] []\n");
   }));
 
-Deno.test("a router in the program sends a record through a service", () =>
+Deno.test("the program of the core prints what its page says, and finds its checkpoint again", () =>
   inFolder(async (folder) => {
-    assertEquals(await outputOf(folder, shout), "GOOD MORNING\n");
-  }));
-
-Deno.test("the three clients call their services", () =>
-  inFolder(async (folder) => {
-    const at = { address: "127.0.0.1:0", signals: false };
-    await using transform = await serveTransform((record) => record, at);
-    await using sink = await serveSink(() => {}, at);
-    await using lookup = await serveLookup(() => ({ city: "Seattle" }), at);
-    const servers = [transform, sink, lookup];
-    const program = clients.replaceAll(
-      "(url,",
-      () => `("http://${servers.shift()!.address}",`,
-    );
-    assertEquals(await outputOf(folder, program), '1 1 [ "city" ]\n');
+    const [program] = blocksOf("docs/tasks/core.md", "ts");
+    const [printed] = blocksOf("docs/tasks/core.md", "text");
+    for (const runs of ["runs: 1", "runs: 2"]) {
+      assertEquals(
+        await outputOf(folder, program!),
+        printed!.replace("runs: 1", runs),
+      );
+    }
   }));

@@ -4,6 +4,7 @@ export const jobOfFeature: Readonly<Record<string, string>> = {
   "the installed package, and a function": "integration/npm_package",
   "the first pipeline, server.ts and push": "connectors/recipes/recipes+readme",
   "the library": "integration/library",
+  "the core as a library": "integration/library_manual",
   "an application on Node.js": "integration/client_package",
   "the sidecar": "integration/sidecar",
   "services in another language": "integration/languages/python",
