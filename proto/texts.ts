@@ -3478,6 +3478,8 @@ export const protoLines: Record<string, string[]> = {
   "  ProblemReport problems = 50;",
   "  // Absent if the router is too old.",
   "  WayBack way_back = 51;",
+  "  // Version of the answering router, such as \"0.1.1\". Absent if the router has version 0.1.0.",
+  "  optional string version = 52;",
   "}",
   "",
   "// Whether the previous release can read the log that the answering router has applied.",

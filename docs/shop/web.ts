@@ -28,7 +28,7 @@ app.post("/orders", async (c) => {
   const { key, order } = request.data;
   try {
     const [outcome] = await source.push(
-      { id: { idempotencyKey: key }, json: order },
+      { id: { idempotencyKey: key }, key, json: order },
       { timeoutMs, signal: c.req.raw.signal },
     );
     if (outcome?.error === "") return c.text("Thank you\n");

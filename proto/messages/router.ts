@@ -1434,6 +1434,11 @@ export interface GetClusterStatusResponse {
   problems?: ProblemReport | undefined;
   /** Absent if the router is too old. */
   wayBack?: WayBack | undefined;
+  /**
+   * Version of the answering router, such as "0.1.1". Absent if the router has
+   * version 0.1.0.
+   */
+  version?: string | undefined;
 }
 
 /**

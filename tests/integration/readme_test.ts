@@ -3,6 +3,7 @@
  * processes. Only the ports are changed, so that another router on this machine does not interfere.
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import denoJson from "../../deno.json" with { type: "json" };
 import { SourceClient } from "@conveyor/grpc";
 import {
   blockUnder,
@@ -99,7 +100,9 @@ Deno.test("a Deno project can link to the sources of the package", async () => {
         dependencies: ["jsr:@conveyor/grpc@0.1"],
         links: {
           ...workspace.links,
-          "jsr:@conveyor/grpc@0.1.0": { dependencies: workspace.dependencies },
+          [`jsr:@conveyor/grpc@${denoJson.version}`]: {
+            dependencies: workspace.dependencies,
+          },
         },
       },
     }),

@@ -80,8 +80,11 @@ export async function nodes(
     : [];
   show({ forms: form, table: () => rowsOf([...nodeColumns, ...notes], rows) });
   const isTable = (flags.text("output") ?? "table") === "table";
-  // Scripts count the lines of the table, so this line goes to standard error.
-  if (isTable && status.wayBack) note(wayBackText(status.wayBack));
+  if (!isTable) return;
+  // Scripts count the lines of the table, so these lines go to standard error.
+  const { nodeId, version, wayBack } = status;
+  if (version) note(`Router ${nodeId} has version ${version}`);
+  if (wayBack) note(wayBackText(wayBack));
 }
 
 export function wayBackText({ release, possible, reason }: WayBack): string {

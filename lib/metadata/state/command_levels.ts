@@ -25,7 +25,9 @@
  * row in `labels`. Without it, an earlier version would pull from each replica of a source.
  *
  * A pipeline has a level too, which the proposer derives from its settings. A new option of a
- * connector, or a new value of one, states its level with `since`.
+ * connector, or a new value of one, states its level with `since`. So does a new connector. A new option
+ * of a stage gets its level in lib/plan/pipeline_level.ts, and a sample in
+ * tests/releases/setting_levels.ts. docs/contributors/contributing.md has all steps.
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";

@@ -43,6 +43,7 @@ import {
 import { nameFrom, requestIdOf } from "./request_id.ts";
 import { shownStatus } from "./shown_calls.ts";
 import { wayBack } from "./way_back.ts";
+import manifest from "../../../deno.json" with { type: "json" };
 import { shownConfig, shownIds } from "../../plan/shown_ids.ts";
 import { PipelineEdits } from "../edits/pipeline_edits.ts";
 import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
@@ -287,7 +288,12 @@ export class AdminHandler implements AdminHandlers {
       clusterView(this.#replicated.metadata, this.#leader, signal),
       query && this.#leader?.problems?.(query, signal),
     ]);
-    return { ...view, problems, wayBack: wayBack(this.#replicated) };
+    return {
+      ...view,
+      problems,
+      wayBack: wayBack(this.#replicated),
+      version: manifest.version,
+    };
   };
 
   getMetrics: AdminHandlers["getMetrics"] = ({ metricNames }) => {

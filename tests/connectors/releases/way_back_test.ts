@@ -148,7 +148,7 @@ async function assertWayBackIsOpen(routers: RouterCluster): Promise<void> {
   const { stderr } = await routers.ctl("nodes");
   assertStringIncludes(
     readSource("docs/tasks/upgrade.md"),
-    `text\n${stderr}\`\`\``,
+    `text\n${stderr.replace(/^Router \d+/, "Router 1")}\`\`\``,
   );
   const json = await routers.ctl("nodes", "-o", "json");
   assertEquals(
