@@ -10,6 +10,7 @@ import { PostgresServer } from "../connectors/servers/postgres.ts";
 import { fileJob, idleJob, webhookJob } from "./jobs/local_jobs.ts";
 import { baselineUs } from "./jobs/orders.ts";
 import { changesJob, kafkaJob, type Servers } from "./jobs/server_jobs.ts";
+import { totalsJob } from "./jobs/totals_job.ts";
 import { trickleJob } from "./jobs/trickle_job.ts";
 import type { Figures } from "./jobs/watch.ts";
 
@@ -62,6 +63,7 @@ function lineOf({ perSecond, cpuUs, peakMib }: Figures): string {
 // The jobs without servers come first, because the servers stay until the end.
 const jobs: Record<string, () => Promise<string>> = {
   file: async () => lineOf(await fileJob(total)),
+  totals: async () => lineOf(await totalsJob(total)),
   webhooks: async () => lineOf(await webhookJob(total)),
   idle: async () => {
     const { mib, coreShare } = await idleJob(40);
