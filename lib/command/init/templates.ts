@@ -133,6 +133,17 @@ export const templates: readonly Template[] = [
     }
   },
   {
+    "name": "usage",
+    "title": "Usage for each customer",
+    "steps": "conveyor serve usage.yaml --listen-addr 127.0.0.1:50051 &\nuntil conveyor get usage >/dev/null 2>&1; do sleep 0.2; done\nconveyor push api -f calls.jsonl\nconveyor copy usage.db - --query \"select customer, calls, cost from usage\"\n# The first record has created the table that the alerts need.\nconveyor apply -f alerts.yaml\nuntil grep -s customer alerts.jsonl; do sleep 0.2; done",
+    "files": {
+      "alerts.yaml": "id: alerts\nenabled: true\nstages:\n  - id: over\n    connector:\n      sqlite:\n        path: usage.db\n        query: select window_start, customer from usage where cost >= 10\n        cursor: window_start\n        key: [window_start, customer]\n        overlap: 7d\n  - { id: alert, connector: { file: { path: alerts.jsonl } } }\nedges: [over -> alert]\n",
+      "calls.jsonl": "{\"id\":1,\"at\":\"2026-01-31T08:00:00Z\",\"customer\":\"ada\",\"cost\":4.1}\n{\"id\":2,\"at\":\"2026-01-31T09:30:00Z\",\"customer\":\"bob\",\"cost\":6}\n{\"id\":2,\"at\":\"2026-01-31T09:30:00Z\",\"customer\":\"bob\",\"cost\":6}\n{\"id\":3,\"at\":\"2026-01-31T17:45:00Z\",\"customer\":\"ada\",\"cost\":6.1}\n",
+      "usage.test.yaml": "cases:\n  - name: passes a call to the totals unchanged\n    input:\n      - json: { id: 1, at: \"2026-01-31T08:00:00Z\", customer: ada, cost: 4.1 }\n    sinks:\n      totals:\n        - json: { id: 1, at: \"2026-01-31T08:00:00Z\", customer: ada, cost: 4.1 }\n",
+      "usage.yaml": "id: usage\nenabled: true\nstages:\n  - { id: api, source: api }\n  - id: totals\n    connector:\n      sqlite:\n        path: usage.db\n        table: usage\n        create: true\n        aggregate:\n          window: { size: 1d, time: json.at }\n          by: { customer: json.customer }\n          values: { calls: count, cost: sum(json.cost) }\n          id: json.id\nedges: [api -> totals]\n"
+    }
+  },
+  {
     "name": "counts",
     "title": "Count each minute and alert",
     "steps": "# The table \"requests\" must exist. The manual's recipe has its statement.\nexport DATABASE_URL=postgres://ada@localhost/shop\nconveyor serve pipelines --listen-addr 127.0.0.1:50051 &",

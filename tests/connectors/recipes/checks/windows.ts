@@ -1,4 +1,4 @@
-/** Counts and sessions stay right after a crash, repeats and late events. */
+/** Totals, counts and sessions stay right after a crash, repeats and late events. */
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals } from "@std/assert";
 import { readSource } from "../../../../lib/pack/package_files.ts";
@@ -7,6 +7,49 @@ import { until } from "../../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../../servers/postgres.ts";
 
 export const checks: RecipeChecks = {
+  "Usage for each customer": async (recipe) => {
+    const push = (id: number, at: string, customer: string, cost: number) => {
+      const call = JSON.stringify({ id, at, customer, cost });
+      return recipe.shell(`echo '${call}' | conveyor push api`);
+    };
+    const alerts = (): string[] =>
+      recipe.read("alerts.jsonl").split("\n").slice(0, -1).map((line) => {
+        const { window_start, customer } = JSON.parse(line);
+        return `${window_start.slice(0, 10)} ${customer}`;
+      });
+    recipe.replace("overlap: 7d", "overlap: 7d\n        every: 1s");
+    await recipe.run();
+    await push(4, "2026-01-31T23:59:59Z", "ada", 0.1);
+    await push(5, "2026-02-07T00:00:00Z", "ada", 10);
+    await until(() => alerts().includes("2026-02-07 ada"));
+    await push(6, "2026-01-30T12:00:00Z", "too-late", 10);
+    await push(7, "2026-01-31T12:00:00Z", "bob", 4);
+    await until(() => alerts().includes("2026-01-31 bob"));
+    assertEquals(alerts(), [
+      "2026-01-31 ada",
+      "2026-02-07 ada",
+      "2026-01-31 bob",
+    ]);
+
+    await recipe.crash();
+    await recipe.shell(`conveyor serve usage.yaml &
+      until conveyor get usage >/dev/null 2>&1; do sleep 0.2; done
+      conveyor push api -f calls.jsonl`);
+    await push(8, "2026-02-08T00:00:00Z", "eve", 11);
+    await until(() => alerts().includes("2026-02-08 eve"));
+    using database = new DatabaseSync(`${recipe.folder}/usage.db`);
+    const rows = database.prepare(
+      "select date(window_start), customer, calls, cost from usage order by 1, 2",
+    ).all();
+    assertEquals(rows.map(Object.values), [
+      ["2026-01-30", "too-late", 1, 10],
+      ["2026-01-31", "ada", 3, 10.3],
+      ["2026-01-31", "bob", 2, 10],
+      ["2026-02-07", "ada", 1, 10],
+      ["2026-02-08", "eve", 1, 11],
+    ]);
+    await recipe.shell("conveyor test");
+  },
   "Count each minute and alert": {
     missing: postgresMissing,
     async check(recipe) {
