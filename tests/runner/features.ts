@@ -18,6 +18,7 @@ export const jobOfFeature: Readonly<Record<string, string>> = {
   "Kafka": "connectors/pipelines/kafka_postgres",
   "S3": "connectors/s3/s3",
   "webhooks": "connectors/http/http",
+  "totals by time window": "connectors/aggregate/edits",
 
   "a mirror of PostgreSQL": "connectors/mirror/manual",
   "its migrations": "connectors/mirror/postgres_migrations",
