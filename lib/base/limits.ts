@@ -40,7 +40,7 @@ export const heapLookMs = 1_000;
 export const heapTrimMs = 60_000;
 /** A heap that uses more waits longer in proportion, so that its trims take no larger share of the time. */
 export const cheapTrimBytes = 48 * 1024 * 1024;
-/** After this many connections have closed, the next trim does not wait for that time. */
+/** After this many connections have closed, the next trim does not wait: short-lived producers leave much garbage. */
 export const heapTrimConnections = 1_000;
 /** A heap that has grown by this much since its last trim is trimmed again. */
 export const heapSlackBytes = 12 * 1024 * 1024;

@@ -107,7 +107,11 @@ export const leaseSweepMs = 250;
  * events at once.
  */
 export const leaseSweepMax = 1_000;
-/** Time to collect heartbeats for the leader or for a read, and their number in one call. */
+/**
+ * Time to collect heartbeats for the leader or for a read, and their number in one call. Before a router answers a
+ * sidecar's heartbeat, a majority confirms that its state is up to date, which costs messages to all voters. A single
+ * router needs no confirmation, and answers at once.
+ */
 export const leaseRenewalsWaitMs = 50;
 export const leaseRenewalsMax = 10_000;
 /** Heartbeats that wait for the leader on one node. More are ResourceExhausted. */

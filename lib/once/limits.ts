@@ -8,7 +8,10 @@ export const limitNoteMs = 10_000;
 export const onceQuickLookMs = 5;
 /** `once` gives up after this time without progress, if a stage needs a repair. */
 export const lastingTroubleMs = 1_000;
-/** With a data directory, a stage waits when it is this much work ahead of a slower stage. A kill repeats that work. */
+/**
+ * With a data directory, a stage waits when it is this much work ahead of a slower stage, unless that stage needs more
+ * records for its next calls. A kill repeats that work.
+ */
 export const workAheadMs = 3_000;
 /** Work after which the pace of a stage or of a run counts as known. */
 export const paceKnownMs = 1_000;

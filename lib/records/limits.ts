@@ -137,7 +137,10 @@ export const overlapBatchesMax = 4;
 export const overlapPauseMs = 5_000;
 /** Time for which records wait beside an idle replica before the status says so. */
 export const idleReplicaMs = 1_000;
-/** A backlog must last this long, and as long as so many calls, before the status names its stage as the limit. */
+/**
+ * A backlog must last this long beyond its linger, and as long as so many calls, before the status names its stage as
+ * the limit. If as many rounds of full batches wait, one call is enough.
+ */
 export const backlogMs = 5_000;
 export const backlogCalls = 4;
 /** A large batch with this share of its records or bytes continues a backlog. */

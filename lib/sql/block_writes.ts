@@ -6,6 +6,10 @@
  *   rows to 40,000         lines     the database commits the rows to 22,000, and refuses the next 9,000
  *   rows to 31,000         records   row 25,017 becomes a dead letter
  *   rows to 40,000         lines
+ *
+ * A sink parses the rows of a block if its stage has `columns`, or if a row changes the table's columns, gets a
+ * warning, or is refused. For PostgreSQL, it also does if an array is nested, contains NULL or a control character,
+ * or has other values than texts, numbers, booleans, UUIDs or enums.
  */
 import { systemClock } from "../base/clock.ts";
 import type { BatchView } from "../data/batch_view.ts";

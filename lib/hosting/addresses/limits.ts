@@ -16,7 +16,10 @@ export const addressIdleMs = 60_000;
 export const replicasMax = 256;
 /** Connections to one replica. Further calls share them. */
 export const connectionsMax = 32;
-/** Calls that are quicker on average share one connection, on which they need fewer system calls. */
+/**
+ * Calls that are quicker on average share one connection, on which they need fewer system calls. The single `Lookup`
+ * calls of a batch share their time.
+ */
 export const slowCallMs = 10;
 /** Time for which a call waits for a further connection. After that, it shares an open one. */
 export const branchWaitMs = 500;

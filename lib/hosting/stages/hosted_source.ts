@@ -1,4 +1,12 @@
-/** A hosted connector as a source that the router pulls from. Its Worker reports a change of its partitions. */
+/**
+ * A hosted connector as a source that the router pulls from. Its Worker reports a change of its partitions.
+ *
+ * The source's Worker reports new partitions, skipped files, a failed server, and a lag that rises above zero. A
+ * blocked Worker cannot report, so the router pings each Worker once for all its sources.
+ *
+ * Some facts can only be polled. A network file system reports no changes, so a Worker checks the times of all its
+ * followed files with one timer. The lag of a database, or of a source that has ended, is measured at its server.
+ */
 import { systemClock } from "../../base/clock.ts";
 import {
   asConveyorError,

@@ -7,6 +7,10 @@
  *   a scanner tries 500 paths within a minute      no change: none is familiar, and they do not go on
  *   router 2 refuses 10 wrong signatures           the note is { refuses: { reason: "signature", atMs } }
  *   router 3 accepts a request                     the note is {}
+ *
+ * A post looks like a real sender's if it has the header of the signature, or the right token. Or it has the right
+ * path, any bearer token if one is needed, and comes from a program whose requests the source has accepted. The first
+ * word of `User-Agent` names the program. An `otlp` source takes any program for a sender.
  */
 import type {
   RefusalReason,

@@ -1,6 +1,11 @@
 /**
  * The directory of routers and sidecars: it selects the instances for a stage, balances between them, and connects.
  * The selection is computed when services change, not for each batch. A sidecar prefers the instances in its own pod.
+ *
+ * Each router keeps lists of the replicas of each service. A command renews only the lists of the services that it
+ * changes, so a rolling update of one service causes no work for the others. When a sidecar sends a heartbeat, the
+ * router only checks whether the lists that this sidecar needs have changed. After a snapshot, the router rebuilds
+ * all lists.
  */
 import { ServiceType } from "../../../proto/messages/common.ts";
 import { systemClock } from "../../base/clock.ts";

@@ -1,4 +1,11 @@
-/** The table of a sink as `TableKeeper` needs it, with the statements of `create: true`. */
+/**
+ * The table of a sink as `TableKeeper` needs it, with the statements of `create: true`.
+ *
+ * In a copy between PostgreSQL servers, the primary key usually comes after the rows, which is faster. It comes first
+ * with `--append` or `--key`, if a function or `--types` can change its values, or if the target has a
+ * `temp_file_limit`. It also comes first if it has another type than integers, `numeric`, `text`, `varchar`, `bytea`,
+ * `uuid`, dates and times.
+ */
 import { quote } from "../../../base/errors.ts";
 import { nameOfType } from "../../../table/postgres_types.ts";
 import { identifier } from "../../../sql/clauses.ts";

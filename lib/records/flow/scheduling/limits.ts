@@ -33,5 +33,8 @@ export const overdueLookMs = 1_000;
 /** If records wait this long for a service in the own pod, other pods get calls too, for at least the second time. */
 export const overflowAfterMs = 500;
 export const overflowMs = 10_000;
-/** Longest time for which no test overtakes a refused record, because a slow quota may still fill. */
+/**
+ * If a refused record has just passed after a long wait, no test overtakes a record of its key for twice that time,
+ * because a slow quota may still fill. This is the longest such time.
+ */
 export const tokenWaitMsMax = 15 * 60_000;

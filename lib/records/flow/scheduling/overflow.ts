@@ -1,5 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
-/** Decides when the replicas in the own pod are too few for a stage, and how many it then wants. */
+/**
+ * Decides when the replicas in the own pod are too few for a stage, and how many it then wants.
+ *
+ * With `parallelism: auto`, the stage makes no more calls at once than one replica could answer in half of the
+ * timeout.
+ */
 import { overflowAfterMs, overflowMs } from "./limits.ts";
 
 export class Overflow {

@@ -1,5 +1,14 @@
 // Pure: no I/O, no clock, no randomness.
-/** Remembers what the answer "busy" has meant at a stage: a quota, or a record that the service cannot take. */
+/**
+ * Remembers what the answer "busy" has meant at a stage: a quota, or a record that the service cannot take.
+ *
+ * The first bad record costs a minute. Further ones cost less, unless a refused record has passed within `quotaKnownMs`:
+ *
+ * - The stage tries the next records, up to `waitSharersMax` if they have no key. The good ones pass, and the refused
+ *   ones share one more minute.
+ * - A reason such as "out of memory" names a size, and no quota. The next record with that reason is tested at once.
+ *   Any other reason can also mean a costly good record, and so can an empty one.
+ */
 import { quotaKnownMs, tokenWaitMsMax } from "./limits.ts";
 import { quotaFillMs } from "./quota/limits.ts";
 
