@@ -8,6 +8,7 @@ import type { Record, RecordId } from "../../proto/messages/common.ts";
 import type { Timestamp } from "../../proto/messages/google.ts";
 import { cachedText, RepeatedText, textIn } from "../../proto/text_cache.ts";
 import type { Block } from "./block.ts";
+import type { ByteWriter } from "./byte_writer.ts";
 
 /** The positions of one part of each record. A missing part is empty. */
 export interface Column {
@@ -164,6 +165,11 @@ export class BatchView {
       reader.skipValue(tag);
     });
     return key;
+  }
+
+  /** Appends the same bytes. A block needs no records for this. */
+  writeIdempotencyKey(i: number, out: ByteWriter): void {
+    out.raw(this.idempotencyKey(i));
   }
 
   id(i: number): RecordId {

@@ -8,13 +8,14 @@ import type { Timestamp } from "../../proto/messages/google.ts";
 import { RecordJoin } from "../../proto/record_join.ts";
 import { BatchView, type Column, type EntryVisitor } from "./batch_view.ts";
 import { type Block, hasPayloads, widthOf } from "./block.ts";
+import { writeRowKey } from "./block_records.ts";
 import {
   type NumberedBlock,
   readParts,
   serializedRecords,
   sliceOf,
 } from "./block_wire.ts";
-import { viewOf } from "./byte_writer.ts";
+import { type ByteWriter, viewOf } from "./byte_writer.ts";
 
 type Part = NumberedBlock | BatchView;
 
@@ -158,6 +159,12 @@ export class BlockBatch extends BatchView {
 
   override idempotencyKey(i: number): Uint8Array {
     return this.#records.idempotencyKey(i);
+  }
+
+  override writeIdempotencyKey(i: number, out: ByteWriter): void {
+    const part = this.#find(i), row = this.#inPart(i);
+    if (isBlock(part)) writeRowKey(out, part.block, row);
+    else part.writeIdempotencyKey(row, out);
   }
 
   override id(i: number): RecordId {

@@ -61,16 +61,27 @@ export function recordsOf(
       }
       batch.key.byte(0x7d);
     }
-    append(idempotencyKey, keyStart).decimal(numbers[i * width]!);
-    for (let k = 1; k < keyNumbers; k++) {
-      idempotencyKey.byte(0x3a).decimal(numbers[i * width + k]!);
-    }
+    writeRowKey(idempotencyKey, block, i, keyStart);
     numberedFields?.write(batch.fields, numbers[i * width + keyNumbers]!);
     append(batch.fields, fields);
     if (tail?.length) batch.fields.raw(tail);
     batch.end();
   }
   return batch;
+}
+
+/** Appends the idempotency key of row `i`. */
+export function writeRowKey(
+  out: ByteWriter,
+  { shape, numbers }: Block,
+  i: number,
+  keyStart: DataView = textsOf(shape).keyStart,
+): void {
+  const { keyNumbers = 1 } = shape, first = i * widthOf(shape);
+  append(out, keyStart).decimal(numbers[first]!);
+  for (let k = 1; k < keyNumbers; k++) {
+    out.byte(0x3a).decimal(numbers[first + k]!);
+  }
 }
 
 export function asRecords(rows: BatchBuilder | Block): BatchBuilder {

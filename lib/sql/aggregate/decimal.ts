@@ -17,6 +17,8 @@ export function decimalOf(
   text: string,
   digitsMax: number = totalDigitsMax,
 ): Decimal | undefined {
+  const short = shortDecimal(text);
+  if (short) return short;
   const found = spelling.exec(text);
   if (!found) return undefined;
   const whole = found[2]!, fraction = found[3] ?? "";
@@ -53,6 +55,19 @@ export function decimalText({ units, scale }: Decimal): string {
   return withoutZeros(
     `${sign}${digits.slice(0, -scale)}.${digits.slice(-scale)}`,
   );
+}
+
+/** Reads the usual number without a pattern: up to nine digits, and a point. */
+function shortDecimal(text: string): Decimal | undefined {
+  let units = 0, digits = 0, point = -1;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at), digit = code - 0x30;
+    if (code === 0x2e && point < 0) point = at;
+    else if (digit >>> 0 <= 9 && ++digits <= 9) units = 10 * units + digit | 0;
+    else return undefined;
+  }
+  if (digits === 0) return undefined;
+  return { units: BigInt(units), scale: point < 0 ? 0 : digits - point };
 }
 
 function unitsAt({ units, scale }: Decimal, larger: number): bigint {

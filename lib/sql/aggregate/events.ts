@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
 import { fieldNamed, type RecordField } from "../../data/field.ts";
 import { changeEntry } from "../../data/table_change.ts";
 import { isTombstone } from "../../data/tombstone.ts";
@@ -9,7 +10,7 @@ import { groupCharsMax, totalDigitsMax } from "../limits.ts";
 import { decimalOf } from "./decimal.ts";
 import type { Definition } from "./definition.ts";
 import type { Value, WindowOptions } from "./options.ts";
-import { pageKey, type PagePlace, placeOfId, placeOfKey } from "./pages.ts";
+import { PageFinder, type Place } from "./pages.ts";
 import { RecordTexts } from "./record_texts.ts";
 import { timeReader, timeRule } from "./times.ts";
 import type { Input } from "./totals.ts";
@@ -18,9 +19,7 @@ import { type Window, windowFinder } from "./windows.ts";
 export interface Event {
   /** The record's place in its batch. */
   readonly i: number;
-  readonly page: string;
-  readonly entry: string;
-  readonly hasLineage: boolean;
+  readonly place: Place;
   /** The events of one row share this object. */
   readonly group: Group;
   readonly inputs: readonly Input[];
@@ -47,16 +46,16 @@ const changeOp = /^(update|delete|truncate|[udt])$/;
 export class EventReader {
   readonly #batch: BatchView;
   readonly #definition: Definition;
-  readonly #pipelineId: string;
+  readonly #pages: PageFinder;
   readonly #texts: RecordTexts;
   readonly #window: (() => Window) | undefined;
-  readonly #pages = new Map<string, string>();
+  readonly #key = new ByteWriter();
   readonly #series = new Map<string | null, Series>();
 
   constructor(batch: BatchView, definition: Definition, pipelineId: string) {
     this.#batch = batch;
     this.#definition = definition;
-    this.#pipelineId = pipelineId;
+    this.#pages = new PageFinder(pipelineId);
     this.#texts = new RecordTexts(batch);
     this.#window = definition.window && this.#windowReader(definition.window);
   }
@@ -69,11 +68,9 @@ export class EventReader {
     }
     this.#texts.moveTo(i);
     this.#refuseChange(i, type);
-    const { name, entry, hasLineage } = this.#place();
-    const page = this.#pages.getOrInsertComputed(name, pageKey);
-    const group = this.#group();
+    const place = this.#place(i), group = this.#group();
     const inputs = this.#definition.values.map((it) => this.#input(it));
-    return { i, page, entry, hasLineage, group, inputs };
+    return { i, place, group, inputs };
   }
 
   /** The type shows a change also after a function has taken the row out of it. */
@@ -83,9 +80,10 @@ export class EventReader {
       throw changeRefusal("a tombstone", "Give the source tombstones: skip");
     }
     const isEnvelope = texts.has("before") || texts.has("after");
+    if (!isEnvelope && type === "") return;
     const op = isEnvelope && texts.text(opField) ||
       type.slice(type.lastIndexOf(".") + 1);
-    if (op === "" || !changeOp.test(op)) return;
+    if (!changeOp.test(op)) return;
     const metadata = batch.metadata(i);
     if (isEnvelope || "postgres.lsn" in metadata || "mysql.gtid" in metadata) {
       throw changeRefusal(
@@ -95,22 +93,26 @@ export class EventReader {
     }
   }
 
-  #place(): PagePlace {
+  #place(i: number): Place {
     const { id } = this.#definition;
-    if (!id) return placeOfKey(this.#texts.idempotencyKey(), this.#pipelineId);
+    if (!id) {
+      this.#key.length = 0;
+      this.#batch.writeIdempotencyKey(i, this.#key);
+      return this.#pages.ofKey(this.#key);
+    }
     const parts = id.map((field) => {
       const text = this.#texts.text(field);
       if (text && text.isWellFormed()) return text;
       throw refusal("id", field, "must be a number or a text", text);
     });
     // The lengths keep the parts apart, and the last digits stay at the end.
-    return placeOfId(parts.reduce((a, b) => `${a.length}:${a}:${b}`));
+    return this.#pages.ofId(parts.reduce((a, b) => `${a.length}:${a}:${b}`));
   }
 
   #group(): Group {
     const window = this.#window?.(), start = window?.start ?? 0;
     const by = this.#definition.by
-      .map(({ field }) => this.#texts.text(field) ?? null);
+      .map(({ field }) => this.#texts.text(field, true) ?? null);
     const name = by.length === 1 ? by[0]! : JSON.stringify(by);
     let series = this.#series.get(name);
     if (!series) this.#series.set(name, series = this.#newSeries(by));

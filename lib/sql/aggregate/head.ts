@@ -48,19 +48,20 @@ export function headConflict(
   }
 }
 
-/** The head after a write at the second `now` of the database. */
-export function nextHead(
-  head: Head,
-  { window }: Definition,
-  origins: KeyOrigins,
-  now: number,
-): Head {
+export function withOrigins(head: Head, origins: KeyOrigins): Head {
   const counted: KeyOrigins = JSON.parse(head.origins);
   const sources = [...new Set([...counted.sources, ...origins.sources])];
   const edges = [...new Set([...counted.edges, ...origins.edges])];
+  return { ...head, origins: JSON.stringify({ sources, edges }) };
+}
+
+/** The head's `closed` at the second `now` of the database. */
+export function closedAt(
+  { closed }: Head,
+  { window }: Definition,
+  now: number,
+): number | null {
   const afterMs = window?.close_after;
-  const closed = afterMs === undefined
-    ? head.closed
-    : Math.max(head.closed ?? -Infinity, Math.floor(now - afterMs / 1_000));
-  return { ...head, origins: JSON.stringify({ sources, edges }), closed };
+  if (afterMs === undefined) return closed;
+  return Math.max(closed ?? -Infinity, Math.floor(now - afterMs / 1_000));
 }

@@ -183,7 +183,7 @@ export function aggregateFacts(
     keyScope: readsKeys ? table : undefined,
     onlyInserts: false,
     appends: false,
-    takesBlocks: false,
+    takesBlocks: true,
     batch: { maxRecords: aggregateBatchRecords, maxBytes: aggregateBatchBytes },
   };
 }

@@ -2,16 +2,19 @@
  * Splits the id of an event into the name of a page, and its entry on that page. Ledgers store both, so this
  * split never changes. Different ids never get the same pair, and the neighbours in a source share a page.
  *
- *   id                                     name of the page              entry
- *   order-41207                            "n order-41"                  207
- *   p/log/a1:0:8312044:2915731106 (a row)  "f p/log/a1:0:831"            2044:2915731106
- *   order-41207/1f0c2a9be04d17 (a split)   "n/1f0c2a9be04d17 order-41"   207
- *   a key that the router has made         "r" and all its other bytes   the last byte of the sequence number
+ *   id                                     name of the page           entry
+ *   order-41207                            n order-41                 207
+ *   order-41207/1f0c2a9be04d17 (a split)   N order-41/1f0c2a9be04d17  207
+ *   p/log/a1:0:8312044:2915731106 (a row)  f p/log/a1:0:831           2044:2915731106
+ *   a key that the router has made         r and all its other bytes  the last byte of the sequence number
  */
 import { hash } from "node:crypto";
+import { textIn } from "../../../proto/text_cache.ts";
+import { ByteWriter } from "../../data/byte_writer.ts";
 
-export interface PagePlace {
-  readonly name: string;
+export interface Place {
+  /** The primary key of the page: 132 bits of the digest of its name. */
+  readonly page: string;
   /** It has only digits and colons, and can be empty. */
   readonly entry: string;
   /** True if the id has a lineage, and so depends on the stages that its record has passed. */
@@ -19,53 +22,105 @@ export interface PagePlace {
 }
 
 /** `idempotency_key.ts` appends these to a source's id, and to the key of a split record. */
-const madeTailChars = 21, madeLineageChars = 8, splitTailChars = 15;
-const splitTail = /\/[\da-f]{14}$/;
-/** After the pipeline's id: a stage, a name, a position, and a checksum or a time. Files and NATS have such keys. */
-const checkedRow = /\/\D[^/]*\/[^/]*:\d+:\d+$/y;
-const slash = 0x2f;
+const madeTailBytes = 21, madeLineageBytes = 8, splitTailBytes = 15;
+const slash = 0x2f, colon = 0x3a;
 
-/** For the text of the option `id`. */
-export function placeOfId(id: string): PagePlace {
-  return placeAt(id, digitsStart(id, id.length, 3), "n", "");
-}
+export class PageFinder {
+  readonly #keyStart: Uint8Array;
+  readonly #id = new ByteWriter();
+  /** The name of the page in work, and the name and the key of the previous one. */
+  #name = new ByteWriter();
+  #lastName = new ByteWriter();
+  #lastPage = "";
 
-/** For an idempotency key, with one character for each byte. */
-export function placeOfKey(key: string, pipelineId: string): PagePlace {
-  const isSplit = key.charCodeAt(key.length - splitTailChars) === slash &&
-    splitTail.test(key);
-  const id = isSplit ? key.slice(0, -splitTailChars) : key;
-  const tail = key.slice(id.length);
-  if (id.charCodeAt(id.length - madeTailChars) === 0) {
-    const at = id.length - madeLineageChars - 1;
-    const name = `r${tail} ${id.slice(0, at)}${id.slice(at + 1)}`;
-    return { name, entry: `${id.charCodeAt(at)}`, hasLineage: true };
+  constructor(pipelineId: string) {
+    this.#keyStart = new TextEncoder().encode(`${pipelineId}/`);
   }
-  checkedRow.lastIndex = pipelineId.length;
-  return id.startsWith(pipelineId) && checkedRow.test(id)
-    ? placeAt(id, digitsStart(id, id.lastIndexOf(":"), 4), "f", tail)
-    : placeAt(id, digitsStart(id, id.length, 3), "n", tail);
+
+  /** For the text of the option `id`. */
+  ofId(text: string): Place {
+    const id = this.#id;
+    id.length = 0;
+    const { bytes, length } = id.text(text);
+    return this.#place("n", id, digitsStart(bytes, length, 3), length);
+  }
+
+  /** For an idempotency key. */
+  ofKey(key: ByteWriter): Place {
+    const { bytes, length } = key, isSplit = hasSplitTail(key);
+    const end = isSplit ? length - splitTailBytes : length;
+    if (end >= madeTailBytes && bytes[end - madeTailBytes] === 0) {
+      const at = end - madeLineageBytes - 1;
+      const page = this.#page(isSplit ? "R" : "r", key, at, at + 1);
+      return { page, entry: `${bytes[at]}`, hasLineage: true };
+    }
+    const row = this.#rowEnd(bytes, end);
+    return row === undefined
+      ? this.#place(isSplit ? "N" : "n", key, digitsStart(bytes, end, 3), end)
+      : this.#place(isSplit ? "F" : "f", key, digitsStart(bytes, row, 4), end);
+  }
+
+  /**
+   * The end of POSITION in `PIPELINE/STAGE/NAME:POSITION:CHECK`, as files and NATS make it. In any other key, the
+   * last number can be a counter, and the page would have no bound.
+   */
+  #rowEnd(bytes: Uint8Array, end: number): number | undefined {
+    const start = this.#keyStart, second = digitsStart(bytes, end, end) - 1;
+    if (second < start.length || bytes[second] !== colon) return undefined;
+    const first = digitsStart(bytes, second, second) - 1;
+    if (bytes[first] !== colon || isDigit(bytes[start.length]!)) {
+      return undefined;
+    }
+    let slashes = 0;
+    for (let at = 0; at < first; at++) {
+      if (at >= start.length) slashes += bytes[at] === slash ? 1 : 0;
+      else if (bytes[at] !== start[at]) return undefined;
+    }
+    return slashes === 1 ? second : undefined;
+  }
+
+  #place(form: string, id: ByteWriter, start: number, end: number): Place {
+    const page = this.#page(form, id, start, end);
+    const entry = textIn(id.bytes, start, end);
+    return { page, entry, hasLineage: end < id.length };
+  }
+
+  /** The page for an id without the bytes from `start` to before `end`. */
+  #page(form: string, id: ByteWriter, start: number, end: number): string {
+    const name = this.#name;
+    name.length = 0;
+    name.byte(form.charCodeAt(0)).byte(0x20).range(id.view, 0, start);
+    if (end < id.length) name.range(id.view, end, id.length);
+    if (!areEqual(name, this.#lastName)) {
+      this.#lastPage = hash("sha256", name.written, "base64url").slice(0, 22);
+      this.#name = this.#lastName;
+      this.#lastName = name;
+    }
+    return this.#lastPage;
+  }
 }
 
-/** The primary key of a page in the ledger: 132 bits of the digest of its name. */
-export function pageKey(name: string): string {
-  return hash("sha256", name, "base64url").slice(0, 22);
+function hasSplitTail({ bytes, length }: ByteWriter): boolean {
+  const start = length - splitTailBytes;
+  return start >= 0 && bytes[start] === slash &&
+    bytes.subarray(start + 1, length)
+      .every((byte) => isDigit(byte) || byte >= 0x61 && byte <= 0x66);
 }
 
-function placeAt(
-  id: string,
-  at: number,
-  form: string,
-  tail: string,
-): PagePlace {
-  const name = `${form}${tail} ${id.slice(0, at)}`;
-  return { name, entry: id.slice(at), hasLineage: tail !== "" };
+function areEqual({ bytes, length }: ByteWriter, other: ByteWriter): boolean {
+  let at = 0;
+  while (at < length && bytes[at] === other.bytes[at]) at++;
+  return at === length && length === other.length;
 }
 
 /** The start of the last digits before `end`. */
-function digitsStart(text: string, end: number, countMax: number): number {
+function digitsStart(bytes: Uint8Array, end: number, countMax: number): number {
   const first = Math.max(0, end - countMax);
   let at = end;
-  while (at > first && text.charCodeAt(at - 1) - 0x30 >>> 0 <= 9) at--;
+  while (at > first && isDigit(bytes[at - 1]!)) at--;
   return at;
+}
+
+function isDigit(byte: number): boolean {
+  return byte - 0x30 >>> 0 <= 9;
 }

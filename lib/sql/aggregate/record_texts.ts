@@ -1,5 +1,6 @@
 /** Reads the parts of records as `fieldText` gives them. It cuts plain members out of the batch, which saves a parse. */
 import { Buffer } from "node:buffer";
+import { cachedText } from "../../../proto/text_cache.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { isNullCell } from "../../data/cell_marks.ts";
 import {
@@ -20,7 +21,7 @@ const quoteMark = 0x22, nine = 0x39;
 export class RecordTexts {
   readonly #batch: BatchView;
   /** One character for each byte of the batch. */
-  readonly #bytes: string;
+  readonly #chars: string;
   readonly #parts = new JsonParts();
   /** The place of each name among the parts, and the layout for which that holds. */
   readonly #places = new Map<unknown, number>();
@@ -31,7 +32,7 @@ export class RecordTexts {
   constructor(batch: BatchView) {
     const { buffer, byteOffset, length } = batch.bytes;
     this.#batch = batch;
-    this.#bytes = Buffer.from(buffer, byteOffset, length).toString("latin1");
+    this.#chars = Buffer.from(buffer, byteOffset, length).toString("latin1");
   }
 
   /** The other methods then read record `i`. */
@@ -46,7 +47,7 @@ export class RecordTexts {
     this.#places.clear();
     for (let k = 0; k < parts.count; k++) {
       const start = parts.nameStarts[k]! - 1, end = parts.nameEnds[k]! + 1;
-      this.#places.set(this.#textIn(start, end), k);
+      this.#places.set(this.#textIn(start, end, true), k);
     }
   }
 
@@ -55,8 +56,11 @@ export class RecordTexts {
     return (this.#flags & JsonFlag.Object) !== 0 && this.#places.has(name);
   }
 
-  /** Undefined for SQL's NULL. Throws InvalidArgument if the payload is not what the field needs. */
-  text(field: RecordField): string | undefined {
+  /**
+   * Undefined for SQL's NULL. Throws InvalidArgument if the payload is not what the field needs. A text that
+   * `repeats` comes from a cache, so a map finds it faster.
+   */
+  text(field: RecordField, repeats = false): string | undefined {
     const batch = this.#batch, i = this.#i, path = field.jsonPath;
     if (!path || !(this.#flags & JsonFlag.Object)) {
       return fieldText(field(batch, i));
@@ -65,25 +69,22 @@ export class RecordTexts {
     if (k === undefined) return undefined;
     const start = this.#parts.valueStarts[k]!, end = this.#parts.valueEnds[k]!;
     const text = path.length === 1
-      ? this.#textIn(start, end)
+      ? this.#textIn(start, end, repeats)
       : fieldText(memberAt(fieldJson(batch, start, end), path.slice(1)));
     return text === "" && isNullCell(batch, i, path.at(-1)!) ? undefined : text;
   }
 
-  /** The idempotency key, with one character for each byte. */
-  idempotencyKey(): string {
-    const { byteOffset, length } = this.#batch.idempotencyKey(this.#i);
-    const start = byteOffset - this.#batch.bytes.byteOffset;
-    return this.#bytes.slice(start, start + length);
-  }
-
-  #textIn(start: number, end: number): string | undefined {
-    const bytes = this.#bytes, first = bytes.charCodeAt(start);
-    if (first === quoteMark) {
-      const isPlain = !(this.#flags & (JsonFlag.Escapes | JsonFlag.NonAscii));
-      if (isPlain) return bytes.slice(start + 1, end - 1);
-    } else if (first <= nine && !(this.#flags & JsonFlag.OddNumbers)) {
-      return bytes.slice(start, end);
+  #textIn(start: number, end: number, repeats: boolean): string | undefined {
+    const { bytes } = this.#batch, flags = this.#flags, first = bytes[start]!;
+    if (first === quoteMark && !(flags & JsonFlag.Escapes)) {
+      return repeats || flags & JsonFlag.NonAscii
+        ? cachedText(bytes, start + 1, end - 1)
+        : this.#chars.slice(start + 1, end - 1);
+    }
+    if (
+      first !== quoteMark && first <= nine && !(flags & JsonFlag.OddNumbers)
+    ) {
+      return this.#chars.slice(start, end);
     }
     return fieldText(fieldJson(this.#batch, start, end));
   }

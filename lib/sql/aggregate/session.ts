@@ -10,15 +10,24 @@ import { inHalves } from "../halves.ts";
 import { tableMisfit } from "../table.ts";
 import { type Definition, definitionOf } from "./definition.ts";
 import { type Event, EventReader } from "./events.ts";
-import { fold, type Folded } from "./fold.ts";
-import { firstHead, headConflict, nextHead, noOrigins } from "./head.ts";
+import {
+  closedAt,
+  firstHead,
+  headConflict,
+  noOrigins,
+  withOrigins,
+} from "./head.ts";
 import type { AggregateOptions } from "./options.ts";
 import { prepareTables, type Target } from "./setup.ts";
 import type { Changes, Store, Stored } from "./store.ts";
+import { type Known, Tally } from "./tally.ts";
 import { isoText } from "./windows.ts";
 
-/** `folded` is absent if the transaction only clears the ledger of an emptied table. */
-type Step = Changes & { readonly folded?: Folded };
+/** `tally` is absent if the transaction only clears the ledger of an emptied table. */
+type Step = Changes & { readonly tally?: Tally };
+
+/** Adds up these records of the batch. */
+type Count = (indexes: readonly number[], known?: Known) => Tally;
 
 /** With `id`, the user has said what identifies an event, so the origins do not count. */
 export async function originsOf(
@@ -54,52 +63,68 @@ export class TotalsSession {
   async write(batch: BatchView, call: SessionCall): Promise<void> {
     const searchEndMs = systemClock.monotonicMs() + call.timeoutMs / 2;
     await this.#prepare();
-    const { pipelineId } = this.#stage, events: Event[] = [];
-    const reader = new EventReader(batch, this.#definition, pipelineId);
-    for (let i = 0; i < batch.count; i++) {
+    const count = this.#counter(batch, call);
+    const addInHalves = async (indexes: readonly number[]): Promise<void> => {
       try {
-        const event = reader.read(i);
-        if (event) events.push(event);
+        await this.#add(indexes, count, call);
       } catch (error) {
-        call.refuse(i, encodingFault(error));
+        const refusal = await this.#store.rowFault(error);
+        if (!refusal) throw error;
+        if (indexes.length === 1) call.refuse(indexes[0]!, refusal);
+        else await inHalves(indexes, addInHalves, searchEndMs);
       }
-    }
-    if (events.length > 0) await this.#addInHalves(events, call, searchEndMs);
+    };
+    await addInHalves([...Array(batch.count).keys()]);
   }
 
-  async #addInHalves(
-    events: readonly Event[],
+  /** The counter refuses each record that is no valid event, once. */
+  #counter(batch: BatchView, call: SessionCall): Count {
+    const definition = this.#definition, { pipelineId } = this.#stage;
+    const reader = new EventReader(batch.inPlace, definition, pipelineId);
+    const refused = new Set<number>();
+    return (indexes, known) => {
+      const tally = new Tally(definition.values, known);
+      for (const i of indexes) {
+        try {
+          const event = reader.read(i);
+          if (event) tally.add(event);
+        } catch (error) {
+          if (!refused.has(i)) call.refuse(i, encodingFault(error));
+          refused.add(i);
+        }
+      }
+      return tally;
+    };
+  }
+
+  async #add(
+    indexes: readonly number[],
+    count: Count,
     call: SessionCall,
-    endMs: number,
   ): Promise<void> {
-    try {
-      await this.#add(events, call);
-    } catch (error) {
-      const refusal = await this.#store.rowFault(error);
-      if (!refusal) throw error;
-      if (events.length === 1) return call.refuse(events[0]!.i, refusal);
-      await inHalves(events, (it) => this.#addInHalves(it, call, endMs), endMs);
-    }
-  }
-
-  async #add(events: readonly Event[], call: SessionCall): Promise<void> {
+    const first = count(indexes);
     const write = {
       ...this.#target!,
-      pages: [...new Set(events.map(({ page }) => page))],
-      groups: [...new Set(events.map(({ group }) => group.key))],
+      ...first.keys,
       timeoutMs: call.timeoutMs,
     };
+    if (write.pages.length === 0) return;
+    const tallyFor = (known: Known) =>
+      first.fits(known) ? first : count(indexes, known);
     let step: Step;
     do {
-      step = await this.#store.transact(write, (it) => this.#step(events, it));
-    } while (!step.folded);
-    const { late, repeats } = step.folded;
+      step = await this.#store.transact(
+        write,
+        (it) => this.#step(it, tallyFor),
+      );
+    } while (!step.tally);
+    const { late, repeats } = step.tally;
     for (const event of late) call.refuse(event.i, this.#lateness(event, step));
-    call.written(events.map(({ i }) => i));
+    call.written(indexes);
     if (repeats > 0) this.#stage.countValues("repeat", repeats);
   }
 
-  #step(events: readonly Event[], stored: Stored): Step {
+  #step(stored: Stored, tallyFor: (known: Known) => Tally): Step {
     const definition = this.#definition, { hasRows, hasPages, now } = stored;
     if (!stored.head) {
       throw tableMisfit(
@@ -114,13 +139,11 @@ export class TotalsSession {
     }
     const conflict = headConflict(before, definition, this.#origins);
     if (conflict) throw tableMisfit(this.#options, conflict);
-    const origins = events.some(({ hasLineage }) => hasLineage)
-      ? this.#origins
-      : { ...this.#origins, edges: [] };
-    const head = nextHead(before, definition, origins, now);
-    const folded = fold(definition.values, events, stored, head.closed);
-    const { pages, rows } = folded;
-    return { head, pages, rows, forgetUpTo: head.closed, folded };
+    const closed = closedAt(before, definition, now);
+    const tally = tallyFor({ pages: stored.pages, closed });
+    const origins = { ...this.#origins, ...!tally.hasLineage && { edges: [] } };
+    const head = { ...withOrigins(before, origins), closed };
+    return { head, ...tally.addedTo(stored), forgetUpTo: closed, tally };
   }
 
   #lateness({ group }: Event, { head }: Step): ConveyorError {

@@ -30,13 +30,12 @@ interface Total {
 export class Totals {
   readonly #totals: readonly Total[];
 
-  constructor(values: readonly Value[], state: string | undefined) {
-    const stored: readonly StoredTotal[] = state ? JSON.parse(state) : [];
-    this.#totals = values.map(({ kind }, at) => {
-      const [count, text] = stored[at] ?? [0];
-      const result = text === undefined ? text : decimalOf(text, Infinity);
-      return { kind, count, result };
-    });
+  constructor(values: readonly Value[]) {
+    this.#totals = values.map(({ kind }) => ({
+      kind,
+      count: 0,
+      result: undefined,
+    }));
   }
 
   add(inputs: readonly Input[]): void {
@@ -48,11 +47,16 @@ export class Totals {
     }
   }
 
-  /** The state, and the text of each value's column. */
-  written(): { state: string; values: (string | null)[] } {
-    const stored = this.#totals.map(({ count, result }): StoredTotal =>
-      result ? [count, decimalText(result)] : [count]
-    );
+  /** The next state of a row, and the text of each value's column. */
+  addedTo(state = "[]"): { state: string; values: (string | null)[] } {
+    const before: readonly StoredTotal[] = JSON.parse(state);
+    const stored = this.#totals.map((total, at): StoredTotal => {
+      const [counted, text] = before[at] ?? [0], count = counted + total.count;
+      const result = text === undefined
+        ? total.result
+        : joined(total, decimalOf(text, Infinity)!);
+      return result ? [count, decimalText(result)] : [count];
+    });
     const values = stored.map(([count, text], at) => {
       const { kind } = this.#totals[at]!;
       if (kind === "count") return `${count}`;

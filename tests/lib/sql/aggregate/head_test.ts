@@ -2,10 +2,10 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { Definition } from "../../../../lib/sql/aggregate/definition.ts";
 import {
+  closedAt,
   firstHead,
   headConflict,
-  nextHead,
-  noOrigins,
+  withOrigins,
 } from "../../../../lib/sql/aggregate/head.ts";
 
 const closingAfter = (ms?: number) =>
@@ -14,17 +14,17 @@ const open = closingAfter();
 const from = (...sources: string[]) => ({ sources, edges: [] });
 
 Deno.test("a source may come or go, but not take another's place, also in two steps", () => {
-  const both = nextHead(firstHead(open), open, from("a", "b"), 0);
+  const both = withOrigins(firstHead(open), from("a", "b"));
   assertEquals(headConflict(both, open, from("a", "b", "c")), undefined);
   assertEquals(headConflict(both, open, from("a")), undefined);
-  const later = nextHead(both, open, from("a"), 0);
+  const later = withOrigins(both, from("a"));
   assertMatch(`${headConflict(later, open, from("a", "c"))}`, /"b".*"c"/);
 });
 
 Deno.test("the closed time falls neither with the clock nor with the option", () => {
-  const head = nextHead(firstHead(open), closingAfter(1_500), noOrigins, 100);
+  const head = { ...firstHead(open), closed: 98 };
   const closed = (ms: number | undefined, now: number) =>
-    nextHead(head, closingAfter(ms), noOrigins, now).closed;
+    closedAt(head, closingAfter(ms), now);
   assertEquals(
     [
       closed(1_000, 50),

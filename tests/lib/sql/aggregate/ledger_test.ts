@@ -1,6 +1,7 @@
 /** Goal: the stored form of totals and their ledger never changes. Never regenerate the fixture. */
 import { assert, assertEquals } from "@std/assert";
-import { placeOfKey } from "../../../../lib/sql/aggregate/pages.ts";
+import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
+import { PageFinder } from "../../../../lib/sql/aggregate/pages.ts";
 import { openTotals } from "../../../connectors/aggregate/totals_sink.ts";
 import {
   type Database,
@@ -22,14 +23,15 @@ const keyForms: readonly ((n: number) => string)[] = [
   (n) => `app${"\0".repeat(11)}${String.fromCharCode(n >> 8, n & 255)}lineage!`,
 ];
 
+const bytesOf = (key: string) => Uint8Array.from(key, (it) => it.charCodeAt(0));
+
 async function send(db: Database, numbers: readonly number[]): Promise<void> {
   const records = numbers.flatMap((n) =>
     keyForms.map((keyOf, form) => {
       const at = "2026-03-01T10:00:05Z", id = `${form}-${n}`;
       const event = { id, at, shop: "é", total: n / 10 };
       const record = recordOf(JSON.stringify(event), n);
-      record.id!.idempotencyKey = Uint8Array.from(keyOf(n), (it) =>
-        it.charCodeAt(0));
+      record.id!.idempotencyKey = bytesOf(keyOf(n));
       return record;
     })
   );
@@ -60,16 +62,18 @@ Deno.test("a stored ledger knows its events, and its totals go on", async () => 
 });
 
 Deno.test("the neighbours in a source share a page, and no page is large", () => {
-  const seen = new Set<string>(), count = 5_000;
+  const seen = new Set<string>(),
+    count = 5_000,
+    finder = new PageFinder("test");
   for (const keyOf of keyForms) {
     const places = Array.from(
       { length: count },
-      (_, n) => placeOfKey(keyOf(n), "test"),
+      (_, n) => finder.ofKey(new ByteWriter().raw(bytesOf(keyOf(n)))),
     );
-    const pages = [...Map.groupBy(places, ({ name }) => name).values()];
+    const pages = [...Map.groupBy(places, ({ page }) => page).values()];
     assert(pages.length <= 50, keyOf(0));
     assert(pages.every(({ length }) => length <= 1_000), keyOf(0));
-    for (const { name, entry } of places) seen.add(`${entry},${name}`);
+    for (const it of places) seen.add(`${it.entry},${it.page}`);
   }
   assertEquals(seen.size, count * keyForms.length);
 });

@@ -7,11 +7,11 @@ const values = (["count", "sum", "min", "max", "avg"] as const)
   .map((kind) => ({ kind }));
 
 function added(texts: readonly string[], state?: string) {
-  const totals = new Totals(values, state);
+  const totals = new Totals(values);
   for (const number of texts.map((text) => decimalOf(text))) {
     totals.add([true, number, number, number, number]);
   }
-  return totals.written();
+  return totals.addedTo(state);
 }
 
 Deno.test("totals go on from their state", () => {
