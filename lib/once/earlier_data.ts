@@ -1,9 +1,9 @@
 /** Warns before a run of `once` if it adds to earlier rows, or if the rows before a cursor are gone. Refuses a run that could count events twice. */
 import { Code, ConveyorError, quote } from "../base/errors.ts";
-import { dataDirAdvice } from "../base/option_words.ts";
 import { advised, hasRows } from "../base/problem.ts";
 import type { Warn } from "../base/log.ts";
 import type { StageMemory } from "../connector/contract.ts";
+import { secondRunRisk } from "../plan/aggregate_checks.ts";
 import { cursorSources, lackWarning } from "../plan/cursor_checks.ts";
 import { hostedStages } from "../plan/hosted_stages.ts";
 import type { Plan } from "../plan/plan.ts";
@@ -34,8 +34,9 @@ export async function checkEarlierData(
     const sink = plan.stages.find(({ id }) => id === stage.stageId);
     if (stage.kind !== "connector" || stage.role !== "sink" || !sink) continue;
     const { appends, mayHaveData, table, totals } = sink.facts;
-    if (totals && !totals.hasId && !keepsState) {
-      if (await runStep(host, stage, "hasData")) throw secondCount(sink);
+    const risk = totals && secondRunRisk(plan, sink, keepsState);
+    if (risk && await runStep(host, stage, "hasData")) {
+      throw new ConveyorError(Code.FailedPrecondition, risk);
     }
     if (mayHaveData || table?.isReplaced) continue;
     // The run itself reports a server that does not answer.
@@ -65,14 +66,4 @@ export async function checkEarlierData(
       await memory.save(unusedName, "true").catch(() => {});
     }
   };
-}
-
-function secondCount({ id }: PlannedStage): ConveyorError {
-  return new ConveyorError(
-    Code.FailedPrecondition,
-    `Stage ${
-      quote(id)
-    } has totals in its table, and a run without state could count their events again. ` +
-      `${dataDirAdvice()}. Or delete all rows of the table, to count from the start. With an "id" in "aggregate", runs need no state`,
-  );
 }

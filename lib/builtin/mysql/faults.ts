@@ -38,6 +38,22 @@ export function isTemporary({ errno, sqlState }: ServerError): boolean {
 /** Values, constraints, and the SIGNAL of a trigger. */
 export const rowStates: RegExp = /^(21|22|23|45)/;
 const rowNumbers = [1118, 1265, 1364, 1366, 1526, 3819];
+const missingGrants = [1044, 1142, 1143];
+
+/** False if a write that has this error must wait. */
+export function mayBeOfRow(error: unknown): error is ServerError {
+  return isServerError(error) && !isTemporary(error) &&
+    !missingGrants.includes(error.errno);
+}
+
+/** With this error, the stage finds out by other records whether a row is the cause. */
+export function unclearFault(
+  options: ServerOptions,
+  error: ServerError,
+): ConveyorError {
+  const message = `Cannot write to ${serverOf(options)}: ${wordsOf(error)}`;
+  return new ConveyorError(Code.Aborted, message);
+}
 
 export function isOfRow({ errno, sqlState }: ServerError): boolean {
   return rowStates.test(sqlState) || rowNumbers.includes(errno);

@@ -29,7 +29,7 @@ import {
 } from "../../sql/aggregate/tables.ts";
 import { identifier, namesOf } from "../../sql/clauses.ts";
 import { forgottenPagesMax } from "../../sql/limits.ts";
-import { Database, labelOf, rowFault } from "./database.ts";
+import { Database, expressionFault, labelOf, rowFault } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { exactNumber } from "./numbers.ts";
 import { tableNaming } from "./table_names.ts";
@@ -105,7 +105,8 @@ function storeOn(
         save(database, write, changes);
         return changes;
       }),
-    rowFault,
+    writeFault: (error) =>
+      rowFault(error) ?? database.fault(expressionFault(database, error)),
   };
 }
 

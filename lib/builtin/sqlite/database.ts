@@ -14,6 +14,7 @@ import { pause } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import type { StageContext } from "../../connector/contract.ts";
 import { grantedPath } from "../../connector/files/granted_path.ts";
+import { unknownFault } from "../../connector/sink/unknown_fault.ts";
 import { requireDistinct } from "../../sql/lookup_options.ts";
 import { floatText } from "../../sql/spelling.ts";
 import {
@@ -350,6 +351,13 @@ export function rowFault(error: unknown): ConveyorError | undefined {
 /** True if an expression has failed while a statement ran. A value can be the cause, or a broken trigger. */
 export function isFailedExpression(error: unknown): boolean {
   return resultOf(error) === failedExpression;
+}
+
+/** With this error for a failed expression, the stage finds out whether a record is the cause. Other errors stay. */
+export function expressionFault({ label }: Database, error: unknown): unknown {
+  if (!isFailedExpression(error)) return error;
+  const message = `Cannot write to ${label}: ${messageOf(error)}`;
+  return new ConveyorError(unknownFault, message, { cause: error });
 }
 
 /** The runtime gives the errors of `exec` no code. */

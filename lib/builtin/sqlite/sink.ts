@@ -2,7 +2,7 @@
  * Writes each batch to a table in one transaction. If SQLite refuses a row, the sink writes the batch
  * again row by row, and still commits once.
  */
-import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
 import { nextTurn } from "../../base/pause.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import {
@@ -11,7 +11,6 @@ import {
   sessionWriter,
 } from "../../connector/connection/session_writer.ts";
 import type { SinkDriver, StageContext } from "../../connector/contract.ts";
-import { unknownFault } from "../../connector/sink/unknown_fault.ts";
 import {
   BlockWrites,
   type Lines,
@@ -23,7 +22,7 @@ import type { Rows } from "../../sql/rows.ts";
 import { keyWarnings, type Table } from "../../sql/table.ts";
 import { TableChanged, TableKeeper } from "../../sql/table_keeper.ts";
 import { tableStore } from "./created_table.ts";
-import { Database, isFailedExpression, labelOf, rowFault } from "./database.ts";
+import { Database, expressionFault, labelOf, rowFault } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { Inserts } from "./inserts.ts";
 import { insertLines, storedType } from "./inserted_lines.ts";
@@ -134,7 +133,7 @@ export class TableSession implements Session {
       );
     } catch (error) {
       if (error instanceof TableChanged || refusalOf(error)) return count;
-      throw this.#writeFault(error);
+      throw expressionFault(this.#database, error);
     }
     call.committed(count);
     return 0;
@@ -168,7 +167,7 @@ export class TableSession implements Session {
       );
     } catch (error) {
       if (error instanceof TableChanged || refusalOf(error)) return false;
-      throw this.#writeFault(error);
+      throw expressionFault(this.#database, error);
     }
     for (const [i, refusal] of rows.refusals) call.refuse(i, refusal);
     return true;
@@ -187,7 +186,7 @@ export class TableSession implements Session {
         (inserts) => inserts.run(indexes),
       );
     } catch (error) {
-      if (!refusalOf(error)) throw this.#writeFault(error);
+      if (!refusalOf(error)) throw expressionFault(this.#database, error);
       await this.#writeEach(rows, indexes, call);
     }
   }
@@ -241,7 +240,7 @@ export class TableSession implements Session {
       call.written(indexes);
     } catch (error) {
       const refusal = refusalOf(error);
-      if (!refusal) throw this.#writeFault(error);
+      if (!refusal) throw expressionFault(this.#database, error);
       if (indexes.length === 1) return call.refuse(indexes[0]!, refusal);
       await nextTurn();
       const half = indexes.length >> 1;
@@ -264,15 +263,6 @@ export class TableSession implements Session {
     }
     database.prepared("release one").run();
     return refusal;
-  }
-
-  #writeFault(error: unknown): unknown {
-    if (!isFailedExpression(error)) return error;
-    return new ConveyorError(
-      unknownFault,
-      `Cannot write to ${this.#database.label}: ${messageOf(error)}`,
-      { cause: error },
-    );
   }
 }
 

@@ -4,6 +4,7 @@ import type { Connections } from "../../connector/connection/pool.ts";
 import { sessionWrite } from "../../connector/connection/session_writer.ts";
 import type { SinkDriver, StageContext } from "../../connector/contract.ts";
 import { aggregateSetupMs } from "../limits.ts";
+import { EmptyColumns } from "./empty_columns.ts";
 import type { AggregateOptions } from "./options.ts";
 import { originsOf, TotalsSession } from "./session.ts";
 import { checkTables, hasRows } from "./setup.ts";
@@ -49,9 +50,10 @@ export function aggregateDriver<
       withStore(options, stage, async (it) => hasRows(it, await it.find())),
     open(options, stage) {
       const connections = connect(options, stage);
+      const empty = new EmptyColumns(options, stage);
       const sessions = new WeakMap<Connection, TotalsSession>();
       const newSession = (each: Connection) =>
-        new TotalsSession(storeOn(each, options, stage), options, stage);
+        new TotalsSession(storeOn(each, options, stage), options, stage, empty);
       const sessionOn = (each: Connection) =>
         sessions.getOrInsertComputed(each, newSession);
       return {

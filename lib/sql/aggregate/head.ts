@@ -15,7 +15,7 @@ export interface Head {
 
 export const noOrigins: KeyOrigins = { sources: [], edges: [] };
 
-const rebuildAdvice =
+export const rebuildAdvice =
   'Name another "table", or delete all rows of this one and send the records again';
 
 /** The head of a table without rows. */

@@ -134,6 +134,9 @@ function nameConflict({ by, values }: Aggregate): string | undefined {
 }
 
 function idConflict({ id }: Aggregate): string | undefined {
+  if (id?.[1] && id.some(({ part }) => part === "idempotency_key")) {
+    return 'has idempotency_key among several parts in "id", but it is unique alone: remove "id"';
+  }
   const passing = id?.find(({ part }) =>
     part === "sequence" || part === "ingestion_time"
   );

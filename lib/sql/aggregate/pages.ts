@@ -9,13 +9,13 @@
  *   a key that the router has made         r and all its other bytes  the last byte of the sequence number
  */
 import { hash } from "node:crypto";
-import { textIn } from "../../../proto/text_cache.ts";
+import { sameRange } from "../../base/same_bytes.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 
 export interface Place {
   /** The primary key of the page: 132 bits of the digest of its name. */
   readonly page: string;
-  /** It has only digits and colons, and can be empty. */
+  /** It has no comma, and can be empty. */
   readonly entry: string;
   /** True if the id has a lineage, and so depends on the stages that its record has passed. */
   readonly hasLineage: boolean;
@@ -23,7 +23,8 @@ export interface Place {
 
 /** `idempotency_key.ts` appends these to a source's id, and to the key of a split record. */
 const madeTailBytes = 21, madeLineageBytes = 8, splitTailBytes = 15;
-const slash = 0x2f, colon = 0x3a;
+const checksumDigitsMax = 10;
+const slash = 0x2f, colon = 0x3a, tilde = 0x7e;
 
 export class PageFinder {
   readonly #keyStart: Uint8Array;
@@ -54,34 +55,39 @@ export class PageFinder {
       const page = this.#page(isSplit ? "R" : "r", key, at, at + 1);
       return { page, entry: `${bytes[at]}`, hasLineage: true };
     }
-    const row = this.#rowEnd(bytes, end);
-    return row === undefined
+    const start = this.#checkedStart(bytes, end);
+    return start === undefined
       ? this.#place(isSplit ? "N" : "n", key, digitsStart(bytes, end, 3), end)
-      : this.#place(isSplit ? "F" : "f", key, digitsStart(bytes, row, 4), end);
+      : this.#place(isSplit ? "F" : "f", key, start, end);
   }
 
   /**
-   * The end of POSITION in `PIPELINE/STAGE/NAME:POSITION:CHECK`, as files and NATS make it. In any other key, the
-   * last number can be a counter, and the page would have no bound.
+   * The start of the entry, if a connector of this pipeline has ended the key with a position and a check:
+   * `STAGE/NAME:BYTE:CHECKSUM` of a file, `STAGE/NAME:SEQUENCE:TIME` of NATS, or `:OFFSET~CHECKSUM` of Kafka.
+   * In any other key the last number can be a counter, and such a page would have no bound.
    */
-  #rowEnd(bytes: Uint8Array, end: number): number | undefined {
-    const start = this.#keyStart, second = digitsStart(bytes, end, end) - 1;
-    if (second < start.length || bytes[second] !== colon) return undefined;
-    const first = digitsStart(bytes, second, second) - 1;
-    if (bytes[first] !== colon || isDigit(bytes[start.length]!)) {
-      return undefined;
-    }
+  #checkedStart(bytes: Uint8Array, end: number): number | undefined {
+    const own = this.#keyStart, mark = digitsStart(bytes, end, 20) - 1;
+    if (mark < own.length || isDigit(bytes[own.length]!)) return undefined;
+    if (bytes[mark] !== colon && bytes[mark] !== tilde) return undefined;
+    const first = digitsStart(bytes, mark, mark) - 1;
+    if (bytes[first] !== colon) return undefined;
     let slashes = 0;
     for (let at = 0; at < first; at++) {
-      if (at >= start.length) slashes += bytes[at] === slash ? 1 : 0;
-      else if (bytes[at] !== start[at]) return undefined;
+      if (at >= own.length) slashes += bytes[at] === slash ? 1 : 0;
+      else if (bytes[at] !== own[at]) return undefined;
     }
-    return slashes === 1 ? second : undefined;
+    if (slashes !== (bytes[mark] === colon ? 1 : 2)) return undefined;
+    const isOfFile = slashes === 1 && end - mark - 1 <= checksumDigitsMax;
+    return digitsStart(bytes, mark, isOfFile ? 4 : 2);
   }
 
   #place(form: string, id: ByteWriter, start: number, end: number): Place {
     const page = this.#page(form, id, start, end);
-    const entry = textIn(id.bytes, start, end);
+    // One call makes one string, where `+=` would make one for each digit.
+    const codes = new Array<number>(end - start);
+    for (let at = start; at < end; at++) codes[at - start] = id.bytes[at]!;
+    const entry = String.fromCharCode.apply(null, codes);
     return { page, entry, hasLineage: end < id.length };
   }
 
@@ -107,10 +113,8 @@ function hasSplitTail({ bytes, length }: ByteWriter): boolean {
       .every((byte) => isDigit(byte) || byte >= 0x61 && byte <= 0x66);
 }
 
-function areEqual({ bytes, length }: ByteWriter, other: ByteWriter): boolean {
-  let at = 0;
-  while (at < length && bytes[at] === other.bytes[at]) at++;
-  return at === length && length === other.length;
+function areEqual(a: ByteWriter, b: ByteWriter): boolean {
+  return a.length === b.length && sameRange(a.view, 0, b.view, 0, a.length);
 }
 
 /** The start of the last digits before `end`. */

@@ -9,6 +9,7 @@ import type { BatchView } from "../../data/batch_view.ts";
 import { inHalves } from "../halves.ts";
 import { tableMisfit } from "../table.ts";
 import { type Definition, definitionOf } from "./definition.ts";
+import type { EmptyColumns } from "./empty_columns.ts";
 import { type Event, EventReader } from "./events.ts";
 import {
   closedAt,
@@ -43,10 +44,17 @@ export class TotalsSession {
   readonly #options: AggregateOptions;
   readonly #stage: StageContext;
   readonly #definition: Definition;
+  readonly #empty: EmptyColumns;
   #origins = noOrigins;
   #target: Target | undefined;
 
-  constructor(store: Store, options: AggregateOptions, stage: StageContext) {
+  constructor(
+    store: Store,
+    options: AggregateOptions,
+    stage: StageContext,
+    empty: EmptyColumns,
+  ) {
+    this.#empty = empty;
     this.#store = store;
     this.#options = options;
     this.#stage = stage;
@@ -68,9 +76,9 @@ export class TotalsSession {
       try {
         await this.#add(indexes, count, call);
       } catch (error) {
-        const refusal = await this.#store.rowFault(error);
-        if (!refusal) throw error;
-        if (indexes.length === 1) call.refuse(indexes[0]!, refusal);
+        const fault = await this.#store.writeFault(error);
+        if (fault.code !== Code.InvalidArgument) throw fault;
+        if (indexes.length === 1) call.refuse(indexes[0]!, fault);
         else await inHalves(indexes, addInHalves, searchEndMs);
       }
     };
@@ -121,6 +129,7 @@ export class TotalsSession {
     const { late, repeats } = step.tally;
     for (const event of late) call.refuse(event.i, this.#lateness(event, step));
     call.written(indexes);
+    this.#empty.see(write.columns, step.rows, indexes.length);
     if (repeats > 0) this.#stage.countValues("repeat", repeats);
   }
 
@@ -137,7 +146,13 @@ export class TotalsSession {
       const forgetUpTo = Number.MAX_SAFE_INTEGER;
       return { head: before, pages: [], rows: [], forgetUpTo };
     }
-    const conflict = headConflict(before, definition, this.#origins);
+    // Only closed windows take pages out of a ledger.
+    const lacksLedger = hasRows && !hasPages && before.closed === null;
+    const conflict = headConflict(
+      lacksLedger ? undefined : before,
+      definition,
+      this.#origins,
+    );
     if (conflict) throw tableMisfit(this.#options, conflict);
     const closed = closedAt(before, definition, now);
     const tally = tallyFor({ pages: stored.pages, closed });

@@ -1,8 +1,9 @@
 /** Checks the tables of `aggregate` against the options, and creates what is missing. */
+import { quote } from "../../base/errors.ts";
 import type { KeyOrigins } from "../../connector/facts.ts";
 import { tableMisfit } from "../table.ts";
 import { definitionOf } from "./definition.ts";
-import { headConflict } from "./head.ts";
+import { headConflict, rebuildAdvice } from "./head.ts";
 import type { AggregateOptions } from "./options.ts";
 import type { Store, Write } from "./store.ts";
 import {
@@ -89,6 +90,12 @@ async function missingSteps(
     (isFilled && headConflict(head, definitionOf(aggregate), origins));
   if (fault) throw tableMisfit(options, fault);
   const steps = totalsStatements(dialect, wanted, found);
+  const lost = isFilled &&
+    wanted.find(({ name }) => !columnNamed(dialect, found.columns, name));
+  if (lost) {
+    const reason = `its rows have lost the column ${quote(lost.name)}`;
+    throw tableMisfit(options, `${reason}. ${rebuildAdvice}`);
+  }
   if (steps.length > 0 && !options.create) {
     const lack = found.columns.length > 0 ? "lacks columns" : "does not exist";
     throw tableMisfit(

@@ -1,4 +1,5 @@
 /** What a database supplies for `aggregate`. A store belongs to one connection. */
+import type { ConveyorError } from "../../base/errors.ts";
 import type { Head } from "./head.ts";
 import type { Column, Dialect, Found, Tables } from "./tables.ts";
 
@@ -17,8 +18,8 @@ export interface Store {
     write: Write,
     decide: (stored: Stored) => Result,
   ): Promise<Result>;
-  /** The reason for a dead letter, if a row has caused this error of `transact`. */
-  rowFault(error: unknown): Error | undefined | Promise<Error | undefined>;
+  /** Converts an error of `transact`. The code is InvalidArgument if a row is the cause. */
+  writeFault(error: unknown): ConveyorError | Promise<ConveyorError>;
 }
 
 export interface Write {

@@ -102,6 +102,58 @@ Deno.test("the parts of a split record count, and their way must stay", async ()
   await sales.pipeline({ read, twice, same, sum }).assertRefused("-> same");
 });
 
+Deno.test("a URL needs an id for its second run, also with a data directory", async () => {
+  await using server = Deno.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    onListen() {},
+  }, () => new Response(orders));
+  const path = `http://127.0.0.1:${server.addr.port}/orders.jsonl`;
+  const url = { connector: { file: { path } } };
+  using sales = new Sales().pipeline({ url, sum: totals() });
+  await sales.assertCounts(5);
+  await sales.assertRefused('each run gives the records of "url" new');
+  await sales.pipeline({ url, sum: totals({ id: "idempotency_key" }) })
+    .assertCounts(10);
+});
+
+Deno.test("rows have the same groups and keys in blocks as in records", async () => {
+  const shops = ["", '""', "007", "1.10", "é", "true"], count = 30_000;
+  const lines = (line: (n: number) => string) =>
+    Array.from({ length: count }, (_, n) => `${line(n)}\n`).join("");
+  using sales = new Sales()
+    .write("a.csv", `shop,total\n${lines((n) => `${shops[n % 6]},0.10`)}`)
+    .write(
+      "orders.jsonl",
+      lines((id) => `{"id":${id},"shop":"j","total":0.1}`),
+    );
+  const csv = { connector: { file: { path: "a.csv" } } };
+  const stages = { read, csv, sum: totals({ by: { shop: "json.shop" } }) };
+  sales.pipeline(stages, { edges: ["read -> sum", "csv -> sum"] });
+  await sales.assertCounts(2 * count);
+  sales.pipeline({ ...stages, same }, {
+    edges: ["read -> same -> sum", "csv -> same"],
+  });
+  await sales.assertCounts(2 * count, "--data-dir new");
+  assertEquals(
+    rowsIn(sales.path, "select quote(shop), revenue from sales order by shop"),
+    "NULL 500,'' 500,'007' 500,'1.10' 500,'j' 3000,'true' 500,'é' 500",
+  );
+});
+
+Deno.test("a misspelt path gets a warning, unless the sink ignores that", async () => {
+  const sum = totals({ id: "json.id", by: { shop: "json.shpo" } });
+  using sales = new Sales().pipeline({ read, sum });
+  const warnings = async () =>
+    JSON.stringify((await sales.once()).warnings).match(
+      /No record has had.*?shop/g,
+    )?.length;
+  assertEquals(await warnings(), 1);
+  rowsIn(sales.path, "delete from sales");
+  sales.edit("p.yaml", "create: true", "unknown_fields: ignore");
+  assertEquals(await warnings(), undefined);
+});
+
 Deno.test("two branches into one table both count", async () => {
   const edges = ["read -> a", "read -> same -> b"];
   using sales = new Sales()

@@ -1,5 +1,6 @@
 /** Goal: each database keeps the totals of `aggregate` alike. Method: its own SQL judges what the driver has written. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { shuffled } from "../../../lib/base/random.ts";
 import { forgottenPagesMax } from "../../../lib/sql/limits.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -199,6 +200,38 @@ const situations: Record<string, (db: Database) => Promise<void>> = {
     assertEquals(await db.rows("select orders from dropped"), all);
     await db.run("drop table _conveyor_ledger_dropped");
     await assertRejects(() => openTotals(db, "dropped"), Error, "no ledger");
+  },
+
+  async "rows without their ledger or their state get nothing more"(db) {
+    await using sink = await openTotals(db, "damaged");
+    await sink.add({ id: 1 });
+    await db.run("delete from _conveyor_ledger_damaged");
+    await assertRejects(() => sink.add({ id: 1 }), Error, "no ledger");
+    await db.run("alter table damaged drop column _conveyor_state");
+    await assertRejects(() => sink.add({ id: 2 }), Error, "lost the column");
+    assertEquals(await db.rows("select orders from damaged"), ["1"]);
+  },
+
+  async "the stage may look for the record behind an unclear error"(db) {
+    await using sink = await openTotals(db, "unclear");
+    await sink.add({ id: 1 });
+    const trigger = "create trigger odd before update on unclear for each row";
+    await db.run(
+      {
+        postgres: `create function odd() returns trigger language plpgsql
+        as $$ begin raise sqlstate 'ZZ001'; end $$; ${trigger} execute function odd()`,
+        mysql: `${trigger} signal sqlstate 'ZZ001'`,
+        sqlite: `${trigger} begin select json(new.shop); end`,
+      }[db.connector],
+    );
+    const { code } = await assertRejects(
+      () => sink.add({ id: 2 }),
+      ConveyorError,
+    );
+    assertEquals(
+      code,
+      db.connector === "postgres" ? Code.Unknown : Code.Aborted,
+    );
   },
 
   async "closed windows leave the ledger, and never open again"(db) {

@@ -35,6 +35,7 @@ Deno.test("wrong options name their rule and the way out", () => {
     ["window: { size: 0s, time: key }", "must divide an hour"],
     ["window: { size: 1m }", "window.time is missing"],
     ["window: { size: 1d, time: key, zone: Mars }", "name of a time zone"],
+    ["id: [idempotency_key, key]", "unique alone"],
     ["id: [partition, sequence]", "changes when a record is read again"],
   ] as const;
   for (const [aggregate, words] of cases) {

@@ -25,7 +25,13 @@ import { aggregateIdleMs, forgottenPagesMax } from "../../../sql/limits.ts";
 import { tableMisfit } from "../../../sql/table.ts";
 import { type Connection, quoted } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
-import { isOfRow, isServerError, wordsOf } from "../faults.ts";
+import {
+  isOfRow,
+  mayBeOfRow,
+  serverFault,
+  unclearFault,
+  wordsOf,
+} from "../faults.ts";
 import { mysqlScriptChars, mysqlStatementChars } from "../limits.ts";
 import { joinDatabase } from "../pool.ts";
 import { withDatabases } from "./databases.ts";
@@ -67,8 +73,9 @@ function storeOn(connection: Connection, options: SinkOptions): Store {
         throw error;
       }
     },
-    rowFault(error) {
-      if (!isServerError(error) || !isOfRow(error)) return undefined;
+    writeFault(error) {
+      if (!mayBeOfRow(error)) return serverFault(options, error);
+      if (!isOfRow(error)) return unclearFault(options, error);
       const message = `MySQL refused the row: ${wordsOf(error)}`;
       return new ConveyorError(Code.InvalidArgument, message);
     },

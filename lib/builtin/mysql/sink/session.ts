@@ -15,8 +15,9 @@ import {
   isOfRow,
   isServerError,
   isTemporary,
+  mayBeOfRow,
   rowStates,
-  serverOf,
+  unclearFault,
   wordsOf,
 } from "../faults.ts";
 import {
@@ -27,8 +28,6 @@ import {
 import { CreatedTable } from "./created_table.ts";
 import { statementsOf } from "./statements.ts";
 import { type MySqlColumn, versionIn, versionOf } from "./table.ts";
-
-const missingGrants = [1044, 1142, 1143];
 
 export class TableSession {
   readonly keeper: TableKeeper<MySqlColumn>;
@@ -87,20 +86,11 @@ export class TableSession {
     try {
       await this.#commit(rows, indexes, call);
     } catch (error) {
-      if (
-        !isServerError(error) || isTemporary(error) ||
-        missingGrants.includes(error.errno)
-      ) throw error;
+      if (!mayBeOfRow(error)) throw error;
       if (indexes.length <= 1 || !rowStates.test(error.sqlState)) {
         await this.#requireVersion(rows, indexes);
       }
-      if (!isOfRow(error)) {
-        // The stage finds out with other records whether a row is the cause.
-        throw new ConveyorError(
-          Code.Aborted,
-          `Cannot write to ${serverOf(this.options)}: ${wordsOf(error)}`,
-        );
-      }
+      if (!isOfRow(error)) throw unclearFault(this.options, error);
       if (indexes.length === 1) {
         const reason = error.errno === 1690 && error.message.includes("exp(if(")
           ? "another row has the same value in a second unique key"

@@ -21,7 +21,7 @@ import {
 import { identifier, namesOf } from "../../../sql/clauses.ts";
 import { aggregateIdleMs, forgottenPagesMax } from "../../../sql/limits.ts";
 import { tableMisfit } from "../../../sql/table.ts";
-import { rowFault, type Sql, textParameter } from "../database.ts";
+import { rowFault, type Sql, textParameter, writeFault } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
 import { joinDatabase, type PooledClient } from "../pool.ts";
 import { locate } from "../replace/catalog.ts";
@@ -122,7 +122,9 @@ function storeOn({ sql }: PooledClient, options: SinkOptions): Store {
         if (rows!.count === changes.rows.length) return changes;
         throw tableMisfit(options, "a trigger has skipped a row of totals");
       }),
-    rowFault: (error) => rowFault(error, () => Promise.resolve()),
+    writeFault: async (error) =>
+      await rowFault(error, () => Promise.resolve()) ??
+        writeFault(options, error),
   };
 }
 

@@ -104,4 +104,13 @@ Deno.test("updates, deletes and tombstones are refused, and other events with su
   ]);
   assertEquals(results.join(), "ok,ok,ok,ok");
   assertEquals(await db.rows("select orders from t"), ["3"]);
+  await using audit = await openTotals(db, "audit", {
+    ...byKey,
+    by: { op: "json.op" },
+  });
+  await audit.write(changes.slice(0, 2));
+  assertEquals(await db.rows("select op from audit order by 1"), [
+    "delete",
+    "update",
+  ]);
 });

@@ -16,6 +16,8 @@ const keyForms: readonly ((n: number) => string)[] = [
   (n) => `test/log/2049-77:0:${80 * n}:${2915731106 - n}`,
   (n) => `test/log/2049-77:0:${80 * n}:${n}/1f0c2a9be04d17`,
   (n) => `test/topic/0/orders@3:${n}`,
+  (n) => `test/topic/0/orders@3:${n}~${2915731106 - n}`,
+  (n) => `test/nats/orders:${n}:${1772323200000 + n}000000`,
   (n) => `test/0/file:1:${n}`,
   (n) => `other/a/b:1:${n}`,
   (n) => `order-${n}/1f0c2a9be04d17`,
@@ -55,7 +57,7 @@ Deno.test("a stored ledger knows its events, and its totals go on", async () => 
     assertEquals(
       await db.rows(`select shop, orders, mean, top from ${table}`),
       [
-        "é 32 1030.325 4120.7",
+        "é 40 1030.325 4120.7",
       ],
     );
   }
