@@ -7,6 +7,7 @@ import type { KeyOrigins } from "../../connector/facts.ts";
 import { encodingFault } from "../../connector/sink/write_encoded.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { inHalves } from "../halves.ts";
+import { aggregateIdleMs } from "../limits.ts";
 import { tableMisfit } from "../table.ts";
 import { type Definition, definitionOf } from "./definition.ts";
 import type { EmptyColumns } from "./empty_columns.ts";
@@ -20,7 +21,7 @@ import {
 } from "./head.ts";
 import type { AggregateOptions } from "./options.ts";
 import { prepareTables, type Target } from "./setup.ts";
-import type { Changes, Store, Stored } from "./store.ts";
+import type { Changes, Store, Stored, Write } from "./store.ts";
 import { type Known, Tally } from "./tally.ts";
 import { isoText } from "./windows.ts";
 
@@ -121,16 +122,34 @@ export class TotalsSession {
       first.fits(known) ? first : count(indexes, known);
     let step: Step;
     do {
-      step = await this.#store.transact(
-        write,
-        (it) => this.#step(it, tallyFor),
-      );
+      step = await this.#transact(write, tallyFor, indexes.length > 1);
     } while (!step.tally);
     const { late, repeats } = step.tally;
     for (const event of late) call.refuse(event.i, this.#lateness(event, step));
     call.written(indexes);
     this.#empty.see(write.columns, step.rows, indexes.length);
     if (repeats > 0) this.#stage.countValues("repeat", repeats);
+  }
+
+  /** On a narrow link, the server takes a large write for a frozen router. After a timeout, the stage sends halves. */
+  async #transact(
+    write: Write,
+    tallyFor: (known: Known) => Tally,
+    hasHalves: boolean,
+  ): Promise<Step> {
+    const lateMs = systemClock.monotonicMs() + aggregateIdleMs;
+    let hadTurn = false;
+    try {
+      return await this.#store.transact(write, (stored) => {
+        hadTurn = true;
+        return this.#step(stored, tallyFor);
+      });
+    } catch (error) {
+      const { code, message } = await this.#store.writeFault(error);
+      const isLate = hadTurn && systemClock.monotonicMs() >= lateMs;
+      if (code !== Code.Unavailable || !isLate || !hasHalves) throw error;
+      throw new ConveyorError(Code.DeadlineExceeded, message, { cause: error });
+    }
   }
 
   #step(stored: Stored, tallyFor: (known: Known) => Tally): Step {

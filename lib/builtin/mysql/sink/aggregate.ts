@@ -48,27 +48,32 @@ type Result = readonly Readonly<Record<string, string>>[];
 
 const missingTable = 1146;
 
+/** Other routers wait for the head, so the server must drop a router that has stopped, also within a request or an answer. */
+function silenceSql(seconds: number | "default"): string {
+  return `set wait_timeout = ${seconds}, net_read_timeout = ${seconds}, net_write_timeout = ${seconds}`;
+}
+
 function storeOn(connection: Connection, options: SinkOptions): Store {
   const dialect = dialectOf(connection);
   return {
     dialect,
     find: () => find(connection, options),
     query: (sql) => connection.query(sql),
-    async requireRights({ ledger }, lacksTables) {
-      if (!lacksTables) return;
-      const trial = stringOf(`create table if not exists ${ledger} (n int)`);
-      await connection.query(`prepare trial from ${trial}; drop prepare trial`);
+    async requireRights(_, lacksTables) {
+      if (lacksTables) {
+        await tryMissing(connection, await find(connection, options));
+      }
     },
     create: async (statements) => void await run(connection, statements),
     async transact(write, decide) {
       try {
         const changes = decide(await load(connection, dialect, write));
         await run(connection, savingOf(write, changes));
-        await connection.query("commit; set wait_timeout = default");
+        await connection.query(`commit; ${silenceSql("default")}`);
         return changes;
       } catch (error) {
         // If the connection is closed, the first error has the reason.
-        await connection.query("rollback; set wait_timeout = default")
+        await connection.query(`rollback; ${silenceSql("default")}`)
           .catch(() => {});
         throw error;
       }
@@ -110,9 +115,7 @@ async function find(
   const database = partsOf(options.table), name = database.pop()!;
   const tables = tablesOf(name, (it) => quoted(...database, it));
   const exists = async (table: string): Promise<boolean> => {
-    const shown = await versionOf(connection, table).catch((error) =>
-      error.errno === missingTable ? undefined : Promise.reject(error)
-    );
+    const shown = await versionOf(connection, table).catch(unlessMissing);
     if (shown === undefined || /^\) ENGINE=InnoDB/m.test(shown)) return !!shown;
     const reason =
       `"aggregate" needs transactions, so ${table} must use InnoDB`;
@@ -140,6 +143,33 @@ async function find(
   };
 }
 
+function unlessMissing(error: { readonly errno?: number }): undefined {
+  if (error.errno !== missingTable) throw error;
+}
+
+/** A table's creator gets no right to it. The server checks the rights before it looks for the table, and runs nothing. */
+async function tryMissing(
+  connection: Connection,
+  { tables, columns, hasLedger, hasHeads }: Found,
+): Promise<void> {
+  const trialsOf = (table: string, key: string) => [
+    `create table if not exists ${table} (n int)`,
+    `insert into ${table} (${key}) select ${key} from ${table}
+      on duplicate key update ${key} = ''`,
+  ];
+  const trials = [
+    ...columns.length > 0 ? [] : trialsOf(tables.totals, groupColumn),
+    ...hasHeads ? [] : trialsOf(tables.heads, "name"),
+    ...hasLedger
+      ? []
+      : [...trialsOf(tables.ledger, "page"), `delete from ${tables.ledger}`],
+  ];
+  for (const trial of trials.map(stringOf)) {
+    await connection.query(`prepare trial from ${trial}; drop prepare trial`)
+      .catch(unlessMissing);
+  }
+}
+
 /** Sends the statements in as few scripts as the server allows, and returns the result of each. */
 async function run(
   connection: Connection,
@@ -165,10 +195,10 @@ async function load(
     joinedUpTo(mysqlStatementChars, keys.map(stringOf), ",")
       .map((list) => `${start} in (${list})`);
   const ofPages = selects(`select * from ${tables.ledger} where page`, pages);
-  const [, , , heads, contents, ...lists] = await run(connection, [
-    // Other routers wait for the head, so the server must end the transaction of a router that has stopped.
-    `set wait_timeout = ${aggregateIdleMs / 1_000},
-      innodb_lock_wait_timeout = ${Math.ceil(timeoutMs / 1_000)}`,
+  const [, , , , heads, contents, ...lists] = await run(connection, [
+    silenceSql(aggregateIdleMs / 1_000),
+    // The wait ends before the call does, because a timeout of the call counts against its records.
+    `set innodb_lock_wait_timeout = ${Math.ceil(timeoutMs / 2_000)}`,
     "set transaction isolation level read committed",
     "begin",
     `${headQuery(dialect, tables)} for update`,

@@ -34,12 +34,11 @@ export const driver: SinkDriver<SinkOptions> = aggregateDriver(
 );
 
 type Session = Awaited<ReturnType<Sql["reserve"]>>;
-/** The text of a statement, and its parameters. */
-type Statement = readonly [string, ...(string | null)[]];
+type Result = Awaited<ReturnType<Sql["unsafe"]>>;
 
 const dialect: Dialect = {
   identifier,
-  literal: (text) => `e'${text.replace(/['\\]/g, "$&$&")}'`,
+  literal,
   types: {
     time: "timestamptz",
     text: "text",
@@ -73,14 +72,29 @@ const foundSql = `
       from pg_attribute join pg_type on pg_type.oid = atttypid
       where attrelid = to_regclass($1) and attnum > 0 and not attisdropped)) as columns`;
 
-/** Other routers wait for the head, so the server must end the transaction of a router that has stopped. */
-const settingsSql = `
-  select set_config('statement_timeout', $1, true), set_config('lock_timeout', $1, true),
+/**
+ * Other routers wait for the head, so the server must end the transaction of a router that has stopped.
+ * A server that cannot send its answer is not idle, and only TCP ends that wait.
+ * A wait for a lock ends before the call does, because a timeout of the call counts against its records.
+ */
+function settingsSql(timeoutMs: number): string {
+  const all = Math.ceil(timeoutMs), half = Math.ceil(timeoutMs / 2);
+  return `select set_config('statement_timeout', '${all}', true), set_config('lock_timeout', '${half}', true),
     set_config('idle_in_transaction_session_timeout', '${aggregateIdleMs}', true),
+    set_config('tcp_user_timeout', '${aggregateIdleMs}', true),
     case when current_setting('transaction_timeout', true) is not null
-      then set_config('transaction_timeout', $1, true) end,
+      then set_config('transaction_timeout', '${all}', true) end,
     case current_setting('synchronous_commit')
       when 'off' then set_config('synchronous_commit', 'on', true) end`;
+}
+
+function literal(text: string): string {
+  return `e'${text.replace(/['\\]/g, "$&$&")}'`;
+}
+
+function jsonOf(list: readonly unknown[]): string {
+  return `${literal(JSON.stringify(list))}::jsonb`;
+}
 
 function storeOn({ sql }: PooledClient, options: SinkOptions): Store {
   const location = async () => (await locate(sql, [options.table]))[0]!;
@@ -113,12 +127,12 @@ function storeOn({ sql }: PooledClient, options: SinkOptions): Store {
         ? []
         : [`create schema if not exists ${identifier(schema!)}`];
       const all = [...lockSql, ...first, ...statements];
-      await inTransaction(sql, (it) => run(it, all.map((text) => [text])));
+      await inTransaction(sql, (it) => run(it, all));
     },
     transact: (write, decide) =>
       inTransaction(sql, async (session) => {
         const changes = decide(await load(session, write));
-        const [rows] = await run(session, savingOf(write, changes));
+        const [, rows] = await run(session, savingOf(write, changes));
         if (rows!.count === changes.rows.length) return changes;
         throw tableMisfit(options, "a trigger has skipped a row of totals");
       }),
@@ -137,7 +151,7 @@ async function inTransaction<T>(
   using session = await sql.reserve();
   try {
     const result = await work(session);
-    await session`commit`;
+    await session`commit`.simple();
     return result;
   } catch (error) {
     // If the connection is closed, the first error has the reason.
@@ -146,15 +160,15 @@ async function inTransaction<T>(
   }
 }
 
-/** Takes one round trip. */
+/**
+ * Sends several statements as one message, and so without parameters. The server's idle timeout ends with
+ * the first whole message. If a router stopped between two messages, it would keep its lock for good.
+ */
 function run(
   session: Session,
-  statements: readonly Statement[],
-): Promise<Awaited<ReturnType<Sql["unsafe"]>>[]> {
-  return session.batch(statements.map(([text, ...values]) => {
-    const parameters = values.map((value) => textParameter(session, value));
-    return session.unsafe(text, parameters, { simple: false });
-  }));
+  statements: readonly string[],
+): Promise<readonly Result[]> {
+  return session.unsafe<Result[]>(statements.join(";"), [], { simple: true });
 }
 
 /** The last statement begins after the lock, so it sees all that the previous writer has committed. */
@@ -162,22 +176,29 @@ async function load(
   session: Session,
   { tables, pages, groups, timeoutMs }: Write,
 ): Promise<Stored> {
-  const listOf = (table: string, key: string, others: string, keys: string) =>
+  const listOf = (
+    table: string,
+    key: string,
+    others: string,
+    keys: readonly string[],
+  ) =>
     `to_json(array(select json_build_array(${key}, ${others}) from ${table}
-      where ${key} = any(array(select json_array_elements_text(${keys}::json)))))`;
+      where ${key} = any(array(select jsonb_array_elements_text(${
+      jsonOf(keys)
+    })))))`;
+  const ofPages = listOf(tables.ledger, "page", "entries, last_end", pages);
+  const ofRows = listOf(
+    tables.totals,
+    groupColumn,
+    `${stateColumn}::text`,
+    groups,
+  );
   const [, , heads, contents] = await run(session, [
-    ["begin isolation level read committed"],
-    [settingsSql, `${Math.ceil(timeoutMs)}`],
-    [`${headQuery(dialect, tables)} for update`],
-    [
-      `select extract(epoch from now()) as now, ${contentColumns(tables)},
-        ${listOf(tables.ledger, "page", "entries, last_end", "$1")} as pages,
-        ${
-        listOf(tables.totals, groupColumn, `${stateColumn}::text`, "$2")
-      } as states`,
-      JSON.stringify(pages),
-      JSON.stringify(groups),
-    ],
+    "begin isolation level read committed",
+    settingsSql(timeoutMs),
+    `${headQuery(dialect, tables)} for update`,
+    `select extract(epoch from now()) as now, ${contentColumns(tables)},
+      ${ofPages} as pages, ${ofRows} as states`,
   ]);
   const row = contents![0]!;
   return {
@@ -190,33 +211,29 @@ async function load(
   };
 }
 
-/** The first statement writes the rows. */
+/** The ledger comes first, as in `create`. Else a router that creates the indexes again could deadlock with this one. */
 function savingOf(
   { tables: { totals, ledger, heads, name }, columns }: Write,
   { head, pages, rows, forgetUpTo }: Changes,
-): readonly Statement[] {
+): readonly string[] {
   const cells = columns.map(({ kind, type }, at) =>
     `(value->>${at})::${kind === "number" ? "numeric" : type}`
   );
   const updates = namesOf(columns.filter(isUpdated))
     .map((name) => `${name} = excluded.${name}`);
-  return [[
-    `insert into ${totals} (${namesOf(columns)})
-      select ${cells} from jsonb_array_elements($1::jsonb)
-      on conflict (${groupColumn}) do update set ${updates}`,
-    JSON.stringify(rows.map(({ cells }) => cells)),
-  ], [
+  const values = jsonOf(rows.map(({ cells }) => cells));
+  return [
     `insert into ${ledger} (page, entries, last_end)
-      select value->>0, value->>1, (value->>2)::bigint from jsonb_array_elements($1::jsonb)
+      select value->>0, value->>1, (value->>2)::bigint
+      from jsonb_array_elements(${jsonOf(pages)})
       on conflict (page) do update set entries = excluded.entries, last_end = excluded.last_end`,
-    JSON.stringify(pages),
-  ], [
+    `insert into ${totals} (${namesOf(columns)})
+      select ${cells} from jsonb_array_elements(${values})
+      on conflict (${groupColumn}) do update set ${updates}`,
     `delete from ${ledger} where page = any(array(
       select page from ${ledger} where last_end <= ${forgetUpTo} order by last_end limit ${forgottenPagesMax}))`,
-  ], [
-    `update ${heads} set definition = $1, origins = $2, closed = ${head.closed} where name = $3`,
-    head.definition,
-    head.origins,
-    name,
-  ]];
+    `update ${heads} set definition = ${literal(head.definition)},
+      origins = ${literal(head.origins)}, closed = ${head.closed}
+      where name = ${literal(name)}`,
+  ];
 }
