@@ -3,6 +3,7 @@
  * record is sent again in its place.
  */
 import { Code, ConveyorError, quote } from "../lib/base/errors.ts";
+import { PassingMap } from "../lib/base/passing_map.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   Record,
@@ -55,6 +56,7 @@ enum State {
 }
 
 interface Push {
+  readonly number: number;
   readonly records: readonly MessageInit<Record>[];
   readonly outcomes: RecordOutcome[];
   readonly states: State[];
@@ -78,11 +80,12 @@ interface SentBatch {
 export class PushLedger {
   readonly #onAllSent: () => void;
   /** In the order of the calls. */
-  readonly #open = new Set<Push>();
+  readonly #open = new PassingMap<number, Push>();
   #unsent: Push[] = [];
-  readonly #batches = new Map<string, SentBatch>();
+  readonly #batches = new PassingMap<string, SentBatch>();
   readonly #givenUp = new Set<GivenUp>();
   readonly #refused: RefusedRecords;
+  #pushCount = 0;
   #count = 0;
   #refusal: string | undefined;
   #waiting: string | undefined;
@@ -122,6 +125,7 @@ export class PushLedger {
       readonly RecordOutcome[]
     >();
     const push: Push = {
+      number: this.#pushCount++,
       records,
       outcomes: new Array<RecordOutcome>(records.length),
       states: records.map(() => State.Unsent),
@@ -130,7 +134,7 @@ export class PushLedger {
       resolve,
       reject,
     };
-    this.#open.add(push);
+    this.#open.set(push.number, push);
     this.#unsent.push(push);
     return promise;
   }
@@ -162,7 +166,7 @@ export class PushLedger {
   }
 
   *#unanswered(): Iterable<MessageInit<RecordId>> {
-    for (const { records, states } of this.#open) {
+    for (const { records, states } of this.#open.values()) {
       for (const [at, { id }] of records.entries()) {
         if (states[at] !== State.Settled) yield id!;
       }
@@ -263,7 +267,7 @@ export class PushLedger {
     this.#saySettled();
     if (batch.left === 0) this.#batches.delete(batchId);
     if (again > 0) {
-      this.#unsent = [...this.#open].filter(({ from, records }) =>
+      this.#unsent = this.#open.values().filter(({ from, records }) =>
         from < records.length
       );
     }
@@ -304,7 +308,7 @@ export class PushLedger {
     }
     this.#refused.reportAgain();
     this.#saySettled();
-    this.#unsent = [...this.#open];
+    this.#unsent = this.#open.values();
     for (const push of this.#unsent) {
       push.from = 0;
       for (let at = 0; at < push.states.length; at++) {
@@ -315,7 +319,9 @@ export class PushLedger {
 
   /** Rejects all pushes. Later ones go to a new stream. */
   fail(reason: Error): void {
-    for (const each of [...this.#open, ...this.#givenUp]) each.reject?.(reason);
+    for (const each of [...this.#open.values(), ...this.#givenUp]) {
+      each.reject?.(reason);
+    }
     this.#open.clear();
     this.#givenUp.clear();
     this.#refusal = undefined;
@@ -364,7 +370,7 @@ export class PushLedger {
     const id = push.records[place]!.id!;
     push.outcomes[place] = { id, status, error };
     if (--push.left > 0) return;
-    this.#open.delete(push);
+    this.#open.delete(push.number);
     push.resolve(push.outcomes);
   }
 }

@@ -9,6 +9,7 @@
  * move the offset past its records, and the router would drop their retry as a duplicate.
  */
 import { asConveyorError, Code, ConveyorError } from "../lib/base/errors.ts";
+import { PassingMap } from "../lib/base/passing_map.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record } from "../proto/messages/common.ts";
 import {
@@ -36,6 +37,7 @@ interface Caller {
 }
 
 interface Call {
+  readonly number: number;
   readonly pushed: PushedRecords;
   readonly bytes: number;
   /** Undefined once the call is answered or abandoned. */
@@ -45,8 +47,9 @@ interface Call {
 export class PushQueue {
   readonly #send: (pushed: PushedRecords) => Promise<Outcomes>;
   /** Both are in the order of the calls. */
-  readonly #released = new Set<Call>();
-  #waiting = new Set<Call>();
+  readonly #released = new PassingMap<number, Call>();
+  readonly #waiting = new PassingMap<number, Call>();
+  #count = 0;
   /** What was released since the stream last had nothing to send. */
   #unsent = { records: 0, bytes: 0 };
   /** The calls with numbers that are kept without a caller. */
@@ -65,11 +68,12 @@ export class PushQueue {
       const early = abortOf(options);
       const endWait = limitWait(options, (why) => this.#abandon(call, why));
       const call: Call = {
+        number: this.#count++,
         pushed,
         bytes,
         caller: { resolve, reject, endWait },
       };
-      this.#waiting.add(call);
+      this.#waiting.set(call.number, call);
       if (early) this.#abandon(call, early);
       this.#release();
     });
@@ -83,12 +87,13 @@ export class PushQueue {
 
   /** The stream has failed, and has forgotten its records. Rejects all calls. */
   fail(reason: ConveyorError): void {
-    const calls = [...this.#released, ...this.#waiting];
+    const calls = [...this.#released.values(), ...this.#waiting.values()];
     for (const call of calls) this.#abandon(call, reason);
     const kept = calls.filter(({ pushed }) => !pushed.areFresh);
-    // They are copied, so that the end of the failed attempt does not end the next one.
-    this.#waiting = new Set(kept.map((call) => ({ ...call })));
     this.#released.clear();
+    this.#waiting.clear();
+    // They are copied, so that the end of the failed attempt does not end the next one.
+    for (const call of kept) this.#waiting.set(call.number, { ...call });
     this.#unsent = { records: 0, bytes: 0 };
   }
 
@@ -105,13 +110,14 @@ export class PushQueue {
   }
 
   #release(): void {
-    for (const call of this.#waiting) {
+    while (this.#waiting.size > 0) {
+      const call = this.#waiting.first!;
       const { records, bytes } = this.#unsent;
       if (records >= pushBatchRecords || bytes >= pushBatchBytes) return;
       this.#unsent.records += call.pushed.records.length;
       this.#unsent.bytes += call.bytes;
-      this.#waiting.delete(call);
-      this.#released.add(call);
+      this.#waiting.delete(call.number);
+      this.#released.set(call.number, call);
       this.#settle(call);
     }
   }
@@ -119,24 +125,28 @@ export class PushQueue {
   async #settle(call: Call): Promise<void> {
     try {
       const outcomes = await this.#send(call.pushed);
-      if (this.#released.has(call)) this.#end(call)?.resolve(outcomes);
+      if (this.#isReleased(call)) this.#end(call)?.resolve(outcomes);
     } catch (error) {
-      if (!this.#released.has(call)) return;
+      if (!this.#isReleased(call)) return;
       this.#end(call)?.reject(asConveyorError(error));
       // The stream will never send these records, so it would not ask for more.
       queueMicrotask(() => this.allSent());
     }
   }
 
+  #isReleased(call: Call): boolean {
+    return this.#released.get(call.number) === call;
+  }
+
   /** Forgets a released call. Returns its caller, if that still waits. */
   #end(call: Call): Caller | undefined {
-    this.#released.delete(call);
+    this.#released.delete(call.number);
     if (!call.caller && !call.pushed.areFresh) this.#countAbandoned(call, -1);
     return takeCaller(call);
   }
 
   #abandon(call: Call, reason: ConveyorError): void {
-    if (call.pushed.areFresh) this.#waiting.delete(call);
+    if (call.pushed.areFresh) this.#waiting.delete(call.number);
     else if (call.caller) this.#countAbandoned(call, 1);
     takeCaller(call)?.reject(reason);
   }

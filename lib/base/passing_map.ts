@@ -16,6 +16,11 @@ export class PassingMap<K extends number | string, V> {
     return this.#slots.size;
   }
 
+  /** The oldest value. */
+  get first(): V | undefined {
+    return this.#slots.values().next().value?.value;
+  }
+
   get(key: K): V | undefined {
     return this.#slots.get(key)?.value;
   }
@@ -31,6 +36,10 @@ export class PassingMap<K extends number | string, V> {
     if (slot === undefined) return false;
     slot.value = undefined;
     return this.#slots.delete(key);
+  }
+
+  clear(): void {
+    for (const key of this.keys()) this.delete(key);
   }
 
   /** All keys at this moment, in the order of insertion. */

@@ -8,6 +8,9 @@ Deno.test("PassingMap keeps the latest values, in order, until they are deleted"
   assert(map.delete(2));
   assert(!map.delete(2));
   assertEquals([map.get(1), map.get(2), map.size], ["d", undefined, 2]);
+  assertEquals(map.first, "c");
+  map.clear();
+  assertEquals([map.first, map.size], [undefined, 0]);
 });
 
 /** With a Map, the heap would grow to 60 MB. */
