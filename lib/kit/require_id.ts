@@ -13,3 +13,9 @@ export function requireId(record: Record, field: string): void {
     record.id?.sourceId,
   );
 }
+
+/** The same for each record of a list. */
+export function requireIds(records: readonly Record[], field: string): void {
+  const at = records.findIndex(({ id }) => !id?.sourceId);
+  if (at >= 0) requireId(records[at]!, `${field}[${at}]`);
+}

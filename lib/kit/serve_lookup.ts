@@ -24,7 +24,7 @@ import { outcomeOfCall } from "./call_outcome.ts";
 import { checkOptionNames } from "./option_names.ts";
 import { workInOrder } from "./record_order.ts";
 import { RecordSchema, SchemaMismatch } from "./record_schema.ts";
-import { requireId } from "./require_id.ts";
+import { requireId, requireIds } from "./require_id.ts";
 import {
   type ConnectorOptions,
   resolveConnectorOptions,
@@ -145,7 +145,7 @@ function handlersOf(
       { records, keyFields, acceptsNotTried },
       call,
     ) => {
-      records.forEach((record, i) => requireId(record, `records[${i}]`));
+      requireIds(records, "records");
       const context = { headers: headersOf(call) };
       const answers = await workInOrder(
         records,

@@ -34,7 +34,7 @@ import { asStageInput, type PlainRecord } from "../data/plain_views.ts";
 import { heldBack, KeyedWork, notTried, workInOrder } from "./record_order.ts";
 import { checkOptionNames } from "./option_names.ts";
 import { type BatchFunction, RecordSchema } from "./record_schema.ts";
-import { requireId } from "./require_id.ts";
+import { requireId, requireIds } from "./require_id.ts";
 import { RunningWork } from "./running_work.ts";
 import {
   type ConnectorOptions,
@@ -304,9 +304,7 @@ function handlersOf(
       call,
     ) => {
       const { batchId, records = [] } = inputBatch ?? {};
-      records.forEach((record, i) =>
-        requireId(record, `inputBatch.records[${i}]`)
-      );
+      requireIds(records, "inputBatch.records");
       return {
         batchId,
         results: await work(records, config, call, acceptsNotTried),

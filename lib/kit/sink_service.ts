@@ -31,7 +31,7 @@ import {
   workInOrder,
 } from "./record_order.ts";
 import type { BatchFunction, RecordSchema } from "./record_schema.ts";
-import { requireId } from "./require_id.ts";
+import { requireId, requireIds } from "./require_id.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
 import type { ServedSink, SinkContext } from "./serve_sink.ts";
 import type { FunctionRecord } from "./serve_transform.ts";
@@ -109,7 +109,7 @@ export function sinkHandlers<Json>(
   return {
     writeBatch: async ({ batch, options }, call) => {
       const records = batch?.records ?? [];
-      records.forEach((record, i) => requireId(record, `batch.records[${i}]`));
+      requireIds(records, "batch.records");
       const results = await durably(
         () => write(records, options, call),
         options,
