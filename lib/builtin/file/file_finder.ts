@@ -45,6 +45,7 @@ import {
   traceOf,
 } from "./rotation.ts";
 import { successors } from "./successors.ts";
+import { requireSameFile } from "./twins.ts";
 
 export class FileFinder implements Disposable {
   readonly #options: FileSettings;
@@ -217,11 +218,11 @@ export class FileFinder implements Disposable {
     wasAway: boolean,
   ): AsyncGenerator<ReadEvent, FoundFile[]> {
     const options = this.#options, { path, follow } = options;
+    const isFollowed = stemTest(options, listing);
     let around: Promise<FoundFile[]> | undefined;
     const neighbors = () =>
-      around ??= filesAround(options, listing, this.#stage).then((files) =>
-        files.map(this.#recognizer())
-      );
+      around ??= filesAround(options, listing, this.#stage, isFollowed)
+        .then((files) => files.map(this.#recognizer()));
     const { files } = listing;
     const sought = new Set([...this.parked.keys(), ...this.waiting.keys()]);
     const isMissing = sought.values().some((id) => !files.has(id));
@@ -247,6 +248,7 @@ export class FileFinder implements Disposable {
     }));
     const cut: SourceFile[] = [];
     for await (const file of inTurns(this.open.values())) {
+      if (follow) requireSameFile(file.handle, files.get(file.found.id));
       if (await file.checkOverwritten()) cut.push(file);
     }
     const continued = await this.#followReplaced(fresh);
@@ -259,7 +261,6 @@ export class FileFinder implements Disposable {
           lost.length > 0 && this.open.get(file.id)?.isSkipped) &&
         !this.closed.has(file)
       );
-    const isFollowed = stemTest(options, listing);
     const stamps = new Set(
       gone.map(({ bookmark }) => withoutPath(bookmark.id)),
     );

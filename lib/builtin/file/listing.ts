@@ -9,12 +9,7 @@ import type { StageContext } from "../../connector/contract.ts";
 import { grantedPath, realPath } from "../../connector/files/granted_path.ts";
 import { Leftovers } from "../../connector/files/lake.ts";
 import { ifFound } from "./disk.ts";
-import {
-  dependsOnPath,
-  hasIdentity,
-  identityOf,
-  type Recognizer,
-} from "./file_identity.ts";
+import { hasIdentity, identityOf, type Recognizer } from "./file_identity.ts";
 import { filesPerTurn, folderClockMs, foldersMax } from "./limits.ts";
 import {
   type PathOptions,
@@ -22,6 +17,7 @@ import {
   stemOf,
   type Steps,
 } from "./path_pattern.ts";
+import { requireDistinct } from "./twins.ts";
 
 export interface FoundFile {
   readonly id: string;
@@ -31,6 +27,7 @@ export interface FoundFile {
   readonly real: string;
   readonly size: number;
   readonly modifiedMs: number;
+  readonly hasHardLinks?: boolean;
 }
 
 export interface Listing {
@@ -70,14 +67,17 @@ export async function matchingFiles(
   const matches = (name: string, path: string) =>
     pattern.matchesFile(name) && !pattern.excludes(path, false) &&
     countMax-- > 0;
-  return await filesOf(pattern, matches, stage, options);
+  const { names, ...listing } = await filesOf(pattern, matches, stage, options);
+  requireDistinct(names);
+  return listing;
 }
 
-/** All files in the folders where a rotation can have put a matching file. */
+/** All files in the folders where a rotation can have put a matching file. Those of followed logs must be distinct. */
 export async function filesAround(
   options: PathOptions,
   { targets, folders: listed }: Listing,
   stage: StageContext,
+  isFollowed: (stem: string) => boolean = () => false,
 ): Promise<FoundFile[]> {
   // A cursor can name a leftover.
   const pattern = new PathPattern({ ...options, all_files: true });
@@ -94,6 +94,9 @@ export async function filesAround(
     );
     if (listing) listings.push(listing);
   }
+  for (const { names } of options.follow ? listings : []) {
+    requireDistinct(names, ({ real }) => isFollowed(stemOf(real)));
+  }
   return listings.flatMap(({ files }) => [...files.values()]);
 }
 
@@ -109,6 +112,7 @@ export async function filesIn(
     follow: true,
   })
     .catch(() => undefined);
+  requireDistinct(listing?.names ?? []);
   return listing?.files.values().filter((file) => dirname(file.real) === real)
     .toArray();
 }
@@ -177,14 +181,17 @@ export async function* inTurns<T>(files: Iterable<T>): AsyncGenerator<T> {
   }
 }
 
-/** Throws if the base folder cannot be listed. A subfolder is only a fault, and may vanish at any time. */
+/**
+ * Throws if the base folder cannot be listed. A subfolder is only a fault, and may vanish at any time.
+ * Links to one file count once in `files`, and are all in `names`.
+ */
 async function filesOf(
   pattern: PathPattern,
   matches: (name: string, path: string) => boolean,
   stage: StageContext,
   { follow }: Pick<PathOptions, "follow">,
-): Promise<Listing> {
-  const files: FoundFile[] = [], targets: string[] = [], folders: Folder[] = [];
+): Promise<Listing & { readonly names: readonly FoundFile[] }> {
+  const names: FoundFile[] = [], targets: string[] = [], folders: Folder[] = [];
   const faults = new Map<string, string>(), leftovers = new Leftovers();
   const enter = (path: string, real: string, steps: Steps): void => {
     if (folders.length >= foldersMax) {
@@ -237,39 +244,18 @@ async function filesOf(
         const { size } = info, modifiedMs = info.mtime?.getTime() ?? 0;
         // A followed log keeps its identity through its rotations.
         const id = identityOf(info, follow ? stemOf(real) : real);
-        files.push({ id, path, real, size, modifiedMs });
+        const hasHardLinks = (info.nlink ?? 1) > 1;
+        names.push({ id, path, real, size, modifiedMs, hasHardLinks });
       } catch (error) {
         faults.set(path, messageOf(error));
       }
     }
   }
-  files.sort((a, b) => a.modifiedMs - b.modifiedMs);
-  const byId = byIdentity(files, faults);
+  names.sort((a, b) => a.modifiedMs - b.modifiedMs);
+  const files = new Map<string, FoundFile>();
+  for (const file of names) files.getOrInsert(file.id, file);
   const entries = entryCount <= filesPerTurn ? texts : undefined;
-  return { files: byId, faults, targets, folders, entries, leftovers };
-}
-
-/** Links to one file count once. Files that only seem to be one are left out, and added to `faults`. */
-export function byIdentity(
-  files: readonly FoundFile[],
-  faults: Map<string, string>,
-): Map<string, FoundFile> {
-  const byId = new Map<string, FoundFile>(), unclear = new Set<string>();
-  for (const file of files) {
-    const first = byId.getOrInsert(file.id, file);
-    if (first.real === file.real || !dependsOnPath(file.id)) continue;
-    unclear.add(file.id);
-    faults.set(first.path, sameNumberAs(file));
-    faults.set(file.path, sameNumberAs(first));
-  }
-  for (const id of unclear) byId.delete(id);
-  return byId;
-}
-
-function sameNumberAs({ path }: FoundFile): string {
-  return `its number and its time of creation are those of ${
-    JSON.stringify(path)
-  }; read these files with "follow: false"`;
+  return { files, names, faults, targets, folders, entries, leftovers };
 }
 
 /** The same listing, with the identities that a source knows. */

@@ -1,9 +1,4 @@
-import {
-  assert,
-  assertEquals,
-  assertMatch,
-  assertNotEquals,
-} from "@std/assert";
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import type { System } from "../../../../lib/base/systems.ts";
 import {
   bookmarksOf,
@@ -16,7 +11,6 @@ import {
   identityOf,
   recognizer,
 } from "../../../../lib/builtin/file/file_identity.ts";
-import { byIdentity } from "../../../../lib/builtin/file/listing.ts";
 import { append, Follower } from "../../../fixtures/drivers/file_follower.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
 
@@ -39,27 +33,6 @@ Deno.test("two files with one rounded number have two identities on Windows", ()
   assertEquals(createdMsOf(id), 5);
   const cursor = `file:0${bookmarkText(firstBookmark(id))}`;
   assertEquals([...bookmarksOf(cursor, false).keys()], [id]);
-});
-
-Deno.test("a listing names the files that it cannot tell apart, and counts links once", () => {
-  const file = (id: string, path: string) => ({
-    id,
-    path,
-    real: path,
-    size: 1,
-    modifiedMs: 1,
-  });
-  const id = identityOf(rounded, "part", "windows");
-  const faults = new Map<string, string>();
-  const files = [
-    file("1-5", "a"),
-    file("1-5", "b"),
-    file(id, "part-1"),
-    file(id, "part-2"),
-  ];
-  assertEquals([...byIdentity(files, faults).values()], [files[0]]);
-  assertEquals([...faults.keys()], ["part-1", "part-2"]);
-  assertMatch(faults.get("part-1")!, /those of "part-2"/);
 });
 
 Deno.test("only on macOS, a file stays the same when its creation moves back", () => {
