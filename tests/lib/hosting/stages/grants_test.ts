@@ -50,30 +50,30 @@ Deno.test("Grants matches a host with any port, or with the named one", () => {
   );
 });
 
+/** The paths below `folder` that a grant of its subfolder "in" allows. */
+function allowedOf(folder: string, paths: readonly string[]): string[] {
+  const grants = new Grants(false, { dirs: [`${folder}/in`] });
+  return paths.filter((path) =>
+    flagFor(() => grants.requirePath(`${folder}/${path}`)) === ""
+  );
+}
+
+Deno.test("Grants refuses a path that leaves its folder", () =>
+  inFolder(async (folder) => {
+    await Deno.mkdir(`${folder}/in`);
+    const inside = ["in", "in/new/a", "in/..a"];
+    const outside = ["in2/a", "in/../a", "in/new/../../a"];
+    assertEquals(allowedOf(folder, [...inside, ...outside]), inside);
+  }));
+
 testOrSkip(
   linksMissing,
-  "Grants refuses a path that leaves its folder",
+  "Grants refuses a path that leaves its folder through a link",
   () =>
     inFolder(async (folder) => {
       await Deno.mkdir(`${folder}/in`);
       await Deno.symlink(folder, `${folder}/in/up`);
-      const grants = new Grants(false, { dirs: [`${folder}/in`] });
-      assertEquals(
-        [
-          "in",
-          "in/new/a",
-          "in/..a",
-          "in2/a",
-          "in/../a",
-          "in/up/a",
-          "in/new/../../a",
-          "in/new/../up/a",
-          "in/up/../a",
-        ]
-          .filter((path) =>
-            flagFor(() => grants.requirePath(`${folder}/${path}`)) === ""
-          ),
-        ["in", "in/new/a", "in/..a"],
-      );
+      const paths = ["in/a", "in/up/a", "in/new/../up/a", "in/up/../a"];
+      assertEquals(allowedOf(folder, paths), ["in/a"]);
     }),
 );
