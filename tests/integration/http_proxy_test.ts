@@ -1,5 +1,6 @@
 /** Requests behind a company's proxy, which is down or cannot reach the server. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { checkout } from "../../lib/pack/package_files.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import {
@@ -70,7 +71,7 @@ for (const [name, stagesFor] of Object.entries(pipelines)) {
   });
 }
 
-Deno.test("the named proxy is the one that Deno takes", async () => {
+Deno.test("the named proxy is the one that Deno takes, with the permissions of -P", async () => {
   await using server = serve(() => new Response("direct"));
   await using proxy = serve(() => new Response("proxied"));
   const up = `127.0.0.1:${proxy.addr.port}`;
@@ -100,7 +101,8 @@ Deno.test("the named proxy is the one that Deno takes", async () => {
   for (const env of settings) {
     const { stdout, stderr } = await runServer(urls, {
       ...program,
-      deno: onLoopback,
+      deno: ["--config=deno.json", "-P"],
+      cwd: checkout,
       env,
     });
     const agreeing = new RegExp(

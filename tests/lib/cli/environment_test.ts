@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { proxiesIn } from "../../../lib/base/proxies.ts";
 import {
   environmentNames,
   misspeltVariables,
@@ -14,15 +15,16 @@ Deno.test("environmentNames() includes the alternative variables of a sidecar", 
   assert(!environmentNames(serverSettings).includes("SIDECAR_ID"));
 });
 
-Deno.test("the permission set of the package includes the variables of a router", async () => {
+Deno.test("each permission set of the package has the variables of a router", async () => {
   const manifest = JSON.parse(
     await Deno.readTextFile(new URL("../../../deno.json", import.meta.url)),
   );
-  assertEquals(
-    manifest.permissions.default.env,
-    // A router starts without the variables for traces.
-    [...environmentNames(serverSettings), "OTEL_*"],
-  );
+  // A router starts without the variables for traces, and without those that only name a proxy.
+  const wanted = new Set([...environmentNames(serverSettings), "OTEL_*"]);
+  proxiesIn((name) => void wanted.add(name));
+  for (const name of ["default", "functions"]) {
+    assertEquals(new Set(manifest.permissions[name].env), wanted, name);
+  }
 });
 
 Deno.test("misspeltVariables() suggests the right name, and ignores unrelated variables", () => {
