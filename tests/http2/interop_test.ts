@@ -2,6 +2,7 @@
  * The interoperability tests of gRPC with this package on both sides. The server runs with each available
  * HTTP/2. `deno task wire:suites` runs them against Go.
  */
+import { grpc } from "../../lib/net/runtime/grpc.ts";
 import { http2Variable } from "../../lib/net/runtime/own_http2.ts";
 import { Child } from "../fixtures/process/child.ts";
 import type { Http2Kind } from "./expected_failures.ts";
@@ -29,6 +30,12 @@ for (const kind of ["own", "node"] as const) {
       for (const [name, test] of Object.entries(interopCases)) {
         await t.step(name, () => test(client));
       }
+      // grpc-js keeps a timer until the socket has closed, and `close` does not wait for that.
+      const { READY } = grpc.connectivityState;
+      server.kill("SIGKILL");
+      await new Promise((resolve) =>
+        client.getChannel().watchConnectivityState(READY, Infinity, resolve)
+      );
       client.close();
     });
   }

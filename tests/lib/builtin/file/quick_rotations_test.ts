@@ -1,5 +1,6 @@
 /** A running source and a log that is rotated several times between two scans. */
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
+import { basename, dirname } from "node:path";
 import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
 import {
@@ -27,10 +28,11 @@ const methods: readonly Method[] = [false, true]
 
 /** The steps of logrotate. A scan can come at each `yield`. */
 function* rotation(path: string, { copies, packs }: Method, keeps = 32) {
+  const names = new Set(readdirSync(dirname(path)));
   for (let age = keeps; age > 0; age--) {
     for (const end of ["", ".gz"]) {
       const old = `${path}.${age}${end}`;
-      if (!existsSync(old)) continue;
+      if (!names.has(basename(old))) continue;
       if (age === keeps) Deno.removeSync(old);
       else Deno.renameSync(old, `${path}.${age + 1}${end}`);
     }

@@ -94,9 +94,14 @@ Deno.test("kafka sink lets the stage halve a batch that stays unanswered", async
   await using cluster = new MockKafka();
   cluster.create("t");
   await using sink = await sinkOn(cluster);
-  cluster.fault = (api) => api === "Produce" && silence;
+  // On a slow machine, a write can time out before it has a connection. The sink does not count that.
+  let sent = 0;
+  cluster.fault = (api) => {
+    if (api === "Produce") sent++;
+    return api === "Produce" && silence;
+  };
   const codes: Code[] = [];
-  while (codes.at(-1) !== DeadlineExceeded && codes.length < 20) {
+  while (codes.at(-1) !== DeadlineExceeded && sent < 20) {
     await sink.write(["a", "b"], 100).catch(({ code }) => codes.push(code));
   }
   assertEquals([codes[0], codes[1], codes.at(-1)], [

@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
+import { registryLagMs } from "../../../../lib/connector/schemas/limits.ts";
 import type { Record } from "../../../../proto/messages/common.ts";
 import { bytesOf, textOf } from "../../../fixtures/drivers/direct_stage.ts";
 import { schemaSamples } from "../../../fixtures/formats/schema_samples.ts";
@@ -168,7 +169,7 @@ Deno.test("apply refuses a sink that cannot register its schema, unless the regi
 
 Deno.test("a message waits for a registry that learns its id late", async () => {
   await using mock = new MockRegistry();
-  const topic = new Topic();
+  const topic = new Topic(registryLagMs);
   topic.messages.push({ payload: (await mock.avro("t-value", "int"))("7") });
   let misses = 2;
   mock.intercept = ({ url }) =>
