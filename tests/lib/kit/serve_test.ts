@@ -227,21 +227,27 @@ testOrSkip(
   },
 );
 
-Deno.test("with signals: false, a service answers after SIGTERM until close()", async () => {
-  await using server = await serveTransform((record) => record, {
-    address,
-    signals: false,
-  });
-  const other = await serveTransform((record) => record, { address });
-  Deno.kill(Deno.pid, "SIGTERM");
-  await other.finished;
-  await using client = await TransformClient.connect(server.url, "same");
-  const id = { sourceId: "shop", sequenceNumber: 1n };
-  const { results } = await client.processBatch({ records: [{ id, json: 7 }] });
-  assertEquals(results[0]!.outputRecords[0]!.json, 7);
-  await server.close();
-  await server.finished;
-});
+testOrSkip(
+  signalsMissing,
+  "with signals: false, a service answers after SIGTERM until close()",
+  async () => {
+    await using server = await serveTransform((record) => record, {
+      address,
+      signals: false,
+    });
+    const other = await serveTransform((record) => record, { address });
+    Deno.kill(Deno.pid, "SIGTERM");
+    await other.finished;
+    await using client = await TransformClient.connect(server.url, "same");
+    const id = { sourceId: "shop", sequenceNumber: 1n };
+    const { results } = await client.processBatch({
+      records: [{ id, json: 7 }],
+    });
+    assertEquals(results[0]!.outputRecords[0]!.json, 7);
+    await server.close();
+    await server.finished;
+  },
+);
 
 Deno.test("serve() passes errors to onError that it hides from callers", async () => {
   const told: [string, unknown][] = [];
