@@ -432,3 +432,20 @@ Deno.test("architecture only released_texts.ts matches the product's own sentenc
     [],
   );
 });
+
+Deno.test("architecture a pipeline without aggregate loads only the options of it", () => {
+  const options = "lib/sql/aggregate/options.ts";
+  // The host loads a driver `aggregate.ts` by its URL, and only for a sink with the option.
+  const isOfTotals = (path: string) =>
+    /^lib\/(sql\/aggregate\/|builtin\/.*\/aggregate\.ts)/.test(path) &&
+    path !== options;
+  assert(sources.some(({ path }) => path === options));
+  assertEquals(
+    faults(({ path, imports }) =>
+      (isOfTotals(path) ? [] : imports)
+        .filter((it) => !it.typeOnly && !it.isLate && isOfTotals(it.target))
+        .map(({ target }) => `must not load ${target}`)
+    ),
+    [],
+  );
+});

@@ -28,6 +28,7 @@ import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
 import { groupMutants } from "./groups.ts";
 import { schedulingMutants } from "./scheduling.ts";
+import { totalsMutants } from "./totals.ts";
 import { wholeMutants } from "./whole.ts";
 
 export const mutants: readonly Mutant[] = [
@@ -54,6 +55,7 @@ export const mutants: readonly Mutant[] = [
   ...cornerMutants,
   ...counterMutants,
   ...resumeMutants,
+  ...totalsMutants,
   ...wholeMutants,
   ...cutoverMutants,
   ...mysqlCutoverMutants,
