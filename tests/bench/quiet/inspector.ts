@@ -65,6 +65,13 @@ export class Inspector implements Disposable {
     return value as T;
   }
 
+  /** Collects the garbage, and gives each live object the id that later heap snapshots show. */
+  async trackObjects(thread: string): Promise<void> {
+    const method = "HeapProfiler.startTrackingHeapObjects";
+    const answer = await this.#call(thread, method, {}, 60_000);
+    if (!answer.result) throw new Error(JSON.stringify(answer));
+  }
+
   [Symbol.dispose](): void {
     this.#socket.close();
   }

@@ -103,7 +103,8 @@ await repeat({
   },
   async pushes(n) {
     const { json, metadata } = recordOf("push", n);
-    await source.push({ json, metadata }, lasting);
+    const [outcome] = await source.push({ json, metadata }, lasting);
+    await source.giveUp([outcome!.id]);
     await source.pushAll([{ json, metadata }]);
     await source.resumePositions();
     await arrived.push.reached(n);

@@ -75,6 +75,9 @@ export function heapCensus(text: string, skipped: ReadonlySet<string>): Census {
       if (skippedTypes.has(typeOf(child))) continue;
       // Such a cell waits for a finalizer, which runs at no certain time.
       if (nameOf(child) === "system / WeakCell") continue;
+      // The value of a WeakMap belongs to its key, which has the same edge as the map's table.
+      const isOfTable = type === "array" && kind === "internal";
+      if (isOfTable && field!.includes("pair in WeakMap")) continue;
       let own = holder;
       if (kind === "context") own = `variable ${field}`;
       else if (kind === "internal" && field === generatorFrame) {

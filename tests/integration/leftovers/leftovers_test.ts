@@ -1,22 +1,36 @@
 /**
  * Finished work leaves nothing behind. The test repeats each activity of `application.ts` and `operator.ts`,
- * and compares what is alive after N and after 10 N repeats. Timers are objects, so the heap shows them too.
+ * and finds what is alive after 10 N repeats and was not after N. Timers are objects, so the heap shows them too.
+ *
+ * Those 9 N repeats are three periods, and a leak leaves things from each of them. With N = 3:
+ *
+ *    9,  9,  9   a leak of one object for each repeat
+ *    0,  0, 40   work in flight
+ *    0, 90,  0   a connection that was opened again
+ *
+ * A busy machine can replace a connection or a registration in each period. So a leak must also have raised the total.
  */
 import { assert, assertEquals } from "@std/assert";
 import { checkout } from "../../../lib/pack/package_files.ts";
 import { Inspector } from "../../bench/quiet/inspector.ts";
-import { saveSnapshot } from "../../bench/quiet/readings.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { type Census, growthOf, heapCensus } from "./census.ts";
-import { startAll, type Watched } from "./processes.ts";
-import { systemCensus, workersOf } from "./system_census.ts";
+import {
+  type Inspected,
+  type Place,
+  processPlace,
+  threadPlace,
+} from "./places.ts";
+import { startAll } from "./processes.ts";
+import { workersOf } from "./system_census.ts";
 
-const n = 4;
-/** A leak grows by at least 9 N. Work in flight can hide a few of its objects. */
-const leakMin = 8 * n;
+const n = 3;
+const periods = 3;
+const periodRepeats = 9 * n / periods;
+/** The work of a repeat can end in the next period. */
+const leakMin = periodRepeats * 2 / 3;
 
 /** These fields fill up to a limit that the test does not reach. */
 const bounded = new Set([
@@ -32,6 +46,7 @@ const bounded = new Set([
   "Series.#points", // historyMs
   "PipelineTraffic.#points", // historyMs
   "StageTraffic.#points", // historyMs
+  "ProblemHistory.#ended", // problemsListedMax
   "Offers.#offers", // offersMax
   "Resent.kept", // uncommittedBytesMax
   "Connection.#encoder", // headerTableBytes
@@ -55,37 +70,6 @@ const uncommitted = /^(Object|Uint8Array|string) in variable written\b/;
  */
 const pullEntry = "WeakRef in EventTarget.<symbol kDependantSignals>";
 
-/** The test plants these leaks at each repeat, and must find them. The key is the label. */
-const plantedInThread = {
-  "Object in Planted.objects":
-    "(globalThis.planted ??= new class Planted { objects = [] }).objects.push({})",
-  "timer of Object()":
-    "!process.getBuiltinModule('node:timers').setTimeout(Object, 1e9)",
-};
-const plantedInProcess = {
-  "open /dev/zero": "process.getBuiltinModule('node:fs').openSync('/dev/zero')",
-};
-
-/** Only a thread that has ended takes this long. */
-const answerMs = 180_000;
-const collect =
-  `process.getBuiltinModule("node:v8").setFlagsFromString("--expose-gc");
-  process.getBuiltinModule("node:vm").runInNewContext("gc(); true")`;
-/** The operator's pipelines have this many functions. */
-const functions = 3;
-
-/** A thread or a process. */
-interface Place {
-  readonly name: string;
-  readonly planted: Record<string, string>;
-  run(code: string): Promise<unknown>;
-  save(moment: Moment): unknown;
-  censusAt(moment: Moment): Census;
-}
-
-type Moment = "before" | "after";
-type Inspected = Watched & { readonly inspector: Inspector };
-
 testOrSkip(
   await new Shell(checkout).lacks("npm"),
   "repeated work leaves no objects, timers or files behind",
@@ -95,122 +79,73 @@ testOrSkip(
     }),
 );
 
-/**
- * A snapshot stops its thread. For a main thread that takes so long that Workers can pile up records or be
- * replaced. So both snapshots of a Worker lie between those of the main threads.
- */
 async function measure(folder: string): Promise<Place[]> {
   await using stack = new AsyncDisposableStack();
   const processes: Inspected[] = [];
-  const started = await startAll(folder, stack);
+  for (const each of await startAll(folder, stack)) {
+    const inspector = await Inspector.connectToMain(each.inspectorPort);
+    processes.push({ ...each, inspector: stack.use(inspector) });
+  }
   let count = 0;
   async function repeat(times: number, places: Place[]): Promise<void> {
     for (let left = times; left > 0; left--) {
       count++;
       await Promise.all(processes.map((each) => each.repeat?.(count)));
-      await plant(places);
+      await Promise.all(places.map(({ plant }) => plant()));
     }
-    // The process of a replaced function ends after `replacedStageIdleMs`.
-    await until(() =>
-      processes.every(({ pid }) => childrenOf(pid) <= functions)
-    );
   }
 
-  for (const each of started) {
-    const inspector = await Inspector.connectToMain(each.inspectorPort);
-    processes.push({ ...each, inspector: stack.use(inspector) });
-  }
+  await repeat(n, []);
   const mains = [
     ...processes.map(processPlace),
-    ...processes.map((each) => threadPlace(each, "main", folder)),
+    ...processes.map((each) => threadPlace(each, "main", folder, bounded)),
   ];
-  await repeat(n, mains);
-  await saveTogether(mains, "before");
-  // After this repeat, all have recovered from the stop.
-  await repeat(1, mains);
+  await Promise.all(mains.map(({ save }) => save("before")));
+  // After this repeat, all have recovered from the stop. A Worker has few things to replace, and needs no total.
+  await repeat(1, []);
+  const workers = await workerPlaces(processes, folder);
+  const places = [...mains, ...workers];
+  for (const place of places) await place.mark();
+  for (let period = 0; period < periods; period++) {
+    await repeat(periodRepeats, places);
+    for (const place of places) await place.mark();
+  }
+  // A snapshot stops its thread. A router would then replace its Workers, and a peer would close the connections
+  // that hold a leak. So the Workers come first, and all main threads stop together.
+  for (const worker of workers) await worker.save("after");
+  await Promise.all(mains.map(({ save }) => save("after")));
+  return places;
+}
 
+async function workerPlaces(
+  processes: readonly Inspected[],
+  folder: string,
+): Promise<Place[]> {
   const workers: Place[] = [];
   for (const each of processes) {
     const { inspector, pid } = each;
     await inspector.attachWorkers();
     await until(() => inspector.threads.length > workersOf(pid));
     for (const thread of inspector.threads.slice(1)) {
-      workers.push(threadPlace(each, thread, folder));
+      workers.push(threadPlace(each, thread, folder, bounded));
     }
   }
   assert(workers.length > 0, "no Worker was found");
-  // The first planted leak and the first snapshot load modules.
-  await plant(workers);
-  for (const worker of workers) await worker.save("before");
-  for (const worker of workers) await saveTogether([worker], "before");
-  await repeat(9 * n, [...mains, ...workers]);
-  for (const worker of workers) await saveTogether([worker], "after");
-  await saveTogether(mains, "after");
-  return [...mains, ...workers];
+  return workers;
 }
 
-function plant(places: readonly Place[]): Promise<unknown> {
-  return Promise.all(
-    places.flatMap(({ planted, run }) => Object.values(planted).map(run)),
-  );
-}
-
-/** A thread that ran on would react to the stop of the others. */
-async function saveTogether(
-  places: readonly Place[],
-  moment: Moment,
-): Promise<void> {
-  // Finalizers run after a collection, and free more.
-  const threads = places.filter(({ planted }) => planted === plantedInThread);
-  await Promise.all(threads.map(({ run }) => run(collect)));
-  await Promise.all(places.map(({ save }) => save(moment)));
-}
-
-function childrenOf(pid: number): number {
-  return [...systemCensus(pid).values()].filter((label) =>
-    label === "child process"
-  ).length;
-}
-
-function processPlace({ name, pid, inspector }: Inspected): Place {
-  const saved = new Map<Moment, Census>();
-  return {
-    name,
-    planted: plantedInProcess,
-    run: (code) => inspector.evaluate("main", code, answerMs),
-    save: (moment) => saved.set(moment, systemCensus(pid)),
-    censusAt: (moment) => saved.get(moment)!,
-  };
-}
-
-function threadPlace(
-  { name, inspector }: Inspected,
-  thread: string,
-  folder: string,
-): Place {
-  return {
-    name: `${name}, thread ${thread}`,
-    planted: plantedInThread,
-    run: (code) => inspector.evaluate(thread, code, answerMs),
-    save: (moment) =>
-      saveSnapshot(inspector, thread, `${folder}/${name}.${moment}`),
-    censusAt(moment) {
-      const path = `${folder}/${name}.${moment}.${thread}.heapsnapshot`;
-      return heapCensus(Deno.readTextFileSync(path), bounded);
-    },
-  };
-}
-
-function faultsOf({ name, planted, censusAt }: Place): string[] {
-  const growth = growthOf(censusAt("before"), censusAt("after"));
-  growth.set(pullEntry, (growth.get(pullEntry) ?? 0) - 9 * n);
-  const leaks = new Map([...growth].filter(([, by]) => by >= leakMin));
+function faultsOf({ name, planted, leftovers }: Place): string[] {
+  const { survivors, growth } = leftovers();
+  const groups = survivors.map((labels) => Map.groupBy(labels, String));
   const faults: string[] = [];
-  for (const label of Object.keys(planted)) {
-    if (!leaks.delete(label)) faults.push(`missed the planted ${label}`);
+  for (const label of new Set([...planted, ...groups[0]!.keys()])) {
+    const counts = groups.map((group) => group.get(label)?.length ?? 0);
+    const allowed = label === pullEntry ? periodRepeats : 0;
+    const leaks = Math.min(...counts) - allowed >= leakMin &&
+      (growth.get(label) ?? 0) >= periods * leakMin;
+    if (leaks === planted.includes(label) || uncommitted.test(label)) continue;
+    const fault = leaks ? "leaks" : "hides the planted";
+    faults.push(`${name} ${fault} ${label}: ${counts.join(", ")}`);
   }
-  for (const [label, by] of leaks) {
-    if (!uncommitted.test(label)) faults.push(`${by} more of ${label}`);
-  }
-  return faults.map((fault) => `${name}: ${fault}`);
+  return faults;
 }

@@ -13,7 +13,7 @@ import {
 } from "@conveyor/grpc/clients";
 import { serveSink, serveSource } from "@conveyor/grpc/connector";
 import { assert, assertEquals } from "@std/assert";
-import { Code, hasCode } from "../../../lib/base/errors.ts";
+import { Code, ConveyorError, hasCode } from "../../../lib/base/errors.ts";
 import { Channel } from "../../../lib/net/channel.ts";
 import { onlyItem } from "../../../lib/net/only_item.ts";
 import { sourceService } from "../../../proto/services.ts";
@@ -51,6 +51,12 @@ function registered(name: string) {
 
 await serveSink<Tick>(store, registered("store"));
 await serveSink<Tick>(store, { address: site.podSink });
+await serveSink({
+  writeBatch: (records) =>
+    Promise.resolve(
+      records.map(() => new ConveyorError(Code.InvalidArgument, "bad")),
+    ),
+}, registered("refusing"));
 await serveSource(({ sourceId, positions }) =>
   due.follow((n) => ({
     id: { sourceId, sequenceNumber: BigInt(n) },
@@ -112,6 +118,7 @@ await deploy(
   on("sqlite", { path, table: "ticks", on_conflict: "nothing" }),
 );
 await deploy("query", on("sqlite", { path, query, every: "1s" }), sink);
+await deploy("refused", { source: "refused" }, { sink: "refusing" });
 
 const backups = await BackupClient.connect(router);
 const checkpoints = await CheckpointClient.connect(router);
@@ -119,6 +126,7 @@ const cluster = await ClusterClient.connect(router);
 const letters = await DeadLetterClient.connect(router);
 const registry = await RegistryClient.connect(router);
 const pod = await SourceClient.connectToSidecar(site.sidecar, "pod-push");
+const refused = await SourceClient.connect(router, "refused");
 const edited = await SourceClient.connect(router, "edited");
 
 /** Under an inspector, `fetch` would keep a copy of each body. */
@@ -196,6 +204,10 @@ await repeat({
   },
   async "services that come and go"(n) {
     const service = await serveSink(() => {}, registered(`pod-${n}`));
+    await registry.joinGroup(
+      { serviceId: `pod-${n}`, groupId: "pods" },
+      lasting,
+    );
     await service.close();
     await serviceEvents.reached(n);
     for await (const _ of registry.watchServices({}, lasting)) break;
@@ -206,10 +218,25 @@ await repeat({
     await admin.problems();
     await checkpoints.commitOffset("own", 0, BigInt(n), lasting);
     await checkpoints.resumePositions("own", lasting);
-    await letters.stats({}, lasting);
-    await all(letters.list({}, lasting));
+    await checkpoints.saveCheckpoint({ serviceId: "own" }, lasting);
+    await checkpoints.checkpoint("own", lasting);
+    await checkpoints.resetOffset("own", 1n, lasting);
+    await cluster.listNodes(lasting);
+  },
+  async "dead letters"(n) {
+    const filter = { pipelineId: "refused" };
+    await refused.push({ json: { n } }, lasting);
+    await letters.stats(filter, lasting);
+    assertEquals((await all(letters.list(filter, lasting))).length, 1);
+    assertEquals((await all(letters.replay(filter, lasting))).length, 1);
+    assertEquals(await letters.discard(filter, lasting), 1n);
+  },
+  async backups(n) {
     await backups.create(`backup-${n}`, lasting);
-    await all(backups.download(`backup-${n}`, lasting));
+    const chunks = backups.download(`backup-${n}`, lasting);
+    const copy = await backups.upload(chunks, lasting);
+    await backups.validate(copy, lasting);
+    assert(await backups.delete(copy, lasting));
     assert(await backups.delete(`backup-${n}`, lasting));
   },
   async elections() {
