@@ -145,7 +145,8 @@ function missing({ pipelineId, stageId }: StageName): Finding {
     detail: "its service has no working replica",
     cause: "no working replica",
     nextStep:
-      'Start or repair the service. If its work is done, run "conveyor disable PIPELINE"',
+      'Start or repair the service. If its work is done, run "conveyor disable PIPELINE". ' +
+      "If a producer has replaced it, wait for the first push, or give the stage a new id",
   };
 }
 

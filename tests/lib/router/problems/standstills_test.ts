@@ -31,10 +31,10 @@ const source = { stage, sourceId: "orders/in" };
 class Cluster extends NotedMachine {
   pushedMs = -Infinity;
 
-  select(service: string): void {
+  select(service: string, id = "in"): void {
     this.atMs++;
     const config = configOf([
-      { id: "in", service, type: StageType.Source },
+      { id, service, type: StageType.Source },
       { id: "out", service: "archive", type: StageType.Sink },
     ]);
     this.run({ updatePipeline: { pipelineId, config, enabled: true } });
@@ -133,6 +133,7 @@ Deno.test("a pulled source may restart, but is missing if it stays away", () => 
     (cluster) => cluster.register("next"),
     (cluster) => cluster.register("producer", []),
     (cluster) => cluster.select("other"),
+    (cluster) => cluster.select("shop", "pushed"),
     (cluster) => cluster.pushedMs = cluster.atMs,
   ];
   for (const end of endings) {
