@@ -35,6 +35,7 @@ import { RejectionLog } from "./rejection_log.ts";
 import { RouterPush } from "./router_push.ts";
 import { SidecarChannel } from "./sidecar_channel.ts";
 import { SidecarPush } from "./sidecar_push.ts";
+import { SkippedLog } from "./skipped_log.ts";
 import { connected, connectOptionsIn, noticeOf } from "./source_connection.ts";
 
 /** What a producer says about itself. */
@@ -129,14 +130,13 @@ export class SourceClient implements AsyncDisposable {
   readonly #numbers: RecordNumbers;
   readonly #fresh: FreshEvents;
   readonly #rejections: RejectionLog | undefined;
+  readonly #skipped = new SkippedLog((fresh) => this.#warnOfSkips(fresh));
   readonly #closing = new AbortController();
   /** The calls whose callers wait. */
   #openCalls = 0;
   /** Defined once the client drains. It resolves when no call is open. */
   #drained: PromiseWithResolvers<void> | undefined;
   #closed: Promise<void> | undefined;
-  /** Set if `resumePositions` has returned an offset that counts fresh events. */
-  #partitionOfFreshEvents: number | undefined;
 
   /**
    * Uses an existing connection, to a sidecar if `sidecar` is given. `connect` and
@@ -358,7 +358,6 @@ export class SourceClient implements AsyncDisposable {
       options,
     );
     const { offsets, holds } = message;
-    this.#partitionOfFreshEvents = message.partitionOfFreshEvents;
     for (const [partition, { last }] of Object.entries(holds)) {
       const next = offsets[Number(partition)] ?? 0n;
       this.#ledger.resumes(Number(partition), next, last);
@@ -370,6 +369,7 @@ export class SourceClient implements AsyncDisposable {
       ]),
     );
     this.#traits.offered(new Map(positions));
+    this.#skipped.watch(positions, message.partitionOfFreshEvents);
     return positions;
   }
 
@@ -402,15 +402,12 @@ export class SourceClient implements AsyncDisposable {
     await this.#connection.end();
     this.#abort();
     await this.#connection.ended();
-    await this.#warnOfSkippedLog();
+    await this.#skipped.close(this.#numbers.used.size > 0);
     await this.#transport.close();
     this.#rejections?.close();
   }
 
-  /** The router warns at a log's first push. But a log that ends below the offset of fresh events pushes nothing. */
-  async #warnOfSkippedLog(): Promise<void> {
-    const partition = this.#partitionOfFreshEvents;
-    if (partition === undefined || this.#numbers.used.size > 0) return;
+  async #warnOfSkips(partition: number): Promise<void> {
     this.#connection.warn(doubts.fresh(partition));
     // This question puts the warning into the router's log too.
     await this.#transport.unary(checkpointService.methods.getSourceOffset, {

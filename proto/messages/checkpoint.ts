@@ -281,10 +281,10 @@ export interface StoredTurn {
    */
   replays: boolean;
   /**
-   * Whether fresh events have taken numbers since the last producer that
-   * replays.
+   * If fresh events have taken numbers since the last producer that replays:
+   * the epoch of the partition at that time. A reset begins a later epoch.
    */
-  hasFreshEvents?: boolean | undefined;
+  freshEventsEpoch?: bigint | undefined;
 }
 
 /** Requests the offsets of a source. */

@@ -6,6 +6,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import {
   AckStatus,
   BackupClient,
+  CheckpointClient,
   ConveyorError,
   type ProducerOptions,
   type Record,
@@ -282,9 +283,35 @@ for (const place of places) {
     assertEquals(await offer(await shop.producer(place)), 3);
     assertEquals(shop.skipped, []);
     const reader = await shop.producer(place, { replays: true });
-    await offer(reader);
+    assertEquals(await offer(reader), 3);
+    assertEquals(shop.skipped.length, 1, "the program may exit at once");
+    await until(() => shop.skipped.length === 2);
+  });
+
+  Deno.test(`a log that copies all positions at a ${place} is warned if it closes without a push`, async () => {
+    await using shop = await shopWithFreshEvents();
+    const reader = await shop.producer(place, { replays: true });
+    assertEquals([...await reader.resumePositions()], [[0, 3n]]);
     await reader.close();
     assertEquals(shop.skipped.length, 2, "the router and the client");
+  });
+
+  Deno.test(`an empty log in another partition than fresh events at a ${place} is not warned`, async () => {
+    await using shop = await shopWithFreshEvents();
+    const reader = await shop.producer(place, { replays: true });
+    assertEquals((await reader.resumePositions()).get(1), undefined);
+    await reader.close();
+    assertEquals(shop.skipped, []);
+  });
+
+  Deno.test(`a log at a ${place} is not warned of fresh events before a reset`, async () => {
+    await using shop = await shopWithFreshEvents();
+    await using checkpoints = await CheckpointClient.connect(shop.url);
+    await checkpoints.resetToStart("numbers");
+    const reader = await shop.producer(place, { replays: true });
+    await reader.push(numbers(3, await offer(reader)));
+    await reader.close();
+    assertEquals([shop.stored, shop.skipped], [[-1, -2, 1, 2, 3], []]);
   });
 
   Deno.test(`a log in another partition than fresh events at a ${place} is not warned`, async () => {
@@ -309,6 +336,20 @@ for (const place of places) {
     assertEquals([shop.stored, shop.skipped.length], [[-1, -2, 3], processes]);
   });
 }
+
+Deno.test("a log is warned of fresh events that go on through a reset", async () => {
+  await using shop = await startShop();
+  await using checkpoints = await CheckpointClient.connect(shop.url);
+  const web = await shop.producer("router");
+  await web.push({ json: -1 });
+  await checkpoints.resetToStart("numbers");
+  await web.push({ json: -2 });
+  await web.close();
+  const reader = await shop.producer("router", { replays: true });
+  assertEquals(await offer(reader), 3);
+  await reader.close();
+  assertEquals(shop.skipped.length, 2);
+});
 
 Deno.test("a log with its own source arrives whole beside fresh events", async () => {
   await using shop = await shopWithFreshEvents();

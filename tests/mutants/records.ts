@@ -291,8 +291,8 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "offset of fresh events",
   edits: [{
     file: "lib/router/producers/turn_decision.ts",
-    from: "hasFreshEvents: true",
-    to: "hasFreshEvents: false",
+    from: "freshEventsEpoch: BigInt(past.epoch)",
+    to: "freshEventsEpoch: undefined",
   }],
 }, {
   name: "producers: a new cluster trusts the offsets of a backup",

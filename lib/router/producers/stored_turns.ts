@@ -19,7 +19,12 @@ import {
   turnCheckpointsMax,
   turnNoteTimeoutMs,
 } from "../limits.ts";
-import { answerOf, turnAfter } from "./turn_decision.ts";
+import {
+  answerOf,
+  countsFreshEvents,
+  type PartitionPast,
+  turnAfter,
+} from "./turn_decision.ts";
 
 /** Begins the service ids of these checkpoints. */
 export const turnKeysPrefix = "conveyor-turns/";
@@ -64,21 +69,24 @@ export class StoredTurns {
     signal: AbortSignal,
   ): Promise<NoteTurnResponse | undefined> {
     const { sourceId, partition } = request;
-    const { checkpoints, offsets } = await this.#replicated.upToDate(signal);
+    const { checkpoints, offsets, partitionHolds } = await this.#replicated
+      .upToDate(signal);
     const serviceId = keyOf(sourceId, partition);
     const stored = checkpoints.get(serviceId);
     const last = stored && codec.decode(stored.data);
     const committed = offsets.get(sourceId, partition);
     const next = committed ? sequenceAfter(committed.offset) : 0n;
     const restore = checkpoints.get(restoreKey);
-    const turn = turnAfter(request, {
+    const past: PartitionPast = {
       last,
       next,
+      epoch: partitionHolds.get(sourceId, partition)?.epoch ?? 0,
       clusterId: this.#clusterId() + (restore?.checkpointId ?? ""),
       mayLackTurn: restore !== undefined &&
         systemClock.nowMs() - restore.createdAtMs < restoreDoubtMs,
-    });
-    const answer = turn && answerOf(request, last, turn);
+    };
+    const turn = turnAfter(request, past);
+    const answer = turn && answerOf(request, past, turn);
     const hasRoom = stored || checkpoints.size < turnCheckpointsMax;
     if (turn === undefined || turn === last || !hasRoom) return answer;
     await this.#replicated.change(`note a producer of source "${sourceId}"`, {
@@ -123,17 +131,22 @@ export function isOfLog(
 
 /** A partition whose offset counts fresh events. Undefined if a log has its own partition beside them. */
 export function partitionOfFreshEvents(
-  { checkpoints }: Pick<State, "checkpoints">,
+  { checkpoints, partitionHolds }: Pick<
+    State,
+    "checkpoints" | "partitionHolds"
+  >,
   name: string,
 ): number | undefined {
   const prefix = prefixOf(name);
-  let partition: number | undefined;
+  let found: number | undefined;
   for (const { serviceId, data } of checkpoints.under(prefix)) {
-    const { hasFreshEvents, replays } = codec.decode(data);
-    if (hasFreshEvents) partition ??= Number(serviceId.slice(prefix.length));
-    else if (replays) return undefined;
+    const last = codec.decode(data);
+    const partition = Number(serviceId.slice(prefix.length));
+    const epoch = partitionHolds.get(name, partition)?.epoch ?? 0;
+    if (countsFreshEvents({ last, epoch })) found ??= partition;
+    else if (last.replays) return undefined;
   }
-  return partition;
+  return found;
 }
 
 function keyOf(name: string, partition: number): string {

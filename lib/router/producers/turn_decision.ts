@@ -21,6 +21,8 @@ export interface PartitionPast {
   readonly last: StoredTurn | undefined;
   /** The number after the committed offset, or 0. */
   readonly next: bigint;
+  /** Rises with each reset of the offset. */
+  readonly epoch: number;
   /** Differs after each recovery, and after each restore of the disks. */
   readonly clusterId: string;
   /** True if a restore can have undone the partition's first turn. */
@@ -58,12 +60,19 @@ export function turnAfter(
 
 export function answerOf(
   request: NoteTurnRequest,
-  last: StoredTurn | undefined,
+  past: PartitionPast,
   turn: StoredTurn,
 ): NoteTurnResponse {
   const { ownFrom, isReturning, isOffered, doubt } = turn;
-  const followsFreshEvents = request.replays && last?.hasFreshEvents === true;
+  const followsFreshEvents = request.replays && countsFreshEvents(past);
   return { ownFrom, isReturning, isOffered, doubt, followsFreshEvents };
+}
+
+/** True if fresh events have raised the offset. After a reset, it is the position that an operator has chosen. */
+export function countsFreshEvents(
+  { last, epoch }: Pick<PartitionPast, "last" | "epoch">,
+): boolean {
+  return last?.freshEventsEpoch !== undefined && last.freshEventsEpoch >= epoch;
 }
 
 function isReturning(request: NoteTurnRequest, last: StoredTurn): boolean {
@@ -76,13 +85,20 @@ function passed(
   past: PartitionPast,
 ): StoredTurn | undefined {
   const { last } = past;
-  if (request.replays && (!last?.replays || last.hasFreshEvents)) {
+  if (
+    request.replays && (!last?.replays || last.freshEventsEpoch !== undefined)
+  ) {
     const turn = last ?? { ...begun(request, past), isOpen: false };
-    return { ...turn, isPassed: true, replays: true, hasFreshEvents: false };
+    return {
+      ...turn,
+      isPassed: true,
+      replays: true,
+      freshEventsEpoch: undefined,
+    };
   }
-  if (request.findsNumbers && !request.replays && !last?.hasFreshEvents) {
+  if (request.findsNumbers && !request.replays && !countsFreshEvents(past)) {
     const turn = last ?? emptyTurn(request, past);
-    return { ...turn, isPassed: true, hasFreshEvents: true };
+    return { ...turn, isPassed: true, freshEventsEpoch: BigInt(past.epoch) };
   }
   if (!last || last.isPassed || last.producer === request.producer) return last;
   return { ...last, isPassed: true };
@@ -132,7 +148,7 @@ function begun(request: NoteTurnRequest, past: PartitionPast): StoredTurn {
     isReturning: false,
     isPassed: false,
     replays: false,
-    hasFreshEvents: last?.hasFreshEvents ?? false,
+    freshEventsEpoch: last?.freshEventsEpoch,
     isOffered,
     ownFrom,
     usedBelow: ownFrom,

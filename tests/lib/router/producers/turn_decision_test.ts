@@ -31,7 +31,7 @@ function after(...steps: Step[]): StoredTurn {
       mayBeOffered: false,
       replays: false,
       ...step,
-    }, { last, next, clusterId });
+    }, { last, next, clusterId, epoch: 0 });
   }
   return last!;
 }
