@@ -180,8 +180,8 @@ export const versionSituations: Situations = {
     await using reading = new Reading(reader);
     const lowered = server.proxy.tamperAnswers;
     let fetched = 0;
-    server.proxy.tamperAnswers = (bytes, at) => {
-      lowered(bytes, at);
+    server.proxy.tamperAnswers = (bytes, at, client) => {
+      lowered(bytes, at, client);
       fetched += bytes.length;
     };
     // The source holds the next two answers, and then stops fetching.
@@ -215,8 +215,8 @@ export const versionSituations: Situations = {
       /lists no topic/,
     ]] as const;
     for (const [from, says] of phases) {
-      server.proxy.tamperAnswers = (bytes, at) =>
-        at === 0 ? lowered(bytes, at) : void bytes.fill(0, from);
+      server.proxy.tamperAnswers = (bytes, at, client) =>
+        at === 0 ? lowered(bytes, at, client) : void bytes.fill(0, from);
       server.proxy.cut();
       for (
         const use of [
