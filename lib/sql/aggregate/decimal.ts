@@ -17,8 +17,6 @@ export function decimalOf(
   text: string,
   digitsMax: number = totalDigitsMax,
 ): Decimal | undefined {
-  const short = shortDecimal(text);
-  if (short) return short;
   const found = spelling.exec(text);
   if (!found) return undefined;
   const whole = found[2]!, fraction = found[3] ?? "";
@@ -57,12 +55,16 @@ export function decimalText({ units, scale }: Decimal): string {
   );
 }
 
-/** Reads the usual number without a pattern: up to nine digits, and a point. */
-function shortDecimal(text: string): Decimal | undefined {
+/** Reads the usual number in place: up to nine digits, and a point. Undefined for any other. */
+export function shortDecimal(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): Decimal | undefined {
   let units = 0, digits = 0, point = -1;
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at), digit = code - 0x30;
-    if (code === 0x2e && point < 0) point = at;
+  for (let at = start; at < end; at++) {
+    const code = bytes[at]!, digit = code - 0x30;
+    if (code === 0x2e && point < 0) point = digits;
     else if (digit >>> 0 <= 9 && ++digits <= 9) units = 10 * units + digit | 0;
     else return undefined;
   }

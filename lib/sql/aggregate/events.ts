@@ -7,12 +7,12 @@ import { fieldNamed, type RecordField } from "../../data/field.ts";
 import { changeEntry } from "../../data/table_change.ts";
 import { isTombstone } from "../../data/tombstone.ts";
 import { groupCharsMax, totalDigitsMax } from "../limits.ts";
-import { decimalOf } from "./decimal.ts";
+import { decimalOf, shortDecimal } from "./decimal.ts";
 import type { Definition } from "./definition.ts";
 import type { Value, WindowOptions } from "./options.ts";
 import { PageFinder, type Place } from "./pages.ts";
 import { RecordTexts } from "./record_texts.ts";
-import { timeReader, timeRule } from "./times.ts";
+import { timeReader, timeRule, utcTime } from "./times.ts";
 import type { Input } from "./totals.ts";
 import { type Window, windowFinder } from "./windows.ts";
 
@@ -144,6 +144,8 @@ export class EventReader {
   #windowReader(options: WindowOptions): () => Window {
     const timeIn = timeReader(options), windowAt = windowFinder(options);
     return () => {
+      const usual = this.#texts.inPlace(options.time, utcTime);
+      if (usual !== undefined) return windowAt(usual);
       const text = this.#texts.text(options.time), time = timeIn(text ?? "");
       if (time !== undefined) return windowAt(time);
       throw refusal("time", options.time, timeRule(options), text);
@@ -152,6 +154,8 @@ export class EventReader {
 
   #input({ kind, field }: Value): Input {
     if (!field) return true;
+    const short = this.#texts.inPlace(field, shortDecimal);
+    if (short) return kind === "count" || short;
     const text = this.#texts.text(field);
     if (kind === "count") return text === undefined ? undefined : true;
     if (!text) return undefined;

@@ -89,7 +89,8 @@ const window: Option<WindowOptions> = group({
     "The unit of a time that is a number since 1970.",
   ),
   zone: optional(
-    text(timeZoneRule, isTimeZone),
+    // The first use of a zone loads the calendar's data.
+    text(timeZoneRule, (zone) => zone === "UTC" || isTimeZone(zone)),
     "The time zone of all borders, and of times without an offset.",
     { default: "UTC" },
   ),

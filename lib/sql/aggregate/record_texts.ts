@@ -1,6 +1,5 @@
 /** Reads the parts of records as `fieldText` gives them. It cuts plain members out of the batch, which saves a parse. */
-import { Buffer } from "node:buffer";
-import { cachedText } from "../../../proto/text_cache.ts";
+import { cachedText, textIn } from "../../../proto/text_cache.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { isNullCell } from "../../data/cell_marks.ts";
 import {
@@ -18,10 +17,10 @@ import {
 
 const quoteMark = 0x22, nine = 0x39;
 
+type ByteReader<T> = (bytes: Uint8Array, start: number, end: number) => T;
+
 export class RecordTexts {
   readonly #batch: BatchView;
-  /** One character for each byte of the batch. */
-  readonly #chars: string;
   readonly #parts = new JsonParts();
   /** The place of each name among the parts, and the layout for which that holds. */
   readonly #places = new Map<unknown, number>();
@@ -30,9 +29,7 @@ export class RecordTexts {
   #i = 0;
 
   constructor(batch: BatchView) {
-    const { buffer, byteOffset, length } = batch.bytes;
     this.#batch = batch;
-    this.#chars = Buffer.from(buffer, byteOffset, length).toString("latin1");
   }
 
   /** The other methods then read record `i`. */
@@ -74,18 +71,30 @@ export class RecordTexts {
     return text === "" && isNullCell(batch, i, path.at(-1)!) ? undefined : text;
   }
 
-  #textIn(start: number, end: number, repeats: boolean): string | undefined {
+  /** Gives `read` the bytes of the same text, which saves a string. Undefined if the batch does not have them as they are. */
+  inPlace<T>({ jsonPath }: RecordField, read: ByteReader<T>): T | undefined {
+    if (jsonPath?.length !== 1 || !(this.#flags & JsonFlag.Object)) return;
+    const k = this.#places.get(jsonPath[0]),
+      { valueStarts, valueEnds } = this.#parts;
+    return k === undefined
+      ? k
+      : this.#plainIn(valueStarts[k]!, valueEnds[k]!, read);
+  }
+
+  #plainIn<T>(start: number, end: number, read: ByteReader<T>): T | undefined {
     const { bytes } = this.#batch, flags = this.#flags, first = bytes[start]!;
-    if (first === quoteMark && !(flags & JsonFlag.Escapes)) {
-      return repeats || flags & JsonFlag.NonAscii
-        ? cachedText(bytes, start + 1, end - 1)
-        : this.#chars.slice(start + 1, end - 1);
+    if (first === quoteMark) {
+      return flags & JsonFlag.Escapes
+        ? undefined
+        : read(bytes, start + 1, end - 1);
     }
-    if (
-      first !== quoteMark && first <= nine && !(flags & JsonFlag.OddNumbers)
-    ) {
-      return this.#chars.slice(start, end);
-    }
+    const isPlain = first <= nine && !(flags & JsonFlag.OddNumbers);
+    return isPlain ? read(bytes, start, end) : undefined;
+  }
+
+  #textIn(start: number, end: number, repeats: boolean): string | undefined {
+    const text = this.#plainIn(start, end, repeats ? cachedText : textIn);
+    if (text !== undefined) return text;
     return fieldText(fieldJson(this.#batch, start, end));
   }
 }

@@ -1,20 +1,15 @@
 /** Reads the time of an event, as whole seconds since 1970. No window is shorter. */
+import { timeIn } from "../../table/time_text.ts";
 import { decimalOf } from "./decimal.ts";
 import type { WindowOptions } from "./options.ts";
 
 /** Captures the day with the hour and the minute, the second, and the offset. A day alone has neither. */
 const spelling =
   /^\s*(\d{4}(?:-\d\d-\d\d|\d{4})(?:[T ]\d\d:?\d\d)?)(?:(?<=\d[T ].{4,5})(?::?([0-5]\d|60)(?:[.,]\d+)?)? ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d){0,2})?)?\s*$/i;
-/** Its parts have fixed places, so it is read without new strings. */
-const usualSpelling =
-  /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:[0-5]\d(?:\.\d+)?(?:Z|\+00:00)$/;
 const unitDigits = { s: 0, ms: 3, us: 6, ns: 9 };
 /** Each database has the borders of the windows in these years. */
 const firstSecond = Date.UTC(1001, 0) / 1_000;
 const endSecond = Date.UTC(9999, 0) / 1_000;
-
-/** The start of each minute, by its text or by its digits. */
-type Minutes = Map<string | number, number>;
 
 export function timeRule({ unit }: WindowOptions): string {
   const number = unit
@@ -27,7 +22,7 @@ export function timeRule({ unit }: WindowOptions): string {
 export function timeReader(
   { unit, zone }: Pick<WindowOptions, "unit" | "zone">,
 ): (text: string) => number | undefined {
-  const minutes: Minutes = new Map();
+  const minutes = new Map<string, number>();
   const secondsIn = (text: string): number => {
     const number = unit && decimalOf(text);
     if (number) {
@@ -35,35 +30,32 @@ export function timeReader(
       const second = 10n ** BigInt(scale + unitDigits[unit]);
       return Number(units / second) - (units % second < 0n ? 1 : 0);
     }
-    if (!usualSpelling.test(text)) return spelledSeconds(text, zone, minutes);
-    const minute = digitsIn(text, 0, 16);
-    let start = minutes.get(minute);
-    if (start === undefined) {
-      minutes.set(minute, start = minuteStart(text.slice(0, 16), "Z", zone));
-    }
-    return start + digitsIn(text, 17, 19);
+    const [, minute, second = 0, offset = ""] = spelling.exec(text) ?? [];
+    if (minute === undefined) return NaN;
+    const start = () => minuteStart(minute, offset, zone);
+    return minutes.getOrInsertComputed(minute + offset, start) + Number(second);
   };
-  return (text) => {
-    const seconds = secondsIn(text);
-    return seconds >= firstSecond && seconds < endSecond ? seconds : undefined;
-  };
+  return (text) => ifInRange(secondsIn(text));
 }
 
-function spelledSeconds(text: string, zone: string, minutes: Minutes): number {
-  const [, minute, second = 0, offset = ""] = spelling.exec(text) ?? [];
-  if (minute === undefined) return NaN;
-  const start = () => minuteStart(minute, offset, zone);
-  return minutes.getOrInsertComputed(minute + offset, start) + Number(second);
+/** Reads the usual time in place: `2026-01-31T13:45:00.5Z`. Undefined for any other. */
+export function utcTime(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): number | undefined {
+  const isUtc = bytes[end - 1] === 0x5a && end - start >= 20;
+  if (!isUtc || !timeIn(bytes, start, end)) return undefined;
+  const pair = (at: number) =>
+    10 * (bytes[start + at]! & 15) + (bytes[start + at + 1]! & 15);
+  // `Date.UTC` takes the year 26 for 1926.
+  if (pair(0) === 0) return undefined;
+  const dayMs = Date.UTC(100 * pair(0) + pair(2), pair(5) - 1, pair(8));
+  return ifInRange(dayMs / 1_000 + 3_600 * pair(11) + 60 * pair(14) + pair(17));
 }
 
-/** The number that the digits of a range make. It skips other characters. */
-function digitsIn(text: string, start: number, end: number): number {
-  let number = 0;
-  for (let at = start; at < end; at++) {
-    const digit = text.charCodeAt(at) - 0x30;
-    if (digit >>> 0 <= 9) number = 10 * number + digit;
-  }
-  return number;
+function ifInRange(seconds: number): number | undefined {
+  return seconds >= firstSecond && seconds < endSecond ? seconds : undefined;
 }
 
 /** NaN if the calendar has no such minute. */

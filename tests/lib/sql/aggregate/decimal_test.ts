@@ -2,13 +2,20 @@
 import { assertEquals } from "@std/assert";
 import {
   averageOf,
+  type Decimal,
   decimalOf,
   decimalText,
   isBelow,
+  shortDecimal,
   sumOf,
 } from "../../../../lib/sql/aggregate/decimal.ts";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import { testSeed } from "../../../fixtures/test_seed.ts";
+
+function read(text: string): Decimal | undefined {
+  const bytes = new TextEncoder().encode(`"${text}"`);
+  return shortDecimal(bytes, 1, bytes.length - 1) ?? decimalOf(text);
+}
 
 Deno.test("sums and comparisons are exact at any size and scale", () => {
   const random = seededRandom(testSeed);
@@ -22,7 +29,7 @@ Deno.test("sums and comparisons are exact at any size and scale", () => {
     const text = `${sign}${digits.slice(0, point)}.${digits.slice(point)}`;
     const shift = 30 + exponent + point - digits.length;
     return {
-      decimal: decimalOf(exponent ? `${text}e${exponent}` : text)!,
+      decimal: read(exponent ? `${text}e${exponent}` : text)!,
       units: BigInt(sign + digits + "0".repeat(shift)),
     };
   };
@@ -57,6 +64,6 @@ Deno.test("other texts are no numbers", () => {
       "1e-301",
     ]
   ) {
-    assertEquals(decimalOf(text), undefined, text);
+    assertEquals(read(text), undefined, text);
   }
 });

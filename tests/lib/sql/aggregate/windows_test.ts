@@ -1,7 +1,7 @@
 /** Goal: each time gets the window that a calendar shows. */
 import { assert, assertEquals } from "@std/assert";
 import type { WindowOptions } from "../../../../lib/sql/aggregate/options.ts";
-import { timeReader } from "../../../../lib/sql/aggregate/times.ts";
+import { timeReader, utcTime } from "../../../../lib/sql/aggregate/times.ts";
 import {
   isoText,
   windowFinder,
@@ -11,6 +11,8 @@ const secondsOf = (text: string) => Date.parse(text) / 1_000;
 
 function read(text: string, unit?: WindowOptions["unit"]): string | undefined {
   const time = timeReader({ unit, zone: "Europe/Berlin" })(text);
+  const bytes = new TextEncoder().encode(`"${text}"`);
+  assertEquals(utcTime(bytes, 1, bytes.length - 1) ?? time, time, text);
   return time === undefined ? time : isoText(time);
 }
 
@@ -43,7 +45,7 @@ Deno.test("a time that needs a guess is refused", () => {
     ...["", "soon", "1767120101", "01/02/2026", "2026-02-30", "2026-13-01"],
     ...["2026-01-31T25:00Z", "2026-01-31T10:00:61Z", "2026-01-31 10:00 CET"],
     ...["2026-01-31T10:00+25:00", "0001-01-01T00:00:00Z", "9999-12-31"],
-    "2026-01-31-10",
+    ...["2026-01-31-10", "2026-02-30T00:00:00Z", "9999-12-31T00:00:00Z"],
   ];
   for (const text of texts) assertEquals(read(text), undefined, text);
 });
