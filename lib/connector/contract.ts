@@ -190,6 +190,8 @@ export interface Lifecycle<Options> {
   ): Promise<readonly string[]>;
   /** True if this router has files that the stage would read, at `apply`. */
   hasFiles?(options: Options, stage: StageContext): Promise<boolean>;
+  /** True if a source keeps no position, as in a pipe or a download. Each run of `once` then makes new idempotency keys. */
+  isStream?(options: Options): boolean;
   /** False if the target of a sink is missing or empty, before a run of `once`. Undefined if that is unknown. */
   hasData?(options: Options, stage: StageContext): Promise<boolean | undefined>;
   /** Lists the tables that a source would send to a mirror, at `apply`. */

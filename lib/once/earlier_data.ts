@@ -1,9 +1,8 @@
-/** Warns before a run of `once` if it adds to earlier rows, or if the rows before a cursor are gone. Refuses a run that could count events twice. */
-import { Code, ConveyorError, quote } from "../base/errors.ts";
+/** Warns before a run of `once` if it adds to earlier rows, or if the rows before a cursor are gone. */
+import { quote } from "../base/errors.ts";
 import { advised, hasRows } from "../base/problem.ts";
 import type { Warn } from "../base/log.ts";
 import type { StageMemory } from "../connector/contract.ts";
-import { secondRunRisk } from "../plan/aggregate_checks.ts";
 import { cursorSources, lackWarning } from "../plan/cursor_checks.ts";
 import { hostedStages } from "../plan/hosted_stages.ts";
 import type { Plan } from "../plan/plan.ts";
@@ -33,11 +32,7 @@ export async function checkEarlierData(
   for (const stage of hostedStages(plan)) {
     const sink = plan.stages.find(({ id }) => id === stage.stageId);
     if (stage.kind !== "connector" || stage.role !== "sink" || !sink) continue;
-    const { appends, mayHaveData, table, totals } = sink.facts;
-    const risk = totals && secondRunRisk(plan, sink, keepsState);
-    if (risk && await runStep(host, stage, "hasData")) {
-      throw new ConveyorError(Code.FailedPrecondition, risk);
-    }
+    const { appends, mayHaveData, table } = sink.facts;
     if (mayHaveData || table?.isReplaced) continue;
     // The run itself reports a server that does not answer.
     const hasData = () => runStep(host, stage, "hasData").catch(() => {});

@@ -1,6 +1,5 @@
 /** Finds what could make a sink with `aggregate` count an event twice. */
 import { type FieldViolation, quote } from "../base/errors.ts";
-import { dataDirAdvice } from "../base/option_words.ts";
 import type { KeyOrigins } from "../connector/facts.ts";
 import { hostedName } from "../metadata/state/pipeline_outline.ts";
 import { pollsBy } from "../records/pipeline/function_settings.ts";
@@ -42,31 +41,6 @@ export function aggregateWarnings(plan: Plan): string[] {
       }`,
     ].filter(Boolean).map((text) => `Stage ${nameOf(sink)} ${text}`);
   });
-}
-
-/** Why a run of `once` must not add to a table that has totals. */
-export function secondRunRisk(
-  plan: Plan,
-  sink: PlannedStage,
-  keepsState: boolean,
-): string | undefined {
-  if (sink.facts.totals!.hasId) return undefined;
-  // A URL, standard input and a program's iterable have no cursor.
-  const passing = sourcesOf(plan, sink).find(({ config, facts }) =>
-    config.connector
-      ? facts.readsStandardInput || facts.readsFiles && !facts.input
-      : !config.address
-  );
-  if (!passing && keepsState) return undefined;
-  const reason = passing
-    ? `each run gives the records of ${
-      nameOf(passing)
-    } new idempotency keys. If all its events are new, set "id: idempotency_key" in "aggregate"`
-    : `it keeps no state. ${dataDirAdvice()}`;
-  return `Stage ${
-    nameOf(sink)
-  } has totals in its table, and this run could count their events again: ${reason}. ` +
-    'Or delete all rows of the table, and count from the start, best with the events\' own "id"';
 }
 
 /** The origins of the keys that this pipeline brings to the table of a sink. Ledgers store these texts. Undefined if the stage counts no keys. */

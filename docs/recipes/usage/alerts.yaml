@@ -5,7 +5,9 @@ stages:
     connector:
       sqlite:
         path: usage.db
-        query: select window_start, customer from usage where cost >= 10
+        query: |
+          select window_start, customer from usage
+          where cost >= 10 and unixepoch(window_start) <= unixepoch()
         cursor: window_start
         key: [window_start, customer]
         overlap: 7d

@@ -60,6 +60,7 @@ export const driver: SourceDriver<FileSourceOptions> = {
     const lake = new FileLake(withFolderPath(given, stage), stage);
     return (await lake.listing(openFilesMax)).files.size > 0;
   },
+  isStream,
   open,
 };
 

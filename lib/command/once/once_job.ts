@@ -14,6 +14,7 @@ import { storedTypes } from "../../hosting/stages/replicated_memory.ts";
 import { announcedType } from "../../hosting/worker/stage_types.ts";
 import { BorrowedPlaces } from "../../once/borrowed_places.ts";
 import { checkEarlierData } from "../../once/earlier_data.ts";
+import { checkEarlierTotals } from "../../once/earlier_totals.ts";
 import { LocalRouter } from "../../once/local_router.ts";
 import { type OnceOptions, OnceRun } from "../../once/once_run.ts";
 import { ReplacedTables } from "../../once/replaced_tables.ts";
@@ -132,6 +133,7 @@ export async function runJob(
     advise(text);
   });
   if (replayed === undefined) {
+    await checkEarlierTotals(plan, router.records.host, !isBorrowing);
     stack.defer(
       await checkEarlierData(plan, router.records, !isBorrowing, advise),
     );

@@ -174,6 +174,11 @@ export class DriverHost implements DriverCalls {
     return await driver.hasFiles?.(options, stage);
   }
 
+  isStream(): boolean {
+    const { driver, options } = this.#loaded;
+    return driver.isStream?.(options) ?? false;
+  }
+
   async hasData(): Promise<boolean | undefined> {
     const { driver, options, stage } = this.#loaded;
     return await driver.hasData?.(options, stage);

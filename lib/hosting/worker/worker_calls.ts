@@ -174,6 +174,7 @@ export interface DriverCalls {
   ping(): true;
   check(request: CheckRequest): Promise<readonly string[]>;
   hasFiles(): Promise<boolean | undefined>;
+  isStream(): boolean;
   hasData(): Promise<boolean | undefined>;
   tables(): Promise<SourceTables | undefined>;
   /** `before` is JSON, with references to secrets. */

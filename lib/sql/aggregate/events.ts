@@ -47,8 +47,6 @@ export class EventReader {
   readonly #batch: BatchView;
   readonly #definition: Definition;
   readonly #pages: PageFinder;
-  /** True if the groups keep the kinds of change apart. */
-  readonly #countsChanges: boolean;
   readonly #texts: RecordTexts;
   readonly #window: (() => Window) | undefined;
   readonly #key = new ByteWriter();
@@ -58,8 +56,6 @@ export class EventReader {
     this.#batch = batch;
     this.#definition = definition;
     this.#pages = new PageFinder(pipelineId);
-    this.#countsChanges = definition.by
-      .some(({ field: { part } }) => part === "json.op" || part === "type");
     this.#texts = new RecordTexts(batch);
     this.#window = definition.window && this.#windowReader(definition.window);
   }
@@ -83,17 +79,19 @@ export class EventReader {
     if (isTombstone(batch, i)) {
       throw changeRefusal("a tombstone", "Give the source tombstones: skip");
     }
-    if (this.#countsChanges) return;
     const isEnvelope = texts.has("before") || texts.has("after");
     if (!isEnvelope && type === "") return;
     const op = isEnvelope && texts.text(opField) ||
       type.slice(type.lastIndexOf(".") + 1);
     if (!changeOp.test(op)) return;
+    // Groups by the operation count the changes themselves.
+    const part = isEnvelope ? opField.part : "type";
+    if (this.#definition.by.some(({ field }) => field.part === part)) return;
     const metadata = batch.metadata(i);
     if (isEnvelope || "postgres.lsn" in metadata || "mysql.gtid" in metadata) {
       throw changeRefusal(
         `the change ${quote(op)} of a row`,
-        'Let a function drop such changes, or use a mirror with a view. To count the changes themselves, add json.op to "by"',
+        `Let a function drop such changes, or use a mirror with a view. To count the changes themselves, add ${part} to "by"`,
       );
     }
   }

@@ -18,6 +18,9 @@ export const noOrigins: KeyOrigins = { sources: [], edges: [] };
 export const rebuildAdvice =
   'Name another "table", or delete all rows of this one and send the records again';
 
+export const noLedger: string =
+  `it has rows, but no ledger of the counted events. ${rebuildAdvice}`;
+
 /** The head of a table without rows. */
 export function firstHead({ text }: Definition): Head {
   return { definition: text, origins: JSON.stringify(noOrigins), closed: null };
@@ -29,9 +32,7 @@ export function headConflict(
   { text }: Definition,
   origins: KeyOrigins,
 ): string | undefined {
-  if (!head?.definition) {
-    return `it has rows, but no ledger of the counted events. ${rebuildAdvice}`;
-  }
+  if (!head?.definition) return noLedger;
   if (head.definition !== text) {
     return `it has the totals of another "aggregate": ${head.definition}. ${rebuildAdvice}`;
   }

@@ -16,6 +16,7 @@ import {
   closedAt,
   firstHead,
   headConflict,
+  noLedger,
   noOrigins,
   withOrigins,
 } from "./head.ts";
@@ -165,19 +166,19 @@ export class TotalsSession {
       const forgetUpTo = Number.MAX_SAFE_INTEGER;
       return { head: before, pages: [], rows: [], forgetUpTo };
     }
-    // Only closed windows take pages out of a ledger.
-    const lacksLedger = hasRows && !hasPages && before.closed === null;
-    const conflict = headConflict(
-      lacksLedger ? undefined : before,
-      definition,
-      this.#origins,
-    );
+    const conflict = headConflict(before, definition, this.#origins);
     if (conflict) throw tableMisfit(this.#options, conflict);
     const closed = closedAt(before, definition, now);
     const tally = tallyFor({ pages: stored.pages, closed });
     const origins = { ...this.#origins, ...!tally.hasLineage && { edges: [] } };
     const head = { ...withOrigins(before, origins), closed };
-    return { head, ...tally.addedTo(stored), forgetUpTo: closed, tally };
+    const { pages, rows } = tally.addedTo(stored);
+    // Only closed windows take pages out of a ledger.
+    const needsPages = before.closed === null
+      ? hasRows
+      : rows.some((it) => !it.isNew);
+    if (needsPages && !hasPages) throw tableMisfit(this.#options, noLedger);
+    return { head, pages, rows, forgetUpTo: closed, tally };
   }
 
   #lateness({ group }: Event, { head }: Step): ConveyorError {

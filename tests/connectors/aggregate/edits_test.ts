@@ -108,7 +108,8 @@ Deno.test("a URL needs an id for its second run, also with a data directory", as
     port: 0,
     onListen() {},
   }, () => new Response(orders));
-  const path = `http://127.0.0.1:${server.addr.port}/orders.jsonl`;
+  const path =
+    `\${env:ORDERS_URL:-http://127.0.0.1:${server.addr.port}/orders.jsonl}`;
   const url = { connector: { file: { path } } };
   using sales = new Sales().pipeline({ url, sum: totals() });
   await sales.assertCounts(5);

@@ -255,6 +255,12 @@ const situations: Record<string, (db: Database) => Promise<void>> = {
       assertEquals(await sink.add({ id: "b1", at }, { id: "b2", at: old }), []);
     }
     assertEquals(await db.rows("select orders from closing"), ["2", "2"]);
+    await db.run("delete from _conveyor_ledger_closing");
+    await assertRejects(
+      () => closing.add({ id: "b1", at }),
+      Error,
+      "no ledger",
+    );
     await db.run("delete from closing");
     assertEquals(await open.add({ id: "a1", at: old }), []);
     assertEquals(await db.rows("select orders from closing"), ["1"]);

@@ -20,6 +20,7 @@ export const checks: RecipeChecks = {
     recipe.replace("overlap: 7d", "overlap: 7d\n        every: 1s");
     await recipe.run();
     await push(4, "2026-01-31T23:59:59Z", "ada", 0.1);
+    await push(9, "2999-01-01T00:00:00Z", "fast-clock", 10);
     await push(5, "2026-02-07T00:00:00Z", "ada", 10);
     await until(() => alerts().includes("2026-02-07 ada"));
     await push(6, "2026-01-30T12:00:00Z", "too-late", 10);
@@ -47,6 +48,7 @@ export const checks: RecipeChecks = {
       ["2026-01-31", "bob", 2, 10],
       ["2026-02-07", "ada", 1, 10],
       ["2026-02-08", "eve", 1, 11],
+      ["2999-01-01", "fast-clock", 1, 10],
     ]);
     await recipe.shell("conveyor test");
   },

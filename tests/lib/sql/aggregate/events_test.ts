@@ -1,5 +1,5 @@
 /** Goal: `aggregate` reads each record exactly, or says why it cannot. Method: SQLite shows the totals. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { openTotals } from "../../../connectors/aggregate/totals_sink.ts";
 import { startSqlite } from "../../../connectors/replace/databases.ts";
 import { bytesOf } from "../../../fixtures/drivers/direct_stage.ts";
@@ -108,7 +108,15 @@ Deno.test("updates, deletes and tombstones are refused, and other events with su
     ...byKey,
     by: { op: "json.op" },
   });
-  await audit.write(changes.slice(0, 2));
+  await using typedSink = await openTotals(db, "typed", {
+    ...byKey,
+    by: { kind: "type" },
+  });
+  assertMatch(
+    `${await typedSink.write([changes[0]!, changes[5]!])}`,
+    /add json.op to "by",ok$/,
+  );
+  await audit.write([changes[0]!, changes[1]!, changes[5]!]);
   assertEquals(await db.rows("select op from audit order by 1"), [
     "delete",
     "update",
