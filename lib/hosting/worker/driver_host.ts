@@ -16,7 +16,6 @@ import { moves } from "../../cutover/moves.ts";
 import type { ReadRequest } from "../../records/pull/local_source.ts";
 import { writeTimeoutShare } from "../../records/limits.ts";
 import { Backlog } from "../../connector/backlog.ts";
-import { Pulse } from "../../connector/connection/pulse.ts";
 import type {
   Draft,
   Driver,
@@ -39,8 +38,6 @@ import type { Inspector } from "../../connector/inspection.ts";
 import type { Lag } from "../../connector/lag.ts";
 import type { Move } from "../../cutover/move.ts";
 import { FolderFallback } from "../../connector/sink/folder_fallback.ts";
-import { TargetKeyNote } from "../../connector/sink/target_key.ts";
-import { InputShare } from "../../connector/source/input_share.ts";
 import { KnownLease } from "./known_lease.ts";
 import { movedBytesMin } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
@@ -48,9 +45,8 @@ import { portWarnings } from "./listen_port.ts";
 import { loadDefinition, loadDriver } from "./load_driver.ts";
 import type { LookupCalls } from "./lookup_calls.ts";
 import { routerCursors } from "./router_cursors.ts";
-import { gapsOf, logOf, memoryOf, type Router } from "./router_ports.ts";
+import { contextOf, gapsOf, type Router } from "./router_ports.ts";
 import { SourceReads } from "./source_reads.ts";
-import { StageTypes } from "./stage_types.ts";
 import type {
   Acks,
   CheckRequest,
@@ -98,50 +94,16 @@ export class DriverHost implements DriverCalls {
   }
 
   async load(setup: DriverSetup): Promise<void> {
-    const { secrets, pipelineId, stageId, nodeId, dirs, runId } = setup;
+    const { secrets } = setup;
     setOptionStyle(setup.optionStyle);
     this.#definition = await loadDefinition(setup.folder);
     const spec = this.#definition[setup.role]!;
     const options = resolveDefined(this.#definition, setup, secrets);
-    const log = logOf(this.#router), memory = memoryOf(this.#router);
-    const gaps = gapsOf(this.#router);
     this.#loaded = {
       driver: await loadDriver(spec, setup, options) as Loaded["driver"],
       options,
       setup,
-      stage: {
-        pipelineId,
-        stageId,
-        nodeId,
-        dirs,
-        log,
-        countValues: (kind, count) =>
-          this.#router.notify("countValues", { kind, count }),
-        reportRequests: (it) => this.#router.notify("reportRequests", it),
-        run: runId === undefined ? undefined : {
-          id: runId,
-          outputClosed: () => this.#router.call("outputClosed", undefined),
-          awsKeys: (login) => this.#router.call("awsKeys", login),
-          input: new InputShare((it) => this.#router.notify("expects", it)),
-          wrote: ({ schema, name }, rows) =>
-            this.#router.notify("wrote", { schema, name, rows }),
-        },
-        memory,
-        pulse: new Pulse(() => this.#router.notify("progressed", undefined)),
-        gaps: {
-          keep: (gap) => gaps.keep(0, gap),
-          pass: (signal) => gaps.pass(0, signal),
-        },
-        targetKeys: new TargetKeyNote(memory, log, setup.options),
-        feed: {
-          recopy: (wanted) => this.#router.call("recopyFeed", wanted),
-          isDirect: () => this.#router.call("isFeedDirect", undefined),
-          typeRules: () => this.#router.call("typeRules", undefined),
-        },
-        types: new StageTypes(stageId, log, memory),
-        sinksBehind: () => this.#router.call("sinksBehind", undefined),
-        keyOrigins: () => this.#router.call("keyOrigins", undefined),
-      },
+      stage: contextOf(this.#router, setup),
       hide: secretHider(secrets),
     };
   }
