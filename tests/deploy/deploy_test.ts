@@ -178,12 +178,13 @@ edges: [clock -> wall]`,
     assertEquals(
       [...new Set(listed).symmetricDifference(new Set(ofRouter))].sort(),
       [
-        // These need a sidecar, traces or a changed value.
+        // These need a sidecar, traces, a repeat or a changed value.
         "calls",
         "pod_service_calls",
         "pod_service_healthy",
         "spans_dropped_total",
         "spans_exported_total",
+        "stage_repeats_total",
         "stage_value_warnings_total",
       ],
     );
