@@ -3,7 +3,7 @@
  * push, but a log that ends below that offset pushes nothing.
  *
  * For example, fresh events have taken 1 to 50 of partition 0. A program that calls `positions.get(0)` is warned at
- * once, and one that only calls `positions.get(1)` is not. A program that copies all positions does not show its
+ * once, and a program that only calls `positions.get(1)` is not. A program that copies all positions does not show its
  * partition, so it is warned if it closes without a push.
  */
 export class SkippedLog {

@@ -71,7 +71,7 @@ for (const [name, stagesFor] of Object.entries(pipelines)) {
   });
 }
 
-Deno.test("the named proxy is the one that Deno takes, with the permissions of -P", async () => {
+Deno.test("with the permissions of -P, an error names the proxy that Deno uses", async () => {
   await using server = serve(() => new Response("direct"));
   await using proxy = serve(() => new Response("proxied"));
   const up = `127.0.0.1:${proxy.addr.port}`;

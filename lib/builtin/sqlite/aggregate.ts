@@ -26,6 +26,7 @@ import {
   ledgerName,
   stateColumn,
   tablesOf,
+  tableThenIndex,
 } from "../../sql/aggregate/tables.ts";
 import { identifier, namesOf } from "../../sql/clauses.ts";
 import { forgottenPagesMax } from "../../sql/limits.ts";
@@ -53,14 +54,7 @@ const dialect: Dialect = {
   },
   ignoresCase: true,
   unlessNamed: "on conflict do nothing",
-  createTable: (table, columns, index) => [
-    `create table if not exists ${table} (${columns})`,
-    ...index
-      ? [
-        `create index if not exists ${index.name} on ${table} (${index.column})`,
-      ]
-      : [],
-  ],
+  createTable: tableThenIndex,
 };
 
 const columnsSql = `

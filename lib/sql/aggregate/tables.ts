@@ -57,6 +57,20 @@ export interface FoundColumn {
   readonly isRequired: boolean;
 }
 
+/** For PostgreSQL and SQLite, which create an index by a statement of its own. */
+export const tableThenIndex: Dialect["createTable"] = (
+  table,
+  columns,
+  index,
+) => {
+  const create = `create table if not exists ${table} (${columns})`;
+  if (!index) return [create];
+  return [
+    create,
+    `create index if not exists ${index.name} on ${table} (${index.column})`,
+  ];
+};
+
 export function ledgerName(table: string): string {
   return boundedName(`_conveyor_ledger_${table}`, copyPurpose);
 }

@@ -110,7 +110,7 @@ class NewEntries {
     return (this.#set ??= new Set(this.list)).has(entry);
   }
 
-  /** For the first entry, and for one that `has` did not find. */
+  /** Before each entry but the first, the caller must ask `has`. */
   add(entry: string, end: number): void {
     this.list.push(entry);
     this.#set?.add(entry);

@@ -19,7 +19,7 @@ Deno.test("each permission set of the package has the variables of a router", as
   const manifest = JSON.parse(
     await Deno.readTextFile(new URL("../../../deno.json", import.meta.url)),
   );
-  // A router starts without the variables for traces, and without those that only name a proxy.
+  // A router starts without the variables for traces and proxies.
   const wanted = new Set([...environmentNames(serverSettings), "OTEL_*"]);
   proxiesIn((name) => void wanted.add(name));
   for (const name of ["default", "functions"]) {

@@ -234,7 +234,7 @@ function savingOf(
   const valuesOf = ({ cells }: Row) =>
     cells.map((cell, at) => literalOf(columns[at]!, cell));
   return [
-    // ON DUPLICATE KEY would merge a new row into one that another unique key takes for the same.
+    // ON DUPLICATE KEY would merge two groups if their rows are equal in a second unique key.
     ...inserts(target, rows.filter((it) => it.isNew).map(valuesOf), []),
     ...inserts(
       target,

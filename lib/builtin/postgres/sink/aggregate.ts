@@ -17,6 +17,7 @@ import {
   isUpdated,
   stateColumn,
   tablesOf,
+  tableThenIndex,
 } from "../../../sql/aggregate/tables.ts";
 import { identifier, namesOf } from "../../../sql/clauses.ts";
 import { aggregateIdleMs, forgottenPagesMax } from "../../../sql/limits.ts";
@@ -49,14 +50,7 @@ const dialect: Dialect = {
   },
   ignoresCase: false,
   unlessNamed: "on conflict do nothing",
-  createTable: (table, columns, index) => [
-    `create table if not exists ${table} (${columns})`,
-    ...index
-      ? [
-        `create index if not exists ${index.name} on ${table} (${index.column})`,
-      ]
-      : [],
-  ],
+  createTable: tableThenIndex,
 };
 
 /** The types have no length, because a cast would cut a text that an assignment refuses. */
