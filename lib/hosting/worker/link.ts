@@ -40,6 +40,15 @@ export interface LinkPort {
   onunsent?: (message: LinkMessage, error: unknown) => void;
 }
 
+/**
+ * Closes a port, and drops the messages that it has not delivered. Deno's `close` would deliver them at once,
+ * except for the first one. So a write could be answered without its log lines, or a source could skip a batch.
+ */
+export function closePort(port: LinkPort | MessagePort): void {
+  port.onmessage = null;
+  port.close?.();
+}
+
 const neverAborted = new AbortController().signal;
 
 export class Link<
@@ -95,7 +104,7 @@ export class Link<
     if (this.#closedBy) return;
     this.#send({ kind: "close", id: 0 });
     this.#closedBy = error;
-    this.#port.close?.();
+    closePort(this.#port);
     for (const { reject } of this.#outgoing.values()) reject(error);
     for (const call of this.#incoming.values()) call.abort(error);
   }

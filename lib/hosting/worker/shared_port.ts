@@ -6,7 +6,7 @@
  *   stage 3 is busy, and sends the next messages too      a post for each, at once
  *   stage 1 moves a large batch                           the waiting messages, then the batch, at once
  */
-import type { LinkMessage, LinkPort } from "./link.ts";
+import { closePort, type LinkMessage, type LinkPort } from "./link.ts";
 
 /** The number of a link, and its message. A parcel without a message opens the link. */
 type Parcel = readonly [link: number, message?: LinkMessage];
@@ -38,7 +38,7 @@ export class SharedPort {
   /** Idempotent. */
   close(): void {
     this.#flush();
-    this.#port.close();
+    closePort(this.#port);
   }
 
   #add(link: number): LinkPort {

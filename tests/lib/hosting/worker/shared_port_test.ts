@@ -1,8 +1,9 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import { movedBytesMin } from "../../../../lib/hosting/worker/limits.ts";
-import { Link } from "../../../../lib/hosting/worker/link.ts";
+import { Link, type LinkPort } from "../../../../lib/hosting/worker/link.ts";
 import { SharedPort } from "../../../../lib/hosting/worker/shared_port.ts";
+import { until } from "../../../fixtures/time/until.ts";
 
 interface Calls {
   echo(value: unknown): unknown;
@@ -90,4 +91,27 @@ Deno.test("SharedPort delivers the last messages of a closed link, and keeps the
   await assertRejects(() => last, ConveyorError, "stopped");
   await all.links[1]!.call("echo", "other");
   assertEquals(all.received, ["last", "other"]);
+});
+
+Deno.test("SharedPort skips no message when a crash on another port closes it", async () => {
+  const stages = new MessageChannel(), crashes = new MessageChannel();
+  const received: number[] = [];
+  const router = new SharedPort(stages.port1);
+  const accepted = Promise.withResolvers<LinkPort>();
+  const worker = new SharedPort(stages.port2, accepted.resolve);
+  router.open().onmessage = ({ data }) => received.push(data.id);
+  const closed = new Promise<number[]>((resolve) => {
+    crashes.port1.onmessage = () => {
+      router.close();
+      resolve([...received]);
+    };
+  });
+  const stage = await accepted.promise;
+  stage.postMessage({ kind: "cancel", id: 0 });
+  await until(() => received.length === 1);
+  crashes.port2.postMessage("crashed");
+  for (const id of [1, 2, 3]) stage.postMessage({ kind: "cancel", id });
+  const ids = await closed;
+  for (const each of [worker, crashes.port1, crashes.port2]) each.close();
+  assertEquals(ids, [...ids.keys()]);
 });
