@@ -48,6 +48,8 @@ export interface Spec<Options = unknown> {
    * Viewers may read these words, so they have no key of a row and no secret.
    */
   words?(cursor: string): string | undefined;
+  /** Why the records that were read keep their idempotency keys only with this cursor. Undefined if a reset keeps them too. */
+  keysNeed?(cursor: string): string | undefined;
   /** What a source that fetches does at a gap by default. It gives the source the option `on_gap`. */
   readonly onGap?: OnGap;
   /** True if all stages must share one Worker, because their driver orders their writes. */

@@ -1,9 +1,24 @@
-/** Says where a `file` source resumes. */
+/** Says what the cursor of a `file` source means for users. */
 import { lineBytesMax } from "../../formats/limits.ts";
-import { countIn, plural } from "../../connector/cursor/words.ts";
+import { countIn, plural, wordsBy } from "../../connector/cursor/words.ts";
+import { bookmarksOf } from "./file_cursor.ts";
+
+export const words: (cursor: string) => string | undefined = wordsBy([
+  /^file:(\S*)(.*)$/,
+  filesWords,
+]);
+
+/** Keys have a file's generation or origin, which only its bookmark knows. */
+export function keysNeed(cursor: string): string | undefined {
+  const isChanged = bookmarksOf(cursor, false).values()
+    .some(({ generation, origin }) => generation > 0 || origin !== undefined);
+  return isChanged
+    ? "one of its files was truncated, overwritten or replaced by a copy"
+    : undefined;
+}
 
 /** A cursor knows a file by its inode, and not by its name. */
-export function filesWords(spans: string, bookmarks: string): string {
+function filesWords(spans: string, bookmarks: string): string {
   const begun = bookmarks.split(" ").slice(1).map((each) => each.split(":"))
     .filter(([, , byte]) => byte !== "0");
   const sum = (at: number, noun: string): string =>

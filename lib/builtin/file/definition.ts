@@ -16,7 +16,6 @@ import {
 } from "../../formats/format.ts";
 import type { Breach } from "../../records/pipeline/faults.ts";
 import { textPattern } from "../../records/pipeline/text_pattern.ts";
-import { wordsBy } from "../../connector/cursor/words.ts";
 import {
   type Connector,
   driverAt,
@@ -71,7 +70,7 @@ import {
   withSchemaUses,
 } from "../../connector/schemas/options.ts";
 import { bulkBatch } from "../../connector/sink/bulk_batch.ts";
-import { filesWords } from "./cursor_words.ts";
+import { keysNeed, words } from "./cursor_words.ts";
 import { baseFolder, filesBelow, isPathPattern } from "./path_pattern.ts";
 import { isStandardInput, isUrl } from "./stream_path.ts";
 import { pathInput } from "./input.ts";
@@ -228,7 +227,8 @@ export const fileSource: Spec<FileSourceOptions> = {
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: sourceFacts,
-  words: wordsBy([/^file:(\S*)(.*)$/, filesWords]),
+  words,
+  keysNeed,
 };
 
 const sinkPath = nameOption(pathOption(text(

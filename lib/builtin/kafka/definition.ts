@@ -330,6 +330,11 @@ export const kafkaSource: Spec<SourceOptions> = {
     [/^kafka:.*@[-\d~.]+:(\d+)$/, (offset) => `at offset ${offset}`],
     [/^([\w.-]+=kafka:.*)$/, topicsWords],
   ),
+  // Only an id from the brokers has hyphens.
+  keysNeed: (cursor) =>
+    /(^|=)kafka:[\da-f]+:/.test(cursor)
+      ? "it began with brokers that gave no topic ids, and an upgrade adds them"
+      : undefined,
 };
 export const kafkaSink: Spec<SinkOptions> = {
   options: sinkOptions,

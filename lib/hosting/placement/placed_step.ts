@@ -15,6 +15,7 @@ export const placedSteps = [
   "update",
   "kept",
   "holds",
+  "hasData",
   "unread",
   "remove",
   "recopy",

@@ -92,7 +92,7 @@ export function sinceOf(state: State, sourceId: string): string | undefined {
   return stage?.facts.input?.start?.since as string | undefined;
 }
 
-function connectorOf(
+export function connectorOf(
   { pipelines }: State,
   sourceId: string,
 ): { plan: Plan; stage: ConnectorStage } | undefined {

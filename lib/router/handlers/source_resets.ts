@@ -15,6 +15,7 @@ import { wordsOf } from "../../builtin/connectors.ts";
 import { firstNumber } from "../../connector/cursor/cursor_store.ts";
 import { findTime, sinceOf } from "../../hosting/stages/find_time.ts";
 import type { ConnectorHost } from "../../hosting/stages/remote_driver.ts";
+import { checkResetOfTotals } from "../../hosting/stages/reset_totals.ts";
 import {
   cursorPartitions,
   startCheckpoint,
@@ -60,6 +61,9 @@ export class SourceResets {
     const started = partition === undefined
       ? cursorPartitions(state, sourceId)
       : partitions;
+    if (this.#host) {
+      await checkResetOfTotals(this.#host, state, sourceId, started);
+    }
     await this.#saveStarts(sourceId, started, [], context.signal);
     const { holds } = holdsIn(state, sourceId, partition);
     await this.#reset({ sourceId, partitions, next }, context);

@@ -23,6 +23,7 @@ import {
 import type { AggregateOptions } from "./options.ts";
 import { prepareTables, type Target } from "./setup.ts";
 import type { Changes, Store, Stored, Write } from "./store.ts";
+import { markConflict, tableMark } from "./table_mark.ts";
 import { type Known, Tally } from "./tally.ts";
 import { isoText } from "./windows.ts";
 
@@ -166,13 +167,15 @@ export class TotalsSession {
       const forgetUpTo = Number.MAX_SAFE_INTEGER;
       return { head: before, pages: [], rows: [], forgetUpTo };
     }
-    const conflict = headConflict(before, definition, this.#origins);
+    const mark = tableMark(this.#target!.tables);
+    const conflict = headConflict(before, definition, this.#origins) ??
+      markConflict(stored.states.map(([, state]) => state), mark);
     if (conflict) throw tableMisfit(this.#options, conflict);
     const closed = closedAt(before, definition, now);
     const tally = tallyFor({ pages: stored.pages, closed });
     const origins = { ...this.#origins, ...!tally.hasLineage && { edges: [] } };
     const head = { ...withOrigins(before, origins), closed };
-    const { pages, rows } = tally.addedTo(stored);
+    const { pages, rows } = tally.addedTo(stored, mark);
     // Only closed windows take pages out of a ledger.
     const needsPages = before.closed === null
       ? hasRows

@@ -6,6 +6,7 @@ import { definitionOf } from "./definition.ts";
 import { headConflict, rebuildAdvice } from "./head.ts";
 import type { AggregateOptions } from "./options.ts";
 import type { Store, Write } from "./store.ts";
+import { markConflict, tableMark } from "./table_mark.ts";
 import {
   columnNamed,
   columnsOf,
@@ -15,6 +16,7 @@ import {
   headInsert,
   headQuery,
   ledgerStatements,
+  stateColumn,
   tableFault,
   totalsStatements,
 } from "./tables.ts";
@@ -96,6 +98,8 @@ async function missingSteps(
     const reason = `its rows have lost the column ${quote(lost.name)}`;
     throw tableMisfit(options, `${reason}. ${rebuildAdvice}`);
   }
+  const foreign = isFilled && await foreignRows(store, found);
+  if (foreign) throw tableMisfit(options, foreign);
   if (steps.length > 0 && !options.create) {
     const lack = found.columns.length > 0 ? "lacks columns" : "does not exist";
     throw tableMisfit(
@@ -108,6 +112,21 @@ async function missingSteps(
     ...head ? [] : [headInsert(dialect, found.tables)],
     ...steps,
   ];
+}
+
+/** One row shows a renamed table. Each write checks the rows that it changes. */
+async function foreignRows(
+  store: Store,
+  { tables }: Found,
+): Promise<string | undefined> {
+  const rows = await store.query<{ state: unknown }>(
+    `select ${stateColumn} as state from ${tables.totals} limit 1`,
+  );
+  // A column of JSON gives a list.
+  const states = rows.map(({ state }) =>
+    Array.isArray(state) ? JSON.stringify(state) : `${state}`
+  );
+  return markConflict(states, tableMark(tables));
 }
 
 function writesTo(table: string, key: string): string[] {

@@ -75,6 +75,7 @@ export class Tally {
   /** The pages and rows that this tally changes. */
   addedTo(
     stored: Pick<Stored, "pages" | "states">,
+    mark: string,
   ): Pick<Changes, "pages" | "rows"> {
     const before = new Map(stored.pages.map((page) => [page[0], page]));
     const pages = Array.from(this.#pages, ([key, { list, lastEnd }]): Page => {
@@ -82,15 +83,15 @@ export class Tally {
       const entries = listed === undefined ? `${list}` : `${listed},${list}`;
       return [key, entries, Math.max(end, lastEnd)];
     });
-    return { pages, rows: this.#rows(new Map(stored.states)) };
+    return { pages, rows: this.#rows(new Map(stored.states), mark) };
   }
 
-  #rows(states: ReadonlyMap<string, string>): Row[] {
+  #rows(states: ReadonlyMap<string, string>, mark: string): Row[] {
     const texts = new Map<number, string>(), rows: Row[] = [];
     const textOf = (time: number) => texts.getOrInsertComputed(time, isoText);
     for (const [{ key, window, by }, totals] of this.#groups) {
       if (!totals) continue;
-      const { state, values } = totals.addedTo(states.get(key));
+      const { state, values } = totals.addedTo(mark, states.get(key));
       const borders = window ? [textOf(window.start), textOf(window.end)] : [];
       const cells = [...borders, ...by, ...values, key, state];
       rows.push({ cells, isNew: !states.has(key) });

@@ -2,7 +2,7 @@
 /**
  * The totals of one row, and their stored form in `_conveyor_state`.
  *
- * With `{ mean: avg(json.total), orders: count }`, the totals 2, 0.5 and null give the state `[[2,"2.5"],[3]]`.
+ * With `{ mean: avg(json.total), orders: count }`, the totals 2, 0.5 and null give the state `[[2,"2.5"],[3],MARK]`.
  * Each value has the number of its inputs, and their sum, minimum or maximum. The columns get 1.25 and 3.
  * A write goes on from the state, so a column that rounds causes no drift.
  */
@@ -47,8 +47,11 @@ export class Totals {
     }
   }
 
-  /** The next state of a row, and the text of each value's column. */
-  addedTo(state = "[]"): { state: string; values: (string | null)[] } {
+  /** The next state of a row, and the text of each value's column. `mark` is the `tableMark`. */
+  addedTo(
+    mark: string,
+    state = "[]",
+  ): { state: string; values: (string | null)[] } {
     const before: readonly StoredTotal[] = JSON.parse(state);
     const stored = this.#totals.map((total, at): StoredTotal => {
       const [counted, text] = before[at] ?? [0], count = counted + total.count;
@@ -64,7 +67,7 @@ export class Totals {
       // The text has no trailing zeros, so the digits do not depend on the borders of batches.
       return decimalText(averageOf(decimalOf(text, Infinity)!, count));
     });
-    return { state: JSON.stringify(stored), values };
+    return { state: JSON.stringify([...stored, mark]), values };
   }
 }
 

@@ -234,3 +234,50 @@ Deno.test("at a router, a replay and a reset count once, and the page's steps re
   await router.apply(hourly);
   await hasOrders("2,3");
 });
+
+Deno.test("a reset that would count an overwritten file again is refused, with two ways out", async () => {
+  using sales = new Sales().pipeline({ read, sum: totals() });
+  const reset = () =>
+    sales.run(`offsets reset p/read --to earliest --yes ${state}`);
+  await sales.assertCounts(5);
+  await sales.write("orders.jsonl", '{"total":1}\n').assertCounts(6);
+  assertMatch((await reset()).stderr, /overwritten.*"sum" would count them/);
+  await sales.assertCounts(6);
+  rowsIn(sales.path, "delete from sales");
+  assertEquals((await reset()).code, 0);
+  await sales.assertCounts(1);
+
+  sales.pipeline({ read, sum: totals({ id: "idempotency_key" }) });
+  await sales.write("orders.jsonl", "{}\n").assertCounts(2);
+  assertEquals((await reset()).code, 0);
+  await sales.write("orders.jsonl", orders).assertCounts(7);
+});
+
+Deno.test("at a router, the refusal of a reset names the steps that rebuild the table", async () => {
+  await using router = await HostedRouter.start();
+  const query = (text: string) => rowsIn(router.folder, text);
+  const hasOrders = (count: number) =>
+    until(() => query("select sum(orders) from sales") === `${count}`);
+  const write = (text: string) =>
+    Deno.writeTextFile(`${router.folder}/orders.jsonl`, text);
+  const run = (line: string) => router.ctl(...line.split(" "));
+  const reset = () => run("offsets reset sales/orders --to earliest --yes");
+  query("create table sales (_conveyor_group primary key, orders)");
+  await write(orders);
+  await router.apply(
+    salesFile.replace(/ *id: json.id\n/, "")
+      .replace("orders.jsonl", "orders.jsonl, follow: true"),
+  );
+  await hasOrders(5);
+  await write('{"at":"2026-03-02T10:00:00Z"}\n');
+  await hasOrders(6);
+  // The end of the read stores its cursor.
+  await run("disable sales --drain");
+  await run("enable sales");
+  const [, step] = /"conveyor (.+?)"/.exec((await reset()).stderr)!;
+  assertEquals((await run(step!)).code, 0);
+  query("delete from sales");
+  assertEquals((await reset()).code, 0);
+  await run("enable sales");
+  await hasOrders(1);
+});

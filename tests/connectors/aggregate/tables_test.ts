@@ -212,6 +212,20 @@ const situations: Record<string, (db: Database) => Promise<void>> = {
     assertEquals(await db.rows("select orders from damaged"), ["1"]);
   },
 
+  async "a table under the name of another does not get its ledger"(db) {
+    await using live = await openTotals(db, "live");
+    await using rebuilt = await openTotals(db, "rebuilt");
+    await live.add({ id: 1 });
+    await rebuilt.add({ id: 1 }, { id: 2 });
+    await db.run("drop table live");
+    await db.run("alter table rebuilt rename to live");
+    await assertRejects(() => live.add({ id: 2 }), Error, "its name back");
+    await assertRejects(() => openTotals(db, "live"), Error, "its name back");
+    await db.run("alter table live rename to rebuilt");
+    await rebuilt.add({ id: 2 }, { id: 3 });
+    assertEquals(await db.rows("select orders from rebuilt"), ["3"]);
+  },
+
   async "the stage may look for the record behind an unclear error"(db) {
     await using sink = await openTotals(db, "unclear");
     await sink.add({ id: 1 });

@@ -61,6 +61,9 @@ Deno.test("a stored ledger knows its events, and its totals go on", async () => 
       ],
     );
   }
+  assertEquals(await db.rows("select _conveyor_state from ids"), [
+    '[[40,"41213"],[40],[40,"4120.7"],"23466067"]',
+  ]);
 });
 
 Deno.test("the neighbours in a source share a page, and no page is large", () => {

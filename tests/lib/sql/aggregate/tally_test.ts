@@ -34,9 +34,9 @@ Deno.test("a page keeps its latest end, and a window closes at its end", () => {
   );
   const tally = tallyOf([eventOf("a5", closed), ...fresh, late], stored);
   const borders = ["1970-01-01T00:00:10Z", "1970-01-01T00:00:11Z"];
-  assertEquals(tally.addedTo(stored), {
+  assertEquals(tally.addedTo(stored, "mark"), {
     pages: [["a", "5,6,8,7,9", 20]],
-    rows: [{ cells: [...borders, "5", "11", "[[5]]"], isNew: false }],
+    rows: [{ cells: [...borders, "5", "11", '[[5],"mark"]'], isNew: false }],
   });
   assertEquals([tally.repeats, tally.late], [5, [late]]);
 });

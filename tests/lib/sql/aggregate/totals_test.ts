@@ -11,14 +11,14 @@ function added(texts: readonly string[], state?: string) {
   for (const number of texts.map((text) => decimalOf(text))) {
     totals.add([true, number, number, number, number]);
   }
-  return totals.addedTo(state);
+  return totals.addedTo("mark", state);
 }
 
 Deno.test("totals go on from their state", () => {
   const texts = ["", "9.500", "-0.5", "10"];
   for (let cut = 0; cut <= texts.length; cut++) {
     assertEquals(added(texts.slice(cut), added(texts.slice(0, cut)).state), {
-      state: '[[4],[3,"19"],[3,"-0.5"],[3,"10"],[3,"19"]]',
+      state: '[[4],[3,"19"],[3,"-0.5"],[3,"10"],[3,"19"],"mark"]',
       values: ["4", "19", "-0.5", "10", "6.33333333333333333333"],
     });
   }
