@@ -2,8 +2,9 @@
  * Checks that a connector hides its secrets. Servers seldom repeat a password in an error, but they
  * do repeat the name of a topic, table or folder. So that name is a secret here too.
  */
-import { globSync, readFileSync, statSync } from "node:fs";
+import { globSync } from "node:fs";
 import { assert, assertEquals } from "@std/assert";
+import { ifFound } from "../../../lib/builtin/file/disk.ts";
 import { QuotingServer, shows } from "../../fixtures/mocks/quoting_server.ts";
 import type { Place } from "./subject.ts";
 import type { Trial } from "./trial.ts";
@@ -26,10 +27,6 @@ export async function assertSecretsHidden(
       Deno.writeTextFileSync(path, secret === wrong ? `${secret}2` : secret);
       return json.replaceAll(secret, `\${file:${path}}`);
     }, JSON.stringify({ ...options, ...login?.options })));
-  const stored = (): string[] =>
-    globSync(`${router.folder}/data/**`).filter((path) =>
-      statSync(path).isFile()
-    );
 
   const shown: string[] = [];
   const logStart = router.process.lines.length;
@@ -53,8 +50,13 @@ export async function assertSecretsHidden(
     ...router.process.lines.slice(logStart),
   );
   assertHidden(shown, secrets);
+  // The router runs, so a listed file can be gone before it is read.
   const holding = (text: string): string[] =>
-    stored().filter((path) => readFileSync(path).includes(text));
+    globSync(`${router.folder}/data/**`).filter((path) =>
+      ifFound(() =>
+        Deno.statSync(path).isFile && Deno.readTextFileSync(path).includes(text)
+      )
+    );
   assert(
     holding(`secret-${id}`).length > 0,
     "the data directory has the references",
