@@ -1,5 +1,6 @@
 /** The levels of the settings of earlier releases. The newest release has its own file. */
 import {
+  eighthRelease,
   fifthRelease,
   fourthRelease,
   secondRelease,
@@ -15,3 +16,4 @@ await testSettingLevels(fourthRelease, 4, "lib/connector");
 await testSettingLevels(fifthRelease, 5, "lib/connector");
 await testSettingLevels(sixthRelease, 6, "lib/builtin");
 await testSettingLevels(seventhRelease, 7, "lib/builtin");
+await testSettingLevels(eighthRelease, 8, "lib/builtin");

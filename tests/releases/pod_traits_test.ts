@@ -8,6 +8,7 @@ import {
   fifthRelease,
   firstRelease,
   fourthRelease,
+  ninthRelease,
   packageOf,
   releaseMissing,
   secondRelease,
@@ -47,6 +48,7 @@ for (
     sixthRelease,
     seventhRelease,
     eighthRelease,
+    ninthRelease,
   ]
 ) {
   testOrSkip(

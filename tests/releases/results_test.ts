@@ -2,8 +2,8 @@
  * Goal: a pipeline gives the results that it gave with the last release, unless those were wrong.
  * Method: both versions run the same cases, and the targets are read after each run. Then the sources migrate, and each
  * command runs again. The argument `long` also gives the first night to the fourth release,
- * to show that the comparison finds what the fifth has changed. The arguments `sixth` and `seventh` compare
- * with that release in place of the last.
+ * to show that the comparison finds what the fifth has changed. The arguments `sixth`, `seventh` and `eighth`
+ * compare with that release in place of the last.
  */
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
@@ -14,6 +14,7 @@ import {
 } from "../connectors/servers/postgres.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
+  eighthRelease,
   fifthRelease,
   fourthRelease,
   lastLevel,
@@ -37,11 +38,12 @@ import { bothNights, firstNight } from "./results/steps.ts";
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const manual = filesAt("docs").filter((path) => path.endsWith(".md"))
   .map(readSource).join("\n");
-const compared = Deno.args.includes("sixth")
-  ? { release: sixthRelease, level: 6 }
-  : Deno.args.includes("seventh")
-  ? { release: seventhRelease, level: 7 }
-  : { release: lastRelease, level: lastLevel };
+const compared = [
+  { name: "sixth", release: sixthRelease, level: 6 },
+  { name: "seventh", release: seventhRelease, level: 7 },
+  { name: "eighth", release: eighthRelease, level: 8 },
+].find(({ name }) => Deno.args.includes(name)) ??
+  { release: lastRelease, level: lastLevel };
 const missing = postgresMissing ?? await releaseMissing(compared.release);
 
 /** The results of the releases in the cases of a level, and last those of this version. */

@@ -14,6 +14,7 @@ import {
   eighthRelease,
   fifthRelease,
   fourthRelease,
+  ninthRelease,
   packageOf,
   secondRelease,
   seventhRelease,
@@ -49,6 +50,7 @@ const checksOf: Record<
   [sixthRelease]: sixthChecks,
   [seventhRelease]: seventhChecks,
   [eighthRelease]: eighthChecks,
+  [ninthRelease]: eighthChecks,
 };
 
 /** The numbers that are sent at a time. */

@@ -17,7 +17,7 @@ const pipeline = JSON.stringify(chain("orders", {
 
 testOrSkip(
   await releaseMissing(eighthRelease),
-  "on_error waits for the update of all routers, and then ends the way back",
+  "on_error waits for the update of all routers",
   async () => {
     const present = { deno: onLoopback };
     const released = { ...present, package: await packageOf(eighthRelease) };
@@ -31,12 +31,8 @@ testOrSkip(
     }
 
     await routers.restart(routers.nodes.slice(1), present);
-    assertMatch((await routers.ctl("nodes")).stderr, /is possible/);
     await routers.apply(pipeline);
-    assertMatch(
-      (await routers.ctl("nodes")).stderr,
-      /needs a backup.*"orders"/,
-    );
+    assertMatch((await routers.ctl("nodes")).stderr, /is possible/);
     assertMatch((await routers.ctl("get", "orders")).stdout, /on_error: block/);
   },
 );
