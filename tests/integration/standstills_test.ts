@@ -4,6 +4,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { AdminClient, RegistryClient, ServiceType } from "@conveyor/grpc";
 import { serveSink, serveSource } from "@conveyor/grpc/connector";
 import type { ListedProblem } from "../../proto/messages/router.ts";
+import { SharedOrders } from "../fixtures/advice/shared_orders.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { chainOf, on } from "../fixtures/routers/chains.ts";
 import { HostedRouter, onLoopback } from "../fixtures/routers/hosted_router.ts";
@@ -30,27 +31,35 @@ async function opens(
   return open;
 }
 
+/** Registers a pulled source that never answers, and waits until the registry has forgotten it. */
+async function registerDead(
+  router: { url: string },
+  name: string,
+): Promise<void> {
+  await using registry = await RegistryClient.connect(router.url);
+  await registry.register({
+    identity: {
+      serviceId: `${name}-0`,
+      name,
+      serviceType: ServiceType.Source,
+      capabilities: ["pull"],
+    },
+    endpoint: { host: "127.0.0.1", port: freePorts(1)[0]! },
+    heartbeatInterval: { seconds: 1n },
+  });
+  await until(async () =>
+    (await registry.listServices({ includeUnhealthy: true })).every((
+      { identity },
+    ) => identity!.serviceId !== `${name}-0`)
+  );
+}
+
 test("a dead source is a problem beyond its lease and a restart", async () => {
   await using router = await HostedRouter.start();
   for (const id of ["done", "needed"]) {
     await router.apply(chainOf(id, [{ source: "ticks" }, on("log", {})]));
   }
-  {
-    await using registry = await RegistryClient.connect(router.url);
-    await registry.register({
-      identity: {
-        serviceId: "ticks-0",
-        name: "ticks",
-        serviceType: ServiceType.Source,
-        capabilities: ["pull"],
-      },
-      endpoint: { host: "127.0.0.1", port: freePorts(1)[0]! },
-      heartbeatInterval: { seconds: 1n },
-    });
-    await until(async () =>
-      (await registry.listServices({ includeUnhealthy: true })).length === 0
-    );
-  }
+  await registerDead(router, "ticks");
   await router.restart();
   const open = await opens(router, "source_failing", "source_failing");
   const { advice } = open.find(({ pipelineId }) => pipelineId === "done")!;
@@ -61,6 +70,30 @@ test("a dead source is a problem beyond its lease and a restart", async () => {
   }, registered(router.url, "ticks"));
   await until(() => router.logged.length > 0);
   await opens(router);
+});
+
+test("the advice for a source that is gone for good costs no reader a record of the living one", async () => {
+  await using orders = await SharedOrders.start();
+  const { router, got, sent } = orders;
+  await orders.edit({});
+  await using _living = await serveSource(
+    async function* () {},
+    registered(router.url, "orders"),
+  );
+  await registerDead(router, "orders");
+  const { advice } =
+    (await opens(router, "source_failing", "source_failing"))[0]!;
+  const [, option] = /gone for good, apply the pipeline with a new "(.*)"/.exec(
+    advice,
+  )!;
+  orders.push(100);
+  await orders.edit({ pipeline: { [option!]: "without the old shop" } });
+  orders.push(100);
+  await orders.acked();
+  assertEquals((await opens(router, "source_failing"))[0]!.pipelineId, "audit");
+  for (const numbers of Object.values(got)) {
+    assertEquals(numbers.toSorted((a, b) => a - b), sent);
+  }
 });
 
 test("the advice parts a healthy sink from a dead one, and both get all records", async () => {

@@ -65,4 +65,12 @@ export const problemMutants: readonly Mutant[] = [{
     from: "this.#unknown(silent, known)",
     to: "this.#unknown([], known)",
   }],
+}, {
+  name: "problems: a blocked record is advised an option that leaves it stuck",
+  job: "lib/router/problems/call_advice",
+  edits: [{
+    file: "lib/router/problems/held_sinks.ts",
+    from: "nextStep?.startsWith(advice.blocked.text)",
+    to: "false",
+  }],
 }];

@@ -1,4 +1,5 @@
 /** All kinds of problems. A new row reaches `status`, the banner, the log and the metric. */
+import { editRepeats } from "../../base/advice.ts";
 
 /** Critical: data stands still or is missing, or the cluster is at risk. */
 export type Severity = "critical" | "warning";
@@ -79,7 +80,8 @@ const kinds = {
     opensAfterMs: secondLookMs,
     explains: [...backlog, "stage_hanging"],
     advice:
-      'Run "conveyor letters --pipeline PIPELINE", and replay or discard them',
+      'Run "conveyor letters --pipeline PIPELINE" to see the errors. Repair their cause and replay until none is left, or discard them. ' +
+      'If the pipeline is at its own limit, you can also raise "dead_letter.max_records"',
   },
   stage_unplaced: {
     severity: "critical",
@@ -92,7 +94,7 @@ const kinds = {
     opensAfterMs: secondLookMs,
     explains: [...backlog, "stage_hanging"],
     advice:
-      "Open the stage in the dashboard to see its errors and its record. Then start or repair its service or server, or apply a corrected pipeline",
+      `Start or repair its service or server, or apply a corrected pipeline. ${editRepeats}`,
   },
   stage_hanging: {
     severity: "critical",
@@ -181,7 +183,8 @@ const kinds = {
     opensAfterMs: 10 * minuteMs,
     endsAfterMs: 10_000,
     explains: ["source_behind", "records_old"],
-    advice: 'Run "conveyor status PIPELINE" to see what would speed it up',
+    advice:
+      `Run "conveyor status PIPELINE" to see which option would speed it up. ${editRepeats}`,
   },
   records_old: {
     severity: "warning",
@@ -194,7 +197,8 @@ const kinds = {
     severity: "warning",
     opensAfterMs: 30_000,
     explains: ["source_stalled"],
-    advice: 'Run "conveyor status PIPELINE" to see which stage limits it',
+    advice:
+      `Run "conveyor status PIPELINE" to see which stage limits it, and which option would help. ${editRepeats}`,
   },
   source_stalled: {
     severity: "warning",

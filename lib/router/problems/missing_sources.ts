@@ -150,6 +150,7 @@ function missing({ pipelineId, stageId }: StageName): Finding {
   };
 }
 
+/** Each edit forgets the lost sources. So would a pause, but meanwhile another reader would ack records alone. */
 function partlyMissing(stage: StageName, lost: readonly LostSource[]): Finding {
   const ids = lost.map(({ sourceId }) => sourceId).join(", ");
   return {
@@ -157,7 +158,7 @@ function partlyMissing(stage: StageName, lost: readonly LostSource[]): Finding {
     text: "A source of the stage cannot be read",
     detail: `no working replica has all partitions of: ${ids}`,
     nextStep:
-      'Start or repair the service. If it is gone for good, run "conveyor disable PIPELINE" and "conveyor enable PIPELINE"',
+      'Start or repair the service. If it is gone for good, apply the pipeline with a new "description"',
     stopsNothing: true,
   };
 }

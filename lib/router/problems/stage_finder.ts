@@ -26,7 +26,7 @@ import type { StageFacts } from "../../records/flow/limit/stage_facts.ts";
 import type { PipelineRun } from "../../records/flow/pipelines/pipeline_run.ts";
 import type { StageRun } from "../../records/flow/stages/stage_run.ts";
 import { textOf } from "../handlers/stage_status.ts";
-import { withWayToPart } from "./held_sinks.ts";
+import { HeldSinks } from "./held_sinks.ts";
 
 export function stageFinder(
   flow: Pick<Flow, "usedRuns">,
@@ -43,7 +43,9 @@ export function stageFinder(
       counters.processed + counters.errors + counters.dropped,
     );
   return function* () {
-    for (const run of flow.usedRuns) {
+    const runs = flow.usedRuns;
+    const held = new HeldSinks(runs);
+    for (const run of runs) {
       for (const stage of run.stages) {
         const { trouble, counters } = stage;
         if (conditions.isRecent(stage, stage.conditionFailures)) {
@@ -54,14 +56,14 @@ export function stageFinder(
         }
         if (trouble === undefined) continue;
         if (!stage.isGivenUp) {
-          if (isTried(stage)) yield waiting(run, stage, trouble);
+          if (isTried(stage)) yield waiting(run, stage, trouble, held);
         } else if (stage.settings.onUnavailable === "dead_letter") {
           if (isTried(stage)) yield makingLetters(stage, trouble);
         } else if (drops.isRecent(counters, counters.dropped)) {
           yield dropping(stage, trouble);
         }
       }
-      if (run.branches > 0) yield* delays(run);
+      if (run.branches > 0) yield* delays(run, held);
     }
   };
 }
@@ -71,16 +73,17 @@ function idsOf({ run, settings }: StageRun) {
 }
 
 function waiting(
-  { stages }: PipelineRun,
+  run: PipelineRun,
   stage: StageRun,
   trouble: Failure,
+  held: HeldSinks,
 ): Finding {
   const stopsNothing = stage.buffered === 0;
   const facts = { ...failureAt(stage, trouble), stopsNothing };
   if (trouble.problem?.kind !== "dead_letters_full") {
     const text = "The stage cannot work";
     const repair = facts.nextStep ?? problemKinds.stage_waiting.advice;
-    return withWayToPart(stages, stage, {
+    return held.withWayToPart(run, stage, {
       ...facts,
       kind: "stage_waiting",
       text,
@@ -149,7 +152,8 @@ function* sentLetters(stage: StageRun): Iterable<Finding> {
   };
 }
 
-function* delays({ stages }: PipelineRun): Iterable<Finding> {
+function* delays(run: PipelineRun, held: HeldSinks): Iterable<Finding> {
+  const { stages } = run;
   const facts = stages.map((stage) => stage.facts);
   /** If several stages in a row have a backlog, the last one is the cause. */
   const lastThat = (test: (stage: StageRun) => boolean): StageRun[] =>
@@ -160,7 +164,7 @@ function* delays({ stages }: PipelineRun): Iterable<Finding> {
     );
   for (const stage of stages.filter((_, at) => hangs(facts[at]!))) {
     const text = "Records wait, and the stage gets no answer";
-    yield withWayToPart(stages, stage, {
+    yield held.withWayToPart(run, stage, {
       ...idsOf(stage),
       kind: "stage_hanging",
       text,

@@ -10,10 +10,13 @@ import {
   batches,
   duration,
   retries,
+  straight,
   through,
 } from "../../../fixtures/flow/flow_pipelines.ts";
+import { stage } from "../../../fixtures/flow/pipelines.ts";
 import { ProblemWorld } from "../../../fixtures/flow/problem_world.ts";
 import {
+  failsWith,
   passesOn,
   type Service,
   writesAll,
@@ -139,4 +142,47 @@ Deno.test("a record that always gets a slow UNAVAILABLE names on_unavailable", (
   assert(freed.deadSequences.includes(5));
   const written = freed.sequencesOf("archive").flat();
   assertEquals(written.length + freed.letters.length, 40);
+});
+
+/** The sink of "orders" is in trouble, and the pipeline "audit" reads the same source. */
+function besideReader(sink: Partial<Stage>, service?: Service) {
+  const world = new ProblemWorld(), producer = world.source();
+  const { serviceSelector } = stage("audit", "sink");
+  world.flow.setPipeline(straight(sink));
+  world.flow.setPipeline(straight({ serviceSelector }, { id: "audit" }));
+  world.serve("audit", writesAll);
+  if (service) world.serve("archive", service);
+  producer.push(orders(1, 10));
+  world.time.pass(2 * minuteMs);
+  return { world, producer, advice: world.report.open[0]!.advice };
+}
+
+Deno.test("the way to part a sink from another reader is named exactly if it works", () => {
+  const codes = [
+    Code.Unknown,
+    Code.Unavailable,
+    Code.Unauthenticated,
+    Code.ResourceExhausted,
+  ];
+  for (const sink of [{}, { onError: ErrorPolicy.Block }]) {
+    for (const service of [undefined, ...codes.map(failsWith)]) {
+      const { world, producer, advice } = besideReader(sink, service);
+      const onUnavailable = UnavailablePolicy.DeadLetter;
+      world.flow.setPipeline(straight({ ...sink, onUnavailable }));
+      world.time.pass(20 * minuteMs);
+      const isNamed = advice.includes('To part them, set "on_unavailable');
+      assertEquals(producer.acks.length, isNamed ? 10 : 0, advice);
+      assertEquals(world.sequencesOf("audit").flat().length, 10);
+    }
+  }
+});
+
+Deno.test("a pulled sink is advised no option that it ignores", () => {
+  const serviceSelector = {
+    ...stage("archive", "sink").serviceSelector!,
+    labels: { "conveyor/delivery": "pull" },
+  };
+  const { advice } = besideReader({ serviceSelector });
+  assertStringIncludes(advice, "a source of its own");
+  assert(!advice.includes("on_unavailable"), advice);
 });

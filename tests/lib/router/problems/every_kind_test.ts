@@ -280,7 +280,7 @@ Deno.test("the stuck records of a paused pipeline are a problem until they arriv
   assertShown(world, ["stage_waiting"]);
   assertStringIncludes(
     world.report.open[0]!.advice,
-    "start or repair its service",
+    "Start or repair its service",
   );
   world.serve("archive", writesAll);
   world.time.pass(minuteMs);
