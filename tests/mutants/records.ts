@@ -382,8 +382,8 @@ export const recordMutants: readonly Mutant[] = [{
   job: "lib/records/flow/letters",
   edits: [{
     file: "lib/records/flow/stages/dead_letter_queue.ts",
-    from: "this.#stored(batch.slice(0, stored))",
-    to: "this.#stored(batch)",
+    from: "this.#stored(queue, stored)",
+    to: "this.#stored(queue, batch.length)",
   }],
 }, {
   // Undoes a fix of aaa96ab6.

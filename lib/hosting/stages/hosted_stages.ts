@@ -14,6 +14,10 @@ import type {
   InstanceRequest,
   ServiceInstance,
 } from "../../records/flow/ports.ts";
+import {
+  changesOnlyPolicies,
+  haveSamePolicies,
+} from "../../records/pipeline/failure_policies.ts";
 import { withLetterSink } from "../../records/pipeline/letter_stage.ts";
 import type {
   CompiledPipeline,
@@ -57,6 +61,8 @@ export class HostedStages {
   readonly #placement: Placement | undefined;
   /** The keys of the hosted stages in the present version, by pipeline. */
   readonly #present: Map<string, ReadonlySet<string>> = new Map();
+  /** The present versions, by pipeline id. */
+  readonly #pipelines: Map<string, CompiledPipeline> = new Map();
   readonly #sources: Map<string, HostedSource> = new Map();
   readonly #called: Map<string, Called> = new Map();
   readonly #instances: WeakMap<ServiceSelection, ServiceInstance> =
@@ -82,6 +88,11 @@ export class HostedStages {
 
   set(pipeline: CompiledPipeline): void {
     const { id: pipelineId } = pipeline;
+    const before = this.#pipelines.get(pipelineId);
+    this.#pipelines.set(pipelineId, pipeline);
+    if (before && changesOnlyPolicies(before, pipeline)) {
+      keepProcesses(before, pipeline);
+    }
     const isHere = ({ id }: { readonly id: string }): boolean =>
       !this.#placement?.isElsewhere(pipelineId, id);
     const stages = withLetterSink(pipeline).filter(isHere);
@@ -146,6 +157,7 @@ export class HostedStages {
   }
 
   remove(pipelineId: string): void {
+    this.#pipelines.delete(pipelineId);
     this.#keepOnly(pipelineId, new Set());
     this.#host.values.remove(pipelineId);
     this.#host.requests?.keepOnly(pipelineId, []);
@@ -270,6 +282,22 @@ export class HostedStages {
 
 /** Each version of a pipeline has its own selectors. */
 const functionKeys: WeakMap<ServiceSelection, string> = new WeakMap();
+
+/** A new process would repeat the open requests of a function. An edited stage needs one to read `on_error` or its secrets. */
+function keepProcesses(
+  before: CompiledPipeline,
+  after: CompiledPipeline,
+): void {
+  for (const stage of after.stages) {
+    const { selector, onError, index } = stage;
+    if (selector.hosted?.kind !== "function") continue;
+    const old = before.stages[index]!;
+    const isKept = selector.hosted.secrets
+      ? haveSamePolicies(old, stage)
+      : Boolean(old.onError) === Boolean(onError);
+    if (isKept) functionKeys.set(selector, keyOf(old.selector));
+  }
+}
 
 /** Stages with the same key share their work. */
 function keyOf(selector: ServiceSelection): string {

@@ -104,6 +104,8 @@ export interface FlowPorts {
 
 /** The history of a dead letter that is replayed. */
 export interface ReplayHistory {
+  /** Set if a failed part has found no room. The replay then ends with this error, and the original stays. */
+  refusal?: Error;
   readonly letterId: string;
   readonly attempts: number;
   /** In ms since the epoch. */

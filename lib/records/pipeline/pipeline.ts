@@ -93,6 +93,7 @@ export function compilePipeline(
     kind: "valid",
     pipeline: {
       id: config.id,
+      config,
       ...byKind(stages),
       order: topologicalOrder(compiler.edgeTargets)!,
       unrouted,

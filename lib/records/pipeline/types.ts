@@ -4,12 +4,17 @@
  * they started.
  */
 import type { ScheduleSettings } from "../../base/schedule_forms.ts";
-import type { ServiceAddress } from "../../../proto/messages/router.ts";
+import type {
+  PipelineConfig,
+  ServiceAddress,
+} from "../../../proto/messages/router.ts";
 import type { Condition } from "./condition.ts";
 
 /** A valid pipeline, compiled. */
 export interface CompiledPipeline {
   readonly id: string;
+  /** What was compiled. Two versions are compared by it. */
+  readonly config: PipelineConfig;
   /** In the order of the configuration: `stages[i].index === i`. */
   readonly stages: readonly CompiledStage[];
   readonly sources: readonly SourceStage[];

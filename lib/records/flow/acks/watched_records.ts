@@ -41,6 +41,7 @@ export class WatchedRecords {
     return !behind.has(watchedSlot);
   }
 
+  /** `stage` is the very object of the running pipeline, which tells it from the stages of other pipelines. */
   missed(slot: number, stage: CompiledStage): void {
     for (let each = this.#watchers[slot]; each; each = each.earlier) {
       each.missed(stage);

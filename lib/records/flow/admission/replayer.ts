@@ -66,7 +66,7 @@ interface Start {
 interface Running extends Start, ReplayHistory {
   slot: number;
   /** Undefined once the replay has its outcome. */
-  resolve: ((outcome: ReplayOutcome) => void) | undefined;
+  resolve: ((outcome: ReplayOutcome | Promise<never>) => void) | undefined;
 }
 
 /** The field RecordBatch.records, and the size of its tag and length. */
@@ -189,7 +189,7 @@ export class Replayer {
     for (const [place, each] of running.entries()) {
       each.slot = buffer.slots[place]!;
       this.#context.replays.set(each.slot, each);
-      each.run.replays++;
+      each.run.beginReplay();
     }
     const places = Uint32Array.from(running.keys());
     let from = 0;
@@ -204,12 +204,12 @@ export class Replayer {
   }
 
   #end(running: Running, outcome: Outcome): void {
-    const { resolve, slot, run } = running;
+    const { resolve, slot, run, refusal } = running;
     if (resolve === undefined) return;
     running.resolve = undefined;
     this.#context.replays.delete(slot);
     run.replays--;
-    resolve(outcomeOf(outcome, running));
+    resolve(refusal ? Promise.reject(refusal) : outcomeOf(outcome, running));
   }
 }
 

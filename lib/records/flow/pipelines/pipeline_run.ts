@@ -6,6 +6,7 @@ import { replayLingerMsMax } from "../../limits.ts";
 import { mismatchFailure, noRoute } from "../failure.ts";
 import { firstPositions } from "../calls/lane_batch.ts";
 import { takenBy } from "./repair_routes.ts";
+import { RestartRepeats } from "./restart_repeats.ts";
 import { tooLargeFailure, unreadableFailure } from "./source_failures.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { RegisteredSource } from "../ports.ts";
@@ -30,7 +31,8 @@ interface Held {
 }
 
 export class PipelineRun implements PipelineScope {
-  readonly pipeline: CompiledPipeline;
+  pipeline: CompiledPipeline;
+  readonly repeats: RestartRepeats;
   readonly context: FlowContext;
   readonly stages: readonly StageRun[];
   /** By the id of a source stage: when a producer has last pushed a record to it. */
@@ -59,12 +61,30 @@ export class PipelineRun implements PipelineScope {
   ) {
     this.context = context;
     this.pipeline = pipeline;
+    this.repeats = new RestartRepeats(context.tracker);
     this.#router = new Router(pipeline, context.ports.isOnce);
     const known = countersForVersion(counters, pipeline.stages);
     this.stages = pipeline.stages.map((stage, at) =>
       new StageRun(this, stage, known[at]!)
     );
     for (const stage of this.stages) stage.connect(this.stages);
+  }
+
+  /** Goes on as `pipeline`, which differs only in its failure policies. */
+  takePolicies(pipeline: CompiledPipeline): void {
+    this.pipeline = pipeline;
+    // A stage can send records on at once, so the later ones change first.
+    for (const at of pipeline.order.toReversed()) {
+      this.stages[at]!.takePolicies(pipeline.stages[at]!);
+    }
+  }
+
+  /** Counts a replayed dead letter. The stages that wait for the store of dead letters must let it through. */
+  beginReplay(): void {
+    if (this.replays++ > 0) return;
+    for (const stage of this.stages) {
+      if (stage.deadLetters.trouble) stage.wake();
+    }
   }
 
   signalFor(hasTimeout: boolean): AbortSignal {
@@ -201,6 +221,7 @@ export class PipelineRun implements PipelineScope {
         ? target.records
         : takenBy(next, buffer, target.records);
       counters.countSent(next.settings.id, buffer.countOf(sent));
+      if (!this.repeats.isEmpty) this.#countRepeats(stage, next, buffer, sent);
       if (next.settings.kind === "sink") this.#tap(target.stage, buffer, sent);
       next.add(buffer, sent);
     }
@@ -278,13 +299,15 @@ export class PipelineRun implements PipelineScope {
     this.takeUnfinished((slot) => this.abandon(slot));
   }
 
-  /** Removes all records for good. Calls `each` with the slot of each branch. */
-  takeUnfinished(each: (slot: number) => void): void {
+  /** Removes all records for good. Calls `each` with the slot and the stage of each branch. */
+  takeUnfinished(each: (slot: number, stage: number) => void): void {
     this.#abortAll();
-    this.#takeHeld(({ buffer, records }) =>
-      forEach(buffer, records, (i) => each(buffer.slots[i]!))
+    this.#takeHeld(({ stage, buffer, records }) =>
+      forEach(buffer, records, (i) => each(buffer.slots[i]!, stage))
     );
-    for (const stage of this.stages) stage.takeUnfinished(each);
+    for (const stage of this.stages) {
+      stage.takeUnfinished((slot) => each(slot, stage.settings.index));
+    }
   }
 
   /** Stops at once. The records get no outcome. */
@@ -309,6 +332,20 @@ export class PipelineRun implements PipelineScope {
     if (!ports.isOnce || replays.size === 0) return routed;
     const goalOf = (i: number) => replays.get(slots[i]!)?.goal;
     return towardGoals(this.pipeline, stage, routed, view.count, goalOf);
+  }
+
+  #countRepeats(
+    from: number,
+    { settings, counters }: StageRun,
+    buffer: RecordBuffer,
+    records: Records,
+  ): void {
+    const { id } = this.pipeline.stages[from]!;
+    forEach(buffer, records, (i) => {
+      if (this.repeats.has(buffer.slots[i]!, id, settings.id)) {
+        counters.repeated++;
+      }
+    });
   }
 
   #tap(stage: number, { view }: RecordBuffer, records: Records): void {

@@ -5,13 +5,18 @@
  * Records normally finish in the version in which they started. If a replaced version waits for a service or takes
  * too long, it stops making calls. Its records restart in the newest version, before all waiting records. So only
  * records in flight can be delivered twice.
+ *
+ * An edit of the failure policies alone makes no version, so the healthy branches get nothing twice.
  */
+import { log } from "../../../base/log.ts";
+import { changesOnlyPolicies } from "../../pipeline/failure_policies.ts";
 import type { InboundBatch } from "../acks/inbound_batch.ts";
 import { replacedVersionMs } from "../../limits.ts";
 import type { CompiledPipeline } from "../../pipeline/types.ts";
 import type { PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { PipelineRun } from "./pipeline_run.ts";
+import type { WaitingBranch } from "./restart_repeats.ts";
 
 export class PipelineVersions {
   readonly #context: FlowContext;
@@ -39,9 +44,11 @@ export class PipelineVersions {
     return this.#runs;
   }
 
-  /** Adds a version. It accepts all records from now on. */
+  /** Adds a version that accepts all records from now on, unless the present one can take the edit. */
   set(pipeline: CompiledPipeline): void {
-    this.#take(pipeline);
+    if (this.#active && changesOnlyPolicies(this.#active.pipeline, pipeline)) {
+      this.#active.takePolicies(pipeline);
+    } else this.#take(pipeline);
     this.restartIfStuck();
   }
 
@@ -101,9 +108,8 @@ export class PipelineVersions {
 }
 
 /** A branch of a record in a version. */
-interface Branch {
+interface Branch extends WaitingBranch {
   readonly run: PipelineRun;
-  readonly slot: number;
 }
 
 /**
@@ -118,7 +124,8 @@ function restartRecords(
 ): void {
   const branches: Branch[] = [];
   for (const run of runs) {
-    run.takeUnfinished((slot) => branches.push({ run, slot }));
+    run.takeUnfinished((slot, stage) => branches.push({ run, slot, stage }));
+    next.repeats.note(run.pipeline, branches.filter((it) => it.run === run));
   }
   const slots = new Set(
     branches.filter((it) => !mayLackValues(context, it, next)).map(({ slot }) =>
@@ -133,6 +140,15 @@ function restartRecords(
     if (taken.has(slot)) run.settle(Uint32Array.of(slot));
     else run.abandon(slot);
   }
+  if (branches.length === 0) return;
+  const { warn = log.warn } = context.ports;
+  warn(
+    "Records start again in the new version of their pipeline, so the stages that they had passed get them twice",
+    {
+      pipeline: next.pipeline.id,
+      records: new Set(branches.map(({ slot }) => slot)).size,
+    },
+  );
 }
 
 function mayLackValues(

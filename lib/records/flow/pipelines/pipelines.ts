@@ -181,7 +181,10 @@ export class Pipelines {
    * as they may wait for a service that only the other router can reach. Called periodically.
    */
   checkProgress(): void {
-    for (const versions of this.#versions.values()) versions.restartIfStuck();
+    for (const versions of this.#versions.values()) {
+      versions.restartIfStuck();
+      versions.active?.repeats.forgetSettled();
+    }
     const settled = this.#context.tracker.settledElsewhere();
     if (settled.size === 0) return;
     for (const { stages } of this.#all()) {

@@ -47,7 +47,7 @@ export class StageScheduler {
   evenCalls = Infinity;
   /** If true, a replica that is away only waits for its quota. */
   isPaced = false;
-  readonly #settings: Pick<StageSettings, "batch" | "retry">;
+  #settings: Pick<StageSettings, "batch" | "retry">;
   readonly #balance: Balance;
   readonly #random: Random;
   readonly #models: Map<string, ReplicaModel> = new Map();
@@ -61,6 +61,12 @@ export class StageScheduler {
     this.#settings = settings;
     this.#balance = balance;
     this.#random = random;
+  }
+
+  /** Forgets all replicas. An open call ends in the model in which it began. */
+  restart(settings: Pick<StageSettings, "batch" | "retry">): void {
+    this.#settings = settings;
+    this.#models.clear();
   }
 
   get models(): Iterable<ReplicaModel> {

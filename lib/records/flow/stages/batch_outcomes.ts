@@ -88,5 +88,6 @@ export function noteMissed(
   { run, settings }: LaneStage,
   slots: Uint32Array,
 ): void {
-  for (const slot of slots) run.context.tracker.watched.missed(slot, settings);
+  const stage = run.pipeline.stages[settings.index]!;
+  for (const slot of slots) run.context.tracker.watched.missed(slot, stage);
 }

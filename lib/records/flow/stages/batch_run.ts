@@ -78,6 +78,8 @@ export class BatchRun {
   readonly #outcomes: BatchOutcomes;
   /** Defined once a call has failed. */
   #retries: Retries | undefined;
+  /** True if `#retries` is from before an edit of the failure policies. */
+  #areRetriesOld = false;
   #done = 0;
   #hasGivenBack = false;
   #state: "ready" | "calling" | "finished" | "closed" = "finished";
@@ -136,6 +138,7 @@ export class BatchRun {
    */
   send(nowMs: number, chosen?: ChosenCall): number {
     for (; this.#state === "ready"; chosen = undefined) {
+      if (this.#areRetriesOld) this.#renewRetries();
       const { endMs = nowMs } = this.#pause ?? {};
       if (endMs > nowMs) return endMs - nowMs;
       this.#pause = undefined;
@@ -145,6 +148,12 @@ export class BatchRun {
       if (waitMs !== undefined) return waitMs;
     }
     return Infinity;
+  }
+
+  /** Gives the records all their attempts again. A running call can be a test, so its inquiry still gets the answer. */
+  policiesChanged(): void {
+    this.batch.attempts.fill(0);
+    this.#areRetriesOld = this.#retries !== undefined;
   }
 
   serviceIsBack(): void {
@@ -179,6 +188,7 @@ export class BatchRun {
   clear(): void {
     this.batch.clear();
     this.#done = 0;
+    this.#areRetriesOld = false;
     this.#retries = this.#pause = undefined;
   }
 
@@ -345,11 +355,21 @@ export class BatchRun {
 
   /** Created when the first call fails. */
   get #failures(): Retries {
-    if (this.#stage.settings.onError) {
-      return this.#retries ??= new StatedRetries(this.#calling);
-    }
+    return this.#retries ??= this.#newRetries();
+  }
+
+  #renewRetries(): void {
+    this.#areRetriesOld = false;
+    this.#retries?.inquiry?.end();
+    this.#callee.service.isolation.delete(this.batch);
+    this.#retries = this.#newRetries();
+    this.#pause = undefined;
+  }
+
+  #newRetries(): Retries {
+    if (this.#stage.settings.onError) return new StatedRetries(this.#calling);
     const lane = this.#lane;
-    return this.#retries ??= new BatchRetries(this.#calling, {
+    return new BatchRetries(this.#calling, {
       takeMore: () => lane.takeMore(this, this.#calls.rest.length),
       isUnordered: () => lane.isUnordered,
       passedBehind: (position) => lane.passedBehind(this, position),

@@ -1,6 +1,13 @@
 /**
  * Stores the dead letters of one stage. A record is settled when its dead letter is stored. If the store has no room,
  * dead letters wait here. If too many wait, the stage stops taking records.
+ *
+ * A replay makes room, so it never waits for room. Take a full store, and the dead letter x that waits here:
+ *
+ *   a, b and c are replayed, so the stage takes records again.
+ *   a fails again. It goes before x, because it takes the place of its original.
+ *   b fails in two parts, and the second finds no room. Its replay is refused, and the original stays.
+ *   c passes, and x gets its room.
  */
 import { type Failure, failureOf } from "../failure.ts";
 import { sourceLineage } from "../lineage.ts";
@@ -37,7 +44,9 @@ interface Waiting {
 
 export class DeadLetterQueue {
   readonly #stage: StageScope;
-  #waiting: Waiting[] = [];
+  readonly #waiting: Waiting[] = [];
+  /** The dead letters of replayed records. They go first. */
+  readonly #replayed: Waiting[] = [];
   #bytes = 0;
   #putting = false;
   #failures = 0;
@@ -53,7 +62,7 @@ export class DeadLetterQueue {
 
   /** Number of dead letters that are not stored yet. */
   get count(): number {
-    return this.#waiting.length;
+    return this.#waiting.length + this.#replayed.length;
   }
 
   /** True while dead letters are being stored or about to be. */
@@ -63,7 +72,8 @@ export class DeadLetterQueue {
 
   /** True if the stage must not take records. */
   get blocks(): boolean {
-    return this.#failures > 0 || this.#waiting.length >= lettersWaitingMax ||
+    if (this.#failures > 0 && this.#stage.run.replays > 0) return false;
+    return this.#failures > 0 || this.count >= lettersWaitingMax ||
       this.#bytes >= letterBytesWaitingMax;
   }
 
@@ -84,7 +94,10 @@ export class DeadLetterQueue {
     const nowMs = run.context.ports.clock.nowMs();
     const slot = buffer.slots[i]!;
     noteError(this.#stage, failure);
-    run.context.tracker.watched.missed(slot, settings);
+    run.context.tracker.watched.missed(
+      slot,
+      run.pipeline.stages[settings.index]!,
+    );
     const replay = run.context.replays.get(slot);
     if (replay !== undefined) replay.failure = failure;
     const lineage = buffer.lineageOf(i);
@@ -108,7 +121,16 @@ export class DeadLetterQueue {
     run.context.budget.addDerived(bytesOf(deadLetter));
     const isUncounted = tried !== undefined && settings.kind !== "relay";
     const sinceMs = buffer.queuedMs;
-    this.#waiting.push({ slot, sinceMs, deadLetter, isUncounted });
+    const queue = replay ? this.#replayed : this.#waiting;
+    queue.push({ slot, sinceMs, deadLetter, isUncounted });
+    if (replay && queue.length === 1) this.tryNow();
+    else this.#put();
+  }
+
+  /** Ends the pause after a refusal. */
+  tryNow(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
     this.#put();
   }
 
@@ -122,7 +144,11 @@ export class DeadLetterQueue {
 
   /** Finds the records in these slots. */
   *find(slots: ReadonlySet<number>): Iterable<Sighting> {
-    for (const { slot, sinceMs, deadLetter } of this.#waiting) {
+    for (
+      const { slot, sinceMs, deadLetter } of this.#waiting.concat(
+        this.#replayed,
+      )
+    ) {
       if (slots.has(slot)) {
         const { attempts, record } = deadLetter;
         const read = () => record;
@@ -134,8 +160,9 @@ export class DeadLetterQueue {
   /** Removes all waiting dead letters. Calls `each` with the slot of each. */
   takeUnfinished(each: (slot: number) => void): void {
     this.close();
-    this.#remove(this.#waiting);
-    for (const { slot } of this.#waiting.splice(0)) each(slot);
+    for (const queue of [this.#waiting, this.#replayed]) {
+      for (const { slot } of this.#remove(queue, queue.length)) each(slot);
+    }
   }
 
   close(): void {
@@ -156,36 +183,34 @@ export class DeadLetterQueue {
 
   #put(): void {
     if (this.#putting || this.#cancelTimer || this.#closed) return;
-    const batch = this.#nextBatch();
+    const queue = this.#replayed.length > 0 ? this.#replayed : this.#waiting;
+    const batch = this.#nextBatch(queue);
     if (batch.length === 0) return;
     const { context, pipeline } = this.#stage.run;
     this.#putting = true;
     const letters = batch.map(({ deadLetter }) => deadLetter);
     context.ports.deadLetters.put(letters, pipeline.deadLetter).then(
-      (stored) => this.#stored(batch.slice(0, stored)),
-      (error) => this.#refused(error),
+      (stored) => this.#stored(queue, stored),
+      (error) => this.#refused(queue, error),
     );
   }
 
-  #nextBatch(): Waiting[] {
+  #nextBatch(queue: readonly Waiting[]): Waiting[] {
     let bytes = 0;
     let count = 0;
-    while (count < this.#waiting.length && count < lettersAtOnceMax) {
-      bytes += bytesOf(this.#waiting[count]!.deadLetter);
+    while (count < queue.length && count < lettersAtOnceMax) {
+      bytes += bytesOf(queue[count]!.deadLetter);
       if (count > 0 && bytes > letterBytesAtOnce) break;
       count++;
     }
-    return this.#waiting.slice(0, count);
+    return queue.slice(0, count);
   }
 
-  #stored(batch: readonly Waiting[]): void {
+  #stored(queue: Waiting[], count: number): void {
     this.#putting = false;
     if (this.#closed) return;
     const { run, counters } = this.#stage;
-    this.#remove(batch);
-    this.#waiting = this.#waiting.slice(batch.length);
-    this.#failures = 0;
-    this.#trouble = undefined;
+    const batch = this.#remove(queue, count);
     counters.processed += batch.filter((it) => it.isUncounted).length;
     counters.deadLettered += batch.length;
     run.context.counters.deadLettered += batch.length;
@@ -193,36 +218,52 @@ export class DeadLetterQueue {
       run.context.tracer?.deadLettered(slot, deadLetter);
       run.context.deadLetterLog.note(deadLetter);
     }
+    this.#settle(queue, batch);
+  }
+
+  #settle(queue: readonly Waiting[], batch: readonly Waiting[]): void {
+    const { run } = this.#stage;
+    // A replayed dead letter does not show that the others have room.
+    if (queue === this.#waiting || this.#waiting.length === 0) {
+      this.#failures = 0;
+      this.#trouble = undefined;
+    }
     run.settle(Uint32Array.from(batch, ({ slot }) => slot));
     this.#put();
     this.#stage.wake();
     run.callEnded();
   }
 
-  #remove(batch: readonly Waiting[]): void {
+  #remove(queue: Waiting[], count: number): readonly Waiting[] {
+    const batch = queue.splice(0, count);
     const { budget } = this.#stage.run.context;
     for (const { deadLetter } of batch) {
       this.#bytes -= bytesOf(deadLetter);
       budget.removeDerived(bytesOf(deadLetter));
     }
+    return batch;
   }
 
-  #refused(thrown: unknown): void {
+  #refused(queue: Waiting[], thrown: unknown): void {
     this.#putting = false;
     if (this.#closed) return;
     const error = asConveyorError(thrown);
     const { run, settings } = this.#stage;
     const { scheduler, random } = run.context.ports;
+    const replay = run.context.replays.get(queue[0]!.slot);
+    if (replay && error.problem?.kind === "dead_letters_full") {
+      replay.refusal = error;
+      return this.#settle(queue, this.#remove(queue, 1));
+    }
     this.#failures++;
     this.#trouble = failureOf(error);
     noteError(this.#stage, this.#trouble);
     this.#cancelTimer = scheduler.after(
       backoffMs(settings.retry, this.#failures, random),
-      () => {
-        this.#cancelTimer = undefined;
-        this.#put();
-      },
+      () => this.tryNow(),
     );
+    if (!replay && this.#replayed.length > 0) this.tryNow();
+    if (run.replays > 0) this.#stage.wake();
     run.callEnded();
   }
 }

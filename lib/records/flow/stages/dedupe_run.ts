@@ -64,8 +64,8 @@ class Duplicates {
 
 /** The part of the stage that its first records need. */
 interface Owner {
-  /** The stage and all stages behind it. */
-  readonly behind: ReadonlySet<CompiledStage>;
+  /** True for the stage and all stages behind it. */
+  leadsTo(stage: CompiledStage): boolean;
   ended(first: First, hasArrived: boolean): void;
 }
 
@@ -88,7 +88,7 @@ class First implements Watcher {
   }
 
   missed(stage: CompiledStage): void {
-    this.#isMissed ||= this.#owner.behind.has(stage);
+    this.#isMissed ||= this.#owner.leadsTo(stage);
   }
 
   ended(isSettled: boolean): void {
@@ -126,14 +126,11 @@ export class DedupeRun {
     this.#readKey = keyReader(settings.key);
     this.#identityOf = identityReader(pipeline);
     const next = pipeline.stages.map(({ routes }) => targetsOf(routes));
-    const behind = new Set(
-      Array.from(
-        reachable(next, [stage.settings.index]),
-        (index) => pipeline.stages[index]!,
-      ),
-    );
+    const behind = reachable(next, [stage.settings.index]);
     this.#owner = {
-      behind,
+      leadsTo: (other) =>
+        behind.has(other.index) &&
+        stage.run.pipeline.stages[other.index] === other,
       ended: (first, hasArrived) => this.#ended(first, hasArrived),
     };
   }

@@ -23,7 +23,7 @@ export function fateOf(
 ): RecordFate {
   if (cause === "bad record") return "dead letter";
   if (cause === "away") return "wait";
-  if (onError === "block") return "retry";
+  if (onError !== "dead_letter") return "retry";
   return attempts < retry.maxAttempts ? "retry" : "dead letter";
 }
 

@@ -26,6 +26,8 @@ export function feedOf(
   const { tracker, ports: { clock } } = stage.run.context;
   const lateMs = clock.monotonicMs() + functionEndingMsMax;
   const isLate = () => stage.run.endsSoon && clock.monotonicMs() > lateMs;
+  // After an edit, the next call can go to another process.
+  const isEdited = () => stage.settings.selector.hosted !== hosted;
   // Only the fences of this call would learn of a lost write.
   const isCovered = (at: number): boolean =>
     tracker.fencesOf(batch.slots, Uint32Array.of(at))
@@ -46,7 +48,7 @@ export function feedOf(
     },
     goesOn: () =>
       !stage.run.isPaused && !stage.isHeld && !isLate() &&
-      stage.mayContinue() &&
+      !isEdited() && stage.mayContinue() &&
       !fences.some(({ isClosed }) => isClosed),
     takeMore: () => {
       const { count } = batch;

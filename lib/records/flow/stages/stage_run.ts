@@ -6,6 +6,7 @@
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import { othersAskedMax, stageQueueBytesMax } from "../../limits.ts";
+import { haveSamePolicies } from "../../pipeline/failure_policies.ts";
 import { targetsOf } from "../../pipeline/route.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import type { StageCounters } from "../counters.ts";
@@ -27,7 +28,7 @@ import type { Sighting } from "../tracing/sighting.ts";
 
 export class StageRun implements LaneStage, FlushedStage {
   readonly run: PipelineScope;
-  readonly settings: CompiledStage;
+  settings: CompiledStage;
   readonly counters: StageCounters;
   readonly deadLetters: DeadLetterQueue;
   /** Defined for a sink stage. */
@@ -95,6 +96,16 @@ export class StageRun implements LaneStage, FlushedStage {
     );
     if (!this.#dispatcher) return;
     for (const target of this.#targets) target.#feeders++;
+  }
+
+  /** Takes settings that differ at most in their failure policies. Earlier failures do not count under new policies. */
+  takePolicies(settings: CompiledStage): void {
+    const before = this.settings;
+    this.settings = { ...settings, batch: before.batch };
+    this.deadLetters.tryNow();
+    if (haveSamePolicies(before, settings)) return;
+    for (const run of this.#working) run.policiesChanged();
+    this.#service?.policiesChanged();
   }
 
   /** A window stays full during an outage, so it leaves half of a queue to the other stages that feed it. */

@@ -13,6 +13,8 @@ export interface PipelineScope {
   readonly pipeline: CompiledPipeline;
   /** True while no new calls are allowed. */
   readonly isPaused: boolean;
+  /** Replayed dead letters in flight. */
+  readonly replays: number;
   /** True during a stop, and once the version is replaced. Work that does not finish in time is repeated. */
   readonly endsSoon: boolean;
   /** No batch waits longer than this to be full. */
@@ -38,6 +40,7 @@ export interface PipelineScope {
 /** A stage, as its parts see it. */
 export interface StageScope {
   readonly run: PipelineScope;
+  /** An edit can replace them, with other failure policies and a new selector for the same service. */
   readonly settings: CompiledStage;
   /** Shared by all versions of the stage. */
   readonly counters: StageCounters;

@@ -80,7 +80,7 @@ export class StageService {
   unproven = 0;
   readonly #stage: StageScope;
   readonly #served: ServedStage & { replicasWanted: number };
-  readonly #overflow: Overflow;
+  #overflow: Overflow;
   readonly #kept: KeptReplica;
   #requests = 0;
   /** Why the latest choice has found no member of the group. */
@@ -104,19 +104,18 @@ export class StageService {
       kind,
       pipelineId: pipeline.id,
       stageId: settings.id,
-      selector: settings.selector,
+      get selector() {
+        return stage.settings.selector;
+      },
       pulled: settings.kind === "sink" && settings.delivery === "pull",
       replicasWanted: 0,
     };
-    this.#overflow = new Overflow(
-      settings.retry.attemptTimeoutMs,
-      () => this.scheduler.longestCallMs,
-    );
+    this.#overflow = this.#newOverflow();
     const wake = (): void => {
       stage.wake();
       context.flushAcks();
     };
-    const { pipelineId, stageId, selector, pulled } = served;
+    const { pipelineId, stageId, pulled } = served;
     this.scheduler = new StageScheduler(
       settings,
       ({ keyHash, recordType, only }, leaveOut) =>
@@ -124,7 +123,7 @@ export class StageService {
           kind,
           pipelineId,
           stageId,
-          selector,
+          selector: stage.settings.selector,
           pulled,
           replicasWanted: served.replicasWanted,
           keyHash,
@@ -204,6 +203,14 @@ export class StageService {
     this.#outages = this.#failures = 0;
     this.trouble = this.awaitedQuota = undefined;
     this.#stage.wake(true);
+  }
+
+  /** Starts again without failures, and without what calls have shown under the old timeout. */
+  policiesChanged(): void {
+    this.scheduler.restart(this.#stage.settings);
+    this.#overflow = this.#newOverflow();
+    this.lookAgain();
+    this.forgetFailures();
   }
 
   /** A name for the next request, which operators can find in the logs of a service. */
@@ -334,6 +341,11 @@ export class StageService {
 
   get #nowMs(): number {
     return this.#stage.run.context.ports.clock.monotonicMs();
+  }
+
+  #newOverflow(): Overflow {
+    const { attemptTimeoutMs } = this.#stage.settings.retry;
+    return new Overflow(attemptTimeoutMs, () => this.scheduler.longestCallMs);
   }
 
   #pick(request: InstanceRequest): Picked<ServedKind> {

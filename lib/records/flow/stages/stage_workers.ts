@@ -61,7 +61,8 @@ export function workersOf(stage: Stage): Workers {
       const workers = serve(
         stage,
         "sink",
-        (...call) => new SinkCall(settings, hash, views, ...call),
+        (...call) =>
+          new SinkCall(stage.settings as typeof settings, hash, views, ...call),
       );
       const flusher = new SinkFlusher(stage, workers.service);
       return { ...workers, flusher };
