@@ -2,6 +2,8 @@
  * Finds the sink stages that can send one idempotency key with different outputs to one target, which
  * would drop all but the first. A new stage then gets `own_keys`. A stage that has written keeps its
  * keys, because its target knows repeats by them.
+ *
+ * On a path from or to a connector, a possible collision is enough for that. Between services, it must be certain.
  */
 import {
   type PipelineConfig,
@@ -12,8 +14,11 @@ import { quote } from "../base/errors.ts";
 import { hostedCount, hostedName } from "../metadata/state/pipeline_outline.ts";
 import { reachable, reachableTwice } from "../records/pipeline/graph.ts";
 import { connectorOf } from "../records/pipeline/hosted_settings.ts";
+import type { OtherPipelines } from "./other_pipelines.ts";
 import type { Plan } from "./plan.ts";
+import { producerCollisions } from "./producer_keys.ts";
 import type { PlannedStage } from "./reading.ts";
+import { othersAmong } from "./shared_uses.ts";
 
 /** A sink stage that passes on the keys of its sources unchanged. */
 interface KeyedSink {
@@ -43,8 +48,25 @@ export function withOwnKeys(
     written.some((each) => each.name === name && each.scope === scope) ||
     collided.some((each) => each.name === name);
   const marked = collisions(carried, stored).filter((sink) => !keepsKeys(sink));
-  return carried.withStages(
-    carried.config.stages.map((stage) =>
+  return withMarks(carried, marked);
+}
+
+/** Gives `own_keys` to each new stage whose service or consumers would surely get a producer's key twice. */
+export function withServiceKeys(
+  plan: Plan,
+  before: Plan | undefined,
+  others: OtherPipelines,
+): Plan {
+  const storedIds = new Set(before?.config.stages.map(({ id }) => id));
+  const marked = producerCollisions(plan, others)
+    .filter(({ isCertain }) => isCertain)
+    .filter(({ stage }) => !stage.connector && !storedIds.has(stage.id));
+  return withMarks(plan, marked);
+}
+
+function withMarks(plan: Plan, marked: readonly { stage: Stage }[]): Plan {
+  return plan.withStages(
+    plan.config.stages.map((stage) =>
       marked.some((each) => each.stage === stage)
         ? { ...stage, ownKeys: true }
         : stage
@@ -69,19 +91,31 @@ export function withKeysOf(
   return { ...config, stages };
 }
 
-/** One warning for each stage of `plan` whose keys collide. */
+/** One warning for each stage of `plan` whose keys collide. Without `others`, `stored` must have all pipelines. */
 export function keyWarnings(
   plan: Plan,
   stored: readonly Plan[],
+  others: OtherPipelines = othersAmong(plan, stored),
 ): readonly string[] {
-  return collisions(plan, stored).map(({ stage, scope, rival }) =>
+  const start = (stage: Stage, scope: string, rival: string) =>
     `Stage ${
       quote(stage.id)
-    }: its idempotency keys can collide in ${scope} with those of ${
-      rival ? quote(rival) : "another path to it"
-    }, so one of two outputs of a record is dropped as a repeat. ` +
-    'Set "own_keys: true" on the stage, which changes its keys, or "own_keys: false" to keep this'
-  );
+    }: its idempotency keys can collide in ${scope} with those of ${rival}`;
+  const advice =
+    'Set "own_keys: true" on the stage, which changes its keys, or "own_keys: false" to keep this';
+  const ofConnectors = collisions(plan, stored);
+  const ofProducers = producerCollisions(plan, others)
+    .filter(({ stage }) => !ofConnectors.some((it) => it.stage === stage));
+  return [
+    ...ofConnectors.map(({ stage, scope, rival }) =>
+      start(stage, scope, rival ? quote(rival) : "another path to it") +
+      `, so one of two outputs of a record is dropped as a repeat. ${advice}`
+    ),
+    ...ofProducers.map(({ stage, scope, rival }) =>
+      start(stage, scope, rival) +
+      `. If a record takes both ways, a target that drops repeats loses one output. ${advice}`
+    ),
+  ];
 }
 
 /** The names under which an index keeps `plan`: each scope alone, and with each origin. */
@@ -166,7 +200,7 @@ function findKeyedSinks(plan: Plan): readonly KeyedSink[] {
   return stages.flatMap((stage, at) => {
     if (stage.stageType !== StageType.Sink || stage.ownKeys) return [];
     const scope = scopeOf(plan.stages[at]!);
-    // Between two services the key is their own matter.
+    // `producer_keys.ts` judges the paths between two services.
     const reaching = sources.filter(({ once, isHosted }) =>
       once.has(at) && (isHosted || stage.connector)
     );

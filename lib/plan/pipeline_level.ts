@@ -15,7 +15,7 @@ import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
 /** The level from which routers know `dedupe`, `own_keys`, and the `hosts`, `every` and `secrets` of functions. */
-const laterStagesLevel = 3;
+export const laterStagesLevel = 3;
 /** The level from which routers know the defaults of references, and references in numbers. */
 const laterReferencesLevel = 3;
 /** The level from which routers know the `routers` of a stage, and run stages for each other. */

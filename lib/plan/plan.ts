@@ -17,6 +17,7 @@ import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 import { letterSinkFaults } from "./letter_checks.ts";
 import { lateWriteWarnings } from "./late_write_checks.ts";
 import { lookupWarnings } from "./lookup_checks.ts";
+import { pullWarnings } from "./pull_checks.ts";
 import { repeatWarnings } from "./repeat_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
 import { pipelineLevel } from "./pipeline_level.ts";
@@ -130,6 +131,7 @@ export class Plan {
       ...edgeWarnings(this),
       ...lateWriteWarnings(this),
       ...lookupWarnings(this),
+      ...pullWarnings(this),
       ...repeatWarnings(this),
       ...scheduleWarnings(this),
       ...secretWarnings(this),

@@ -542,4 +542,44 @@ export const recordMutants: readonly Mutant[] = [{
     from: "isSlow || isConnector &&",
     to: "isConnector &&",
   }],
+}, {
+  name: "two paths bring a producer's key to one service",
+  job: "integration/shared_keys",
+  edits: [{
+    file: "lib/plan/producer_keys.ts",
+    from: 'join === "certain" ||',
+    to: "",
+  }],
+}, {
+  name: "two pipelines bring a producer's key to one service",
+  job: "integration/shared_keys",
+  edits: [{
+    file: "lib/plan/shared_uses.ts",
+    from: "...producerKeyNames(plan), ",
+    to: "",
+  }],
+}, {
+  name: "two paths bring a producer's key to a pulled sink",
+  job: "integration/shared_keys",
+  edits: [{
+    file: "lib/plan/producer_keys.ts",
+    from: "if (isPulled(config))",
+    to: "if (false)",
+  }],
+}, {
+  name: "a producer's key changes behind conditions",
+  job: "integration/shared_keys",
+  edits: [{
+    file: "lib/plan/forks.ts",
+    from: "!isCertain || takesAll(edge)",
+    to: "true",
+  }],
+}, {
+  name: "a producer's key changes at a stored stage",
+  job: "integration/shared_keys",
+  edits: [{
+    file: "lib/plan/key_collisions.ts",
+    from: " && !storedIds.has(stage.id)",
+    to: "",
+  }],
 }];

@@ -106,6 +106,15 @@ export async function checkOnAllRouters(
   return { faults, warnings, homes: homes[0] && { stages: homes } };
 }
 
+/** True if each member answers a check of `plan`, which a router of an early release cannot. */
+export async function allRoutersCheck(
+  plan: Plan,
+  host: ConnectorHost,
+): Promise<boolean> {
+  const { answers } = await survey(plan, undefined, host);
+  return (host.peers?.members ?? []).every((nodeId) => answers.has(nodeId));
+}
+
 async function survey(
   plan: Plan,
   before: Plan | undefined,

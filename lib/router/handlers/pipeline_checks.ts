@@ -10,9 +10,15 @@ import {
 } from "../../base/errors.ts";
 import { pipelineBytesMax } from "../../metadata/limits.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
-import { keyWarnings, withOwnKeys } from "../../plan/key_collisions.ts";
+import {
+  keyWarnings,
+  withOwnKeys,
+  withServiceKeys,
+} from "../../plan/key_collisions.ts";
 import { type Plan, planOf } from "../../plan/plan.ts";
 import { keyRivals } from "../../plan/related_plans.ts";
+import { removalWarnings } from "../../plan/removal_checks.ts";
+import { othersIn } from "../../plan/shared_uses.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import { nameWarnings } from "../../records/pipeline/name_warnings.ts";
 import { requireRoom } from "../../hosting/stages/hosted_bounds.ts";
@@ -38,7 +44,7 @@ export function checkedPlan(written: PipelineConfig | undefined): Plan {
 export async function checkHosted(
   plan: Plan,
   pipelines: PipelinesView,
-  hosted: Pick<HostedLifecycle, "bounds" | "check">,
+  hosted: Pick<HostedLifecycle, "bounds" | "check" | "allKnowOwnKeys">,
 ): Promise<
   {
     readonly bytes: Uint8Array;
@@ -60,14 +66,21 @@ export async function checkHosted(
   );
   refuse(config, faults);
   const stored = rivals();
-  const keyed = withOwnKeys(plan, before, stored);
+  const others = othersIn(plan, pipelines);
+  const marked = withOwnKeys(plan, before, stored);
+  const wanted = withServiceKeys(marked, before, others);
+  // Beside a router that lacks `own_keys`, a pipeline of services gets a warning and no refusal.
+  const isRefused = wanted.level > marked.level &&
+    !await hosted.allKnowOwnKeys(plan);
+  const keyed = isRefused ? marked : wanted;
   return {
     bytes: configCodec.encode(keyed.config),
     level: keyed.level,
     homes,
     warnings: [
       ...nameWarnings(shownConfig(config)),
-      ...keyWarnings(keyed, stored),
+      ...keyWarnings(keyed, stored, others),
+      ...removalWarnings(plan, others),
       ...warnings,
     ],
   };

@@ -58,7 +58,6 @@ Deno.test("withOwnKeys() marks two sinks only if they use their keys at one targ
     ]
   ) assertEquals(twice(sink), "");
   assertEquals(marked(fork(index("x"), index("y"))), "");
-  assertEquals(marked(fork({ sink: "store" }, { sink: "store" }, shop)), "");
 });
 
 Deno.test("withOwnKeys() marks the sink of a second pipeline if the sources can share keys", () => {

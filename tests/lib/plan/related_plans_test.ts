@@ -6,6 +6,7 @@ import {
   keyRivals,
   sharingSink,
 } from "../../../lib/plan/related_plans.ts";
+import { othersAmong } from "../../../lib/plan/shared_uses.ts";
 import {
   linePlan,
   machineWith,
@@ -14,7 +15,7 @@ import {
 
 const idsOf = (plans: readonly Plan[]) => plans.map(({ config }) => config.id);
 
-Deno.test("keyRivals() finds a pipeline exactly if the keys collide", () => {
+Deno.test("keyRivals() finds a pipeline exactly if the keys of a connector collide", () => {
   const sources = [
     on("generate"),
     on("http", { listen: "127.0.0.1:1" }),
@@ -34,7 +35,7 @@ Deno.test("keyRivals() finds a pipeline exactly if the keys collide", () => {
   for (const stored of all("old")) {
     const { pipelines } = machineWith([stored]).state;
     for (const plan of plans) {
-      const { length } = keyWarnings(plan, [stored]);
+      const { length } = keyWarnings(plan, [stored], othersAmong(plan, []));
       assertEquals(keyRivals([plan], pipelines).length, length);
       collisions += length;
     }
@@ -55,7 +56,7 @@ Deno.test("sharingSink() and deletedSharingSink() find only the pipelines with t
   assertEquals(idsOf(sharingSink(plan, state.pipelines)), ["a", "c"]);
   assertEquals(sharingSink(plan, state.pipelines, machine.atMs), []);
   for (const pipelineId of ["a", "b"]) {
-    machine.run({ deletePipeline: { pipelineId, author: "ada" } });
+    machine.run({ deletePipeline: { pipelineId, author: "ada", force: true } });
   }
   assertEquals(idsOf(sharingSink(plan, state.pipelines)), ["c"]);
   assertEquals(idsOf(deletedSharingSink(plan, state)), ["a"]);

@@ -1,0 +1,56 @@
+/** Indexes the producers, targets and files of pipelines, in a router's state or in a client's list. */
+import type { PipelineNames } from "../metadata/state/pipeline_index.ts";
+import type { PipelinesView } from "../metadata/state/pipelines.ts";
+import { OtherPipelines, type PlanIndex } from "./other_pipelines.ts";
+import type { Plan } from "./plan.ts";
+import { producerKeyNames } from "./producer_keys.ts";
+import { fileNames } from "./removal_checks.ts";
+import { storedPlan } from "./stored_plan.ts";
+
+const byUses: PipelineNames = (pipeline) => usesOf(storedPlan(pipeline));
+
+/** The pipelines of the state, without the stored version of `plan`. */
+export function othersIn(
+  { config: { id } }: Plan,
+  pipelines: PipelinesView,
+): OtherPipelines {
+  const stored = pipelines.index(byUses), own = pipelines.get(id);
+  const index: PlanIndex = {
+    count: (name) => stored.count(name),
+    find: (name) => stored.find([name]).map(storedPlan),
+  };
+  return new OtherPipelines(index, id, own ? byUses(own) : []);
+}
+
+interface ListIndex extends PlanIndex {
+  readonly usesById: ReadonlyMap<string, readonly string[]>;
+}
+
+const knownLists: WeakMap<readonly Plan[], ListIndex> = new WeakMap();
+
+/** The same for a list. Each list is read once, so it must not change. */
+export function othersAmong(
+  { config: { id } }: Plan,
+  plans: readonly Plan[],
+): OtherPipelines {
+  const index = knownLists.get(plans) ?? indexOf(plans);
+  knownLists.set(plans, index);
+  return new OtherPipelines(index, id, index.usesById.get(id) ?? []);
+}
+
+function indexOf(plans: readonly Plan[]): ListIndex {
+  const usesById = new Map(plans.map((it) => [it.config.id, usesOf(it)]));
+  const uses = plans.flatMap((plan) =>
+    usesById.get(plan.config.id)!.map((name) => ({ name, plan }))
+  );
+  const byName = Map.groupBy(uses, ({ name }) => name);
+  return {
+    usesById,
+    count: (name) => byName.get(name)?.length ?? 0,
+    find: (name) => byName.get(name)?.map(({ plan }) => plan) ?? [],
+  };
+}
+
+function usesOf(plan: Plan): readonly string[] {
+  return [...new Set([...producerKeyNames(plan), ...fileNames(plan)])];
+}

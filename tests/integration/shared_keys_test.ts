@@ -1,0 +1,221 @@
+/**
+ * Goal: a sink that drops repeats has both outputs of a record that reaches it in two ways, and otherwise gets the
+ * key of the producer. Method: each order becomes a debit and a credit, and a ledger keeps one entry for each key.
+ */
+import { assertEquals, assertMatch } from "@std/assert";
+import { type Record, runOnce, Sidecar, SourceClient } from "@conveyor/grpc";
+import {
+  serveSink,
+  serveSource,
+  serveTransform,
+} from "@conveyor/grpc/connector";
+import type { Pipeline } from "../../clients/forms/pipeline.ts";
+import {
+  numberOf,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { Consumer } from "../fixtures/services/consumer.ts";
+import { until } from "../fixtures/time/until.ts";
+
+const local = { address: "127.0.0.1:0", signals: false };
+const sides = ["credit", "debit"];
+const bothSides = ["credit 1", "credit 2", "debit 1", "debit 2"];
+const producerKeys = ["order-1", "order-2"];
+const entryOf = (recordType: string) => (record: Record) => ({
+  ...record,
+  recordType,
+});
+const ordersFrom = (first: number) =>
+  numbers(2).map(({ payload }, at) => ({
+    id: {
+      sequenceNumber: BigInt(first + at),
+      idempotencyKey: new TextEncoder().encode(producerKeys[at]),
+    },
+    recordType: sides[at]!,
+    payload,
+  }));
+
+class Ledger {
+  readonly #entries = new Map<string, string>();
+  writes = 0;
+  readonly capacity = () => ({ exactlyOnce: true });
+  readonly write = (record: Record): void => {
+    const key = new TextDecoder().decode(record.id!.idempotencyKey);
+    this.writes++;
+    if (this.#entries.has(key)) return;
+    this.#entries.set(key, `${record.recordType} ${numberOf(record)}`);
+  };
+
+  get keys(): string[] {
+    return [...this.#entries.keys()].sort();
+  }
+
+  get entries(): string[] {
+    return [...this.#entries.values()].sort();
+  }
+
+  serve() {
+    return serveSink({ write: this.write, capacity: this.capacity }, local);
+  }
+}
+
+function pipeline(
+  id: string,
+  through: string[],
+  out: object = { sink: "book" },
+  source: object = { source: "numbers" },
+) {
+  return {
+    id,
+    enabled: true,
+    stages: [
+      { id: "in", ...source },
+      ...through.map((id) => ({ id, transform: id })),
+      { id: "out", ...out },
+    ],
+    edges: through.map((side) => `in -> ${side} -> out`),
+  };
+}
+
+/** Registers the services. `apply` returns the warnings. */
+async function booksOf(setup: RouterSetup) {
+  const ledger = new Ledger(), admin = await setup.admin();
+  for (const side of sides) await setup.transform(side, entryOf(side));
+  await setup.sink("book", ledger.write, { capabilities: ["exactly_once"] });
+  async function apply(...pipelines: Pipeline[]): Promise<string> {
+    const warnings: string[] = [];
+    for (const each of pipelines) {
+      await admin.apply(each, { onWarning: (it) => warnings.push(it) });
+    }
+    return warnings.join();
+  }
+  return { ledger, apply };
+}
+
+for (const ways of [[sides], sides.map((side) => [side])]) {
+  Deno.test(`a named sink has both entries once, with ${ways.length} pipelines`, async () => {
+    await using setup = await RouterSetup.start();
+    const { ledger, apply } = await booksOf(setup);
+    const all = ways.map((way, at) => pipeline(`p${at}`, way));
+    assertEquals(await apply(...all, ...all), "");
+    const source = await setup.source();
+    await source.push([...ordersFrom(1), ...ordersFrom(3)]);
+    assertEquals([ledger.entries, ledger.writes], [bothSides, 8]);
+  });
+
+  Deno.test(`a sink has both entries of a source at an address, with ${ways.length} pipelines`, async () => {
+    await using setup = await RouterSetup.start();
+    const { ledger, apply } = await booksOf(setup);
+    const sink = { url: setup.ownDialed(await ledger.serve()).url };
+    const server = await serveSource(async function* ({ sourceId, positions }) {
+      if ((positions.get(0) ?? 1n) > 2n) return;
+      yield* ordersFrom(1).map((it) => ({ ...it, id: { ...it.id, sourceId } }));
+    }, local);
+    const source = { url: setup.ownDialed(server).url };
+    await apply(
+      ...ways.map((way, at) => pipeline(`p${at}`, way, { sink }, { source })),
+    );
+    await until(() => ledger.writes >= 4);
+    assertEquals(ledger.entries, bothSides);
+  });
+}
+
+Deno.test("a consumer has both entries", async () => {
+  await using setup = await RouterSetup.start();
+  const { ledger, apply } = await booksOf(setup);
+  await apply(
+    pipeline("line", sides, {
+      stage_type: "sink",
+      service_selector: { labels: { "conveyor/delivery": "pull" } },
+    }),
+  );
+  const pushed = (await setup.source()).push(ordersFrom(1));
+  await using consumer = await Consumer.connect(setup.url);
+  while (ledger.writes < 4) {
+    const batch = (await consumer.next())!;
+    batch.records.forEach(ledger.write);
+    await consumer.acknowledge(batch);
+  }
+  await pushed;
+  assertEquals(ledger.entries, bothSides);
+});
+
+Deno.test("a sink behind a sidecar has both entries", async () => {
+  await using setup = await RouterSetup.start();
+  await (await setup.admin()).apply(pipeline("p", sides));
+  const ledger = new Ledger();
+  await using book = await ledger.serve();
+  await using debit = await serveTransform(entryOf("debit"), local);
+  await using credit = await serveTransform(entryOf("credit"), local);
+  await using sidecar = new Sidecar({
+    sidecarId: "pod",
+    routers: setup.url,
+    grpcAddr: local.address,
+    services: [
+      { name: "numbers", type: "source" },
+      { name: "debit", type: "transform", url: debit.url },
+      { name: "credit", type: "transform", url: credit.url },
+      { name: "book", type: "sink", url: book.url, exactlyOnce: true },
+    ],
+  });
+  const { grpc } = await sidecar.start();
+  await using source = await SourceClient.connectToSidecar(
+    `http://${grpc}`,
+    "numbers",
+  );
+  await source.push(ordersFrom(1));
+  assertEquals(ledger.entries, bothSides);
+});
+
+Deno.test("the sink of a single run has both entries", async () => {
+  const ledger = new Ledger();
+  await using book = await ledger.serve();
+  const { warnings } = await runOnce({
+    ...pipeline("p", sides),
+    stages: [
+      { id: "in", source: [1, 2] },
+      ...sides.map((id) => ({ id, function: entryOf(id) })),
+      { id: "out", sink: { url: book.url } },
+    ],
+  });
+  assertEquals([ledger.entries, warnings], [bothSides, []]);
+});
+
+Deno.test("a sink behind conditions gets the producer's keys", async () => {
+  await using setup = await RouterSetup.start();
+  const { ledger, apply } = await booksOf(setup);
+  const edges = sides.flatMap((side) => [
+    { from_stage: "in", to_stage: side, condition: { record_type: side } },
+    `${side} -> out`,
+  ]);
+  assertMatch(
+    await apply({ ...pipeline("p", sides), edges }),
+    /own_keys: false/,
+  );
+  const source = await setup.source();
+  await source.push(ordersFrom(1));
+  const silenced = pipeline("p", sides, { sink: "book", own_keys: false });
+  assertEquals(await apply({ ...silenced, edges }), "");
+  await source.push(ordersFrom(3));
+  assertEquals(ledger.keys, producerKeys);
+});
+
+Deno.test("a stored sink keeps the producer's keys until its user follows the warning", async () => {
+  await using setup = await RouterSetup.start();
+  const { ledger, apply } = await booksOf(setup);
+  assertMatch(
+    await apply(pipeline("p", ["debit"]), pipeline("p", sides)),
+    /own_keys: true/,
+  );
+  const source = await setup.source();
+  await source.push(ordersFrom(1));
+  assertEquals(ledger.keys, producerKeys);
+  const earlier = ledger.entries;
+  assertEquals(
+    await apply(pipeline("p", sides, { sink: "book", own_keys: true })),
+    "",
+  );
+  await source.push(ordersFrom(3));
+  assertEquals(ledger.entries, [...earlier, ...bothSides].sort());
+});

@@ -1,0 +1,51 @@
+import { assertMatch } from "@std/assert";
+import {
+  assertDoes,
+  book,
+  checked,
+  diamond,
+  graph,
+} from "../../fixtures/state/checked_plans.ts";
+import { linePlan, on } from "../../fixtures/state/stored_plans.ts";
+
+Deno.test("when_done on the files of another source gets a warning, in either order", async () => {
+  const file = (path: string, more = {}) =>
+    on("file", { path, format: "csv", ...more });
+  const removing = file("in/*.csv", { when_done: { delete: true } });
+  const remover = linePlan("p", [removing, book]);
+  const reader = (path: string, more = {}) =>
+    linePlan("q", [file(path, more), book]);
+  for (const path of ["in/*.csv", "./in/*", "in/", "in", "in/a.csv"]) {
+    assertMatch(
+      `${(await checked(remover, [reader(path)])).warnings}`,
+      /"when_done".*pipeline "q"/,
+    );
+    assertMatch(
+      `${(await checked(reader(path), [remover])).warnings}`,
+      /"when_done" of pipeline "p"/,
+    );
+  }
+  for (
+    const other of [
+      reader("in/*.txt"),
+      reader("in/done/*.csv"),
+      reader("in/", { exclude: ["*.csv"] }),
+    ]
+  ) {
+    await assertDoes("nothing", remover, other, remover);
+    await assertDoes("nothing", other, remover);
+  }
+  await assertDoes(
+    "nothing",
+    reader("in/"),
+    linePlan("p", [file("in/"), book]),
+  );
+  await assertDoes(
+    "warns",
+    graph({ removing, all: file("in/"), book }, [
+      "removing -> book",
+      "all -> book",
+    ]),
+  );
+  await assertDoes("nothing", diamond({ orders: removing }));
+});
