@@ -14,11 +14,11 @@ await sql`create table if not exists orders (
   key text primary key, item text, count int, note text, cents int
 )`;
 
-const named = (name: string) => ({
+const named = (name: string, capabilities: string[] = []) => ({
   address: "127.0.0.1:0", // any free port
   register: {
     router,
-    service: { serviceId: `${name}-1`, name },
+    service: { serviceId: `${name}-1`, name, capabilities },
     connect: { bearerToken: tokenIn("services.token") },
   },
 });
@@ -35,7 +35,7 @@ const store = await serveSink(async ({ id, json }) => {
   } catch (error) {
     throw new ConveyorError(Code.Unavailable, `Cannot store: ${error}`);
   }
-}, { ...named("store"), schema: PricedOrder });
+}, { ...named("store", ["exactly_once"]), schema: PricedOrder });
 
 console.log("The services are ready");
 await Promise.all([price.finished, store.finished]);
