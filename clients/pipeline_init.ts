@@ -18,9 +18,9 @@ export type PipelineInit = Omit<MessageInit<PipelineConfig>, "edges"> & {
   readonly edges?: readonly (MessageInit<Edge> | string)[] | undefined;
 };
 
-/** Options of the calls that create, update, enable or delete a pipeline. */
+/** Options of the calls that create, update, enable, disable or delete a pipeline. */
 export interface ChangePipelineOptions extends CallOptions {
-  /** Called with each warning of a connector, such as a server that is down. @default ignored */
+  /** Called with each warning, such as a connector's server that is down. @default ignored */
   readonly onWarning?: (warning: string) => void;
 }
 

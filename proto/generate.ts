@@ -27,6 +27,7 @@ const lineWidth = 80;
  */
 const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.sink.WriteOptions.acceptsNotTried",
+  ".conveyor.router.DisablePipelineResponse.warnings",
   ".conveyor.router.FunctionConfig.hosts",
   ".conveyor.router.FunctionConfig.concurrency",
   ".conveyor.router.FunctionConfig.rate",

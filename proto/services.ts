@@ -9,6 +9,7 @@ import type {
 import type { DeadLettersMethods } from "./messages/dead_letters.ts";
 import type { HealthMethods } from "./messages/health.ts";
 import type { PipelineHistoryMethods } from "./messages/history.ts";
+import type { JointChangesMethods } from "./messages/joint_changes.ts";
 import type { LookupServiceMethods } from "./messages/lookup.ts";
 import type { StagePlacementMethods } from "./messages/placement.ts";
 import type { ServiceRegistryMethods } from "./messages/registry.ts";
@@ -49,6 +50,9 @@ export const foundingService = serviceOf<FoundingMethods>(
 export const healthService = serviceOf<HealthMethods>("grpc.health.v1.Health");
 export const historyService = serviceOf<PipelineHistoryMethods>(
   "conveyor.history.PipelineHistory",
+);
+export const jointService = serviceOf<JointChangesMethods>(
+  "conveyor.router.JointChanges",
 );
 export const lettersService = serviceOf<DeadLettersMethods>(
   "conveyor.router.DeadLetters",

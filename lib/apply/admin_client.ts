@@ -6,7 +6,6 @@ import { callTimeoutMs } from "../net/limits.ts";
 import type { CallOptions } from "../net/transport.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type {
-  DisablePipelineResponse,
   GetClusterStatusResponse,
   PendingRecords,
   PipelineConfig,
@@ -30,6 +29,7 @@ import {
   pipelineMessage,
   requireSupport,
 } from "../../clients/pipeline_init.ts";
+import type { JointClient } from "./joint_client.ts";
 
 const { methods } = adminService;
 
@@ -99,6 +99,22 @@ export class AdminClient extends Client {
     // Connectors ask their servers during a change, so the call waits for one router.
     const patient = { timeoutMs: callTimeoutMs, ...options };
     return await applied(this, await loadGiven(pipeline), patient);
+  }
+
+  /**
+   * As `apply`, for a list of pipelines or a text with several. Pipelines that share a source change between the
+   * same two records. Resolves with the outcomes by id. If the router refuses a pipeline, the call applies the
+   * others, and then rejects.
+   */
+  async applyAll(
+    pipelines: readonly (Pipeline | string)[] | string,
+    options: ChangePipelineOptions = {},
+  ): Promise<{ readonly [pipelineId: string]: Applied }> {
+    const { loadAllGiven } = await import("./given_pipelines.ts");
+    const { appliedAll } = await import("./applied.ts");
+    const patient = { timeoutMs: callTimeoutMs, ...options };
+    const files = await loadAllGiven(pipelines);
+    return await appliedAll(this, await this.#joint(), files, patient);
   }
 
   /** Adds a pipeline and resolves with its id. If `config` has no id, the router makes one. */
@@ -193,6 +209,17 @@ export class AdminClient extends Client {
     for (const warning of message.warnings) onWarning?.(warning);
   }
 
+  /** As `deletePipeline`. Pipelines that share a source stop between the same two records. */
+  async deletePipelines(
+    pipelineIds: readonly string[],
+    force = false,
+    options: ChangePipelineOptions = {},
+  ): Promise<void> {
+    const joint = await this.#joint();
+    await joint.switchAll(force ? "retire" : "keep", pipelineIds, options);
+    for (const id of pipelineIds) await this.deletePipeline(id, force, options);
+  }
+
   /** A pipeline with its status, or undefined if there is none with that id. */
   async getPipeline(
     pipelineId: string,
@@ -285,22 +312,45 @@ export class AdminClient extends Client {
     for (const warning of message.warnings) onWarning?.(warning);
   }
 
+  /** Enables pipelines. Pipelines that share a source start between the same two records. */
+  async enablePipelines(
+    pipelineIds: readonly string[],
+    options: ChangePipelineOptions = {},
+  ): Promise<void> {
+    const joint = await this.#joint();
+    if (await joint.switchAll("enable", pipelineIds, options)) return;
+    for (const id of pipelineIds) await this.enablePipeline(id, options);
+  }
+
   /**
    * Disables a pipeline: it no longer takes records. Resolves with the number of records in flight
    * on all routers and sidecars. With `drain` it waits until there are none. If some are left when
    * the time is up, it rejects with DeadlineExceeded, and `drainPipeline` says where they are.
+   * If other pipelines go on with its source, it misses their records, and `onWarning` names them.
    */
   async disablePipeline(
     pipelineId: string,
     drain = false,
-    options?: CallOptions,
+    options?: ChangePipelineOptions,
   ): Promise<bigint> {
-    const { pendingRecords } = await this.#disable(pipelineId, drain, options);
-    if (!drain || pendingRecords === 0n) return pendingRecords;
+    return await this.disablePipelines([pipelineId], drain, options);
+  }
+
+  /** As `disablePipeline`. Pipelines that share a source stop between the same two records. */
+  async disablePipelines(
+    pipelineIds: readonly string[],
+    drain = false,
+    options: ChangePipelineOptions = {},
+  ): Promise<bigint> {
+    const joint = await this.#joint();
+    const results = await joint.disableAll(pipelineIds, drain, options);
+    const counts = results.map(({ pendingRecords }) => pendingRecords);
+    const at = counts.findIndex((count) => count > 0n);
+    if (!drain || at < 0) return counts.reduce((a, b) => a + b, 0n);
     throw new ConveyorError(
       Code.DeadlineExceeded,
-      `Drain timeout reached: pipeline "${pipelineId}" is disabled, but ` +
-        `${pendingRecords} records are in flight`,
+      `Drain timeout reached: pipeline "${pipelineIds[at]}" is disabled, but ` +
+        `${counts[at]} records are in flight`,
     );
   }
 
@@ -311,24 +361,16 @@ export class AdminClient extends Client {
    */
   async drainPipeline(
     pipelineId: string,
-    options?: CallOptions,
+    options: ChangePipelineOptions = {},
   ): Promise<readonly PendingRecords[]> {
-    return (await this.#disable(pipelineId, true, options)).pending;
+    const joint = await this.#joint();
+    const [result] = await joint.disableAll([pipelineId], true, options);
+    return result!.pending;
   }
 
-  async #disable(
-    pipelineId: string,
-    drain: boolean,
-    options: CallOptions = {},
-  ): Promise<DisablePipelineResponse> {
-    const message = await this.call(
-      methods.disablePipeline,
-      { pipelineId: requiredString("pipelineId", pipelineId), drain },
-      // A drain waits for one router, so the call is not sent to another.
-      drain ? { timeoutMs: callTimeoutMs, ...options } : options,
-    );
-    refuseUnless(message);
-    return message;
+  async #joint(): Promise<JointClient> {
+    const { JointClient } = await import("./joint_client.ts");
+    return new JointClient(this.transport);
   }
 
   /**

@@ -7,6 +7,9 @@ import type {
   Applied,
   ChangePipelineOptions,
 } from "../../clients/pipeline_init.ts";
+import { ApplyRun } from "./apply_run.ts";
+import { applyOrder } from "./joint_calls.ts";
+import type { JointClient } from "./joint_client.ts";
 import { type FilePipeline, withLines } from "./pipeline_file.ts";
 import { isUnchanged } from "./unchanged.ts";
 
@@ -40,4 +43,32 @@ export async function applied(
     throw withLines({ refusal }, thrown);
   });
   return version === 1n ? "created" : "updated";
+}
+
+/** The same for several pipelines. The readers of a source change together. */
+export async function appliedAll(
+  admin: AdminClient,
+  joint: JointClient,
+  files: readonly FilePipeline[],
+  options: ChangePipelineOptions,
+): Promise<{ readonly [pipelineId: string]: Applied }> {
+  const plans = plansOnce(admin);
+  const run = new ApplyRun({
+    ...joint.port(options),
+    applyOne: (file, onWarning) =>
+      applied(admin, file, { ...options, onWarning }, plans),
+  });
+  const { alone, calls } = applyOrder(files, [], await joint.cluster(options));
+  try {
+    for (const file of alone) {
+      await run.alone(file);
+      run.requireRouter([file]);
+    }
+    for (const call of calls) await run.jointly(call);
+  } finally {
+    for (const { warnings } of run.results.values()) {
+      for (const warning of warnings) options.onWarning?.(warning);
+    }
+  }
+  return run.outcomes();
 }

@@ -66,11 +66,21 @@ export async function loadGiven(
   given: Pipeline | string,
   requireGrant?: RequireGrant,
 ): Promise<FilePipeline> {
+  const found = await loadEachGiven(given, requireGrant);
+  if (found.length === 1) return found[0]!;
+  throw invalidArgument("pipeline", "must contain one pipeline", found.length);
+}
+
+/** The same for a text that can have several pipelines. */
+export async function loadEachGiven(
+  given: Pipeline | string,
+  requireGrant?: RequireGrant,
+): Promise<FilePipeline[]> {
   const file = "text";
   if (typeof given !== "string") {
     const read = readPipeline(file, noText, given, requireGrant);
     if (read instanceof ConveyorError) throw read;
-    return await withBundles(file, read);
+    return [await withBundles(file, read)];
   }
   if (/^\S+\.(ya?ml|json)$/.test(given)) {
     throw invalidArgument(
@@ -79,9 +89,7 @@ export async function loadGiven(
       given,
     );
   }
-  const found = await loadPipelines(file, given, requireGrant);
-  if (found.length === 1) return found[0]!;
-  throw invalidArgument("pipeline", "must contain one pipeline", found.length);
+  return await loadPipelines(file, given, requireGrant);
 }
 
 /** A router's error, with the lines of its faults if it names any. */

@@ -11,6 +11,7 @@ export const parts = {
   "../once/local_services": () => import("../once/local_services.ts"),
   "../once/prepare_workers": () => import("../once/prepare_workers.ts"),
   "../apply/admin_client": () => import("../apply/admin_client.ts"),
+  "../apply/joint_client": () => import("../apply/joint_client.ts"),
   "../../clients/backup_client": () => import("../../clients/backup_client.ts"),
   "../../clients/checkpoint_client": () =>
     import("../../clients/checkpoint_client.ts"),

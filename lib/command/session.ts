@@ -3,6 +3,7 @@
  * the permission check, as some read environment variables on import.
  */
 import type { AdminClient } from "../apply/admin_client.ts";
+import type { JointClient } from "../apply/joint_client.ts";
 import type { BackupClient } from "../../clients/backup_client.ts";
 import type { ConnectOptions } from "../net/channel_options.ts";
 import type { CheckpointClient } from "../../clients/checkpoint_client.ts";
@@ -81,6 +82,12 @@ export class Session implements AsyncDisposable {
     const transport = await this.#transport(routers);
     const { AdminClient } = await load("../apply/admin_client");
     return new AdminClient(transport);
+  }
+
+  async joint(): Promise<JointClient> {
+    const transport = await this.#transport();
+    const { JointClient } = await load("../apply/joint_client");
+    return new JointClient(transport);
   }
 
   async history(): Promise<HistoryClient> {

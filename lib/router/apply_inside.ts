@@ -1,4 +1,4 @@
-/** Applies a pipeline to a router of this process, for `serve` and `RouterServer`. It needs no token. */
+/** Applies pipelines to a router of this process, for `serve` and `RouterServer`. It needs no token. */
 import { Code, ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
@@ -9,24 +9,84 @@ import { serveAttempts } from "../../clients/limits.ts";
 import type { Applied } from "../../clients/pipeline_init.ts";
 import { type FilePipeline, withLines } from "../apply/pipeline_file.ts";
 import { isUnchanged } from "../apply/unchanged.ts";
+import {
+  type ApplyPort,
+  type ApplyResult,
+  ApplyRun,
+} from "../apply/apply_run.ts";
+import { applyOrder, stoppedIdsOf } from "../apply/joint_calls.ts";
+import { sourcesInState } from "../plan/shared_sources.ts";
+import { jointService } from "../../proto/services.ts";
 import { shownConfig } from "../plan/shown_ids.ts";
 
-/** Warnings go to the log. */
+const { request: jointRequest, response: jointResponse } =
+  jointService.methods.changePipelines;
+
+/** Applies `files`, and disables the pipelines of `stoppedIds`. Warnings go to the log. */
 export async function applyInside(
   parts: RouterParts,
-  pipeline: FilePipeline,
+  files: readonly FilePipeline[],
+  stoppedIds: readonly string[],
   context: CallContext,
-): Promise<Applied> {
-  const { config } = pipeline;
-  const outcome = await store(parts, config, context).catch((thrown) => {
-    throw withLines(pipeline, thrown);
+): Promise<ApplyRun> {
+  const run = new ApplyRun(portOf(parts, context));
+  if (files.length + stoppedIds.length === 0) return run;
+  const state = await parts.replicated.upToDate(context.signal);
+  const { alone, calls } = applyOrder(files, stoppedIds, {
+    find: sourcesInState(state),
+    stored(id) {
+      const pipeline = state.pipelines.shownAs(id);
+      return pipeline && shownConfig(configOf(pipeline));
+    },
   });
-  if (!config.enabled) {
-    log.warn('Pipeline is disabled: add "enabled: true" to run it', {
-      pipeline: config.id,
-    });
+  async function stop(ids: Iterable<string>): Promise<void> {
+    for (const pipelineId of ids) {
+      await parts.admin.disablePipeline({ pipelineId, drain: false }, context);
+    }
   }
-  return outcome;
+  // This comes first, because a new pipeline may need the port of a stopped one.
+  await stop(
+    new Set(stoppedIds).difference(new Set(calls.flatMap(stoppedIdsOf))),
+  );
+  try {
+    for (const file of alone) await run.alone(file);
+    for (const call of calls) {
+      const disable = stoppedIdsOf(call);
+      if (!await run.jointly(call, { disable })) await stop(disable);
+    }
+  } finally {
+    for (const [{ config }, result] of run.results) logResult(config, result);
+  }
+  return run;
+}
+
+function portOf(parts: RouterParts, context: CallContext): ApplyPort {
+  return {
+    warn: (warning) =>
+      log.warn("Pipelines applied with a warning", { warning }),
+    applyOne: (file, onWarning) =>
+      store(parts, file.config, context, onWarning).catch((thrown) => {
+        throw withLines(file, thrown);
+      }),
+    async change(request) {
+      const whole = jointRequest.decode(jointRequest.encode(request));
+      const answer = await parts.admin.joint.changePipelines(whole, context);
+      // The handler has logged these warnings.
+      const quiet = { ...answer, warnings: [] };
+      return jointResponse.decode(jointResponse.encode(quiet));
+    },
+  };
+}
+
+function logResult(
+  { id: pipeline, enabled }: PipelineConfig,
+  { warnings, outcome }: ApplyResult,
+): void {
+  for (const warning of warnings) {
+    log.warn("Pipeline applied with a warning", { pipeline, warning });
+  }
+  if (enabled || outcome instanceof ConveyorError) return;
+  log.warn('Pipeline is disabled: add "enabled: true" to run it', { pipeline });
 }
 
 /** All routers of a cluster can get SIGHUP at once. The expected version lets only one of them write. */
@@ -34,6 +94,7 @@ async function store(
   { admin, replicated }: RouterParts,
   config: PipelineConfig,
   context: CallContext,
+  onWarning: (warning: string) => void,
 ): Promise<Applied> {
   const pipelineId = config.id;
   const request = { pipelineId, config, restoredVersion: 0n };
@@ -50,12 +111,7 @@ async function store(
         expectedVersion: BigInt(stored.version),
       }, context)
       : await admin.createPipeline(request, context);
-    for (const warning of warnings) {
-      log.warn("Pipeline applied with a warning", {
-        pipeline: pipelineId,
-        warning,
-      });
-    }
+    for (const warning of warnings) onWarning(warning);
     if (success) return stored ? "updated" : "created";
     if (attempt === serveAttempts) {
       throw new ConveyorError(Code.FailedPrecondition, error);

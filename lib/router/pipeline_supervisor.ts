@@ -28,6 +28,7 @@ import {
 export interface PipelinesPort extends
   Pick<
     Flow,
+    | "holdSources"
     | "setPipeline"
     | "removePipeline"
     | "giveUpPipeline"
@@ -126,7 +127,9 @@ export class PipelineSupervisor {
 
   /** Updates all pipelines to the state, unless stopped. */
   #takeAll(): void {
+    const release = this.#pipelines.holdSources();
     const taking = this.#takeInTurns().finally(() => {
+      this.#scheduler.soon(release);
       if (this.#taking === taking) this.#taking = undefined;
     });
     this.#taking = taking;
@@ -164,6 +167,8 @@ export class PipelineSupervisor {
   #take(event: StateEvent): void {
     switch (event.kind) {
       case "pipelineChanged":
+        // All events of a command arrive in one turn, and no record may come between them.
+        this.#scheduler.soon(this.#pipelines.holdSources());
         if (event.change === "deleted") this.#delete(event.pipelineId);
         this.#setPresent(event.pipelineId);
         return this.#pipelines.pullsChanged();

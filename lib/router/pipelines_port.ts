@@ -46,6 +46,7 @@ export function pipelinesPort(
       addressed.remove(pipelineId);
       return flow.removePipeline(pipelineId);
     },
+    holdSources: () => flow.holdSources(),
     giveUpPipeline: (pipelineId) => flow.giveUpPipeline(pipelineId),
     servicesChanged: (names) => {
       directory.changed(names);

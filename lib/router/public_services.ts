@@ -6,6 +6,7 @@ import {
   clusterService,
   foundingService,
   historyService,
+  jointService,
   placementService,
   raftService,
   registryService,
@@ -210,6 +211,7 @@ export class PublicServices {
     });
     server.add(pullService, new PullHandler(this.#parts.supply, replicated))
       .add(adminService, this.#parts.admin)
+      .add(jointService, this.#parts.admin.joint)
       .add(
         sourceAdminService,
         new SourceAdminHandler(replicated, this.#parts.hosted),
@@ -326,6 +328,7 @@ const names = [
   adminService,
   sourceAdminService,
   historyService,
+  jointService,
   registryService,
   checkpointService,
   sidecarService,

@@ -3,6 +3,8 @@
  * parts and their order.
  */
 import type { Pipeline } from "../../clients/forms/pipeline.ts";
+import type { FilePipeline } from "../apply/pipeline_file.ts";
+import type { RequireGrant } from "../apply/setting_references.ts";
 import type { Applied } from "../../clients/pipeline_init.ts";
 import { listenerUrl } from "../base/address_forms.ts";
 import { Code, ConveyorError } from "../base/errors.ts";
@@ -84,21 +86,41 @@ export class RouterServer implements AsyncDisposable {
    * file, or its text. The router must have started. Warnings go to its log.
    */
   async apply(pipeline: Pipeline | string): Promise<Applied> {
+    const outcomes = await this.#apply(async (requireGrant) => {
+      const { loadGiven } = await import("../apply/pipeline_file.ts");
+      return [await loadGiven(pipeline, requireGrant)];
+    });
+    return Object.values(outcomes)[0]!;
+  }
+
+  /**
+   * As `apply`, for a list of pipelines or a text with several. Pipelines that share a source change between the
+   * same two records. Resolves with the outcomes by id. If a pipeline is refused, the call applies the others, and
+   * then rejects.
+   */
+  applyAll(
+    pipelines: readonly (Pipeline | string)[] | string,
+  ): Promise<{ readonly [pipelineId: string]: Applied }> {
+    return this.#apply(async (requireGrant) => {
+      const { loadAllGiven } = await import("../apply/given_pipelines.ts");
+      return await loadAllGiven(pipelines, requireGrant);
+    });
+  }
+
+  async #apply(
+    load: (requireGrant: RequireGrant) => Promise<readonly FilePipeline[]>,
+  ): Promise<{ readonly [pipelineId: string]: Applied }> {
     const { signal } = this.#stopping;
     if (!this.#starting || signal.aborted) {
       throw this.#notRunning("apply a pipeline");
     }
-    const [{ parts }, { loadGiven }, { applyInside }] = await Promise.all([
+    const [{ parts }, { applyInside }] = await Promise.all([
       this.#starting,
-      import("../apply/pipeline_file.ts"),
       import("./apply_inside.ts"),
     ]);
-    const loaded = await loadGiven(
-      pipeline,
-      (each) => parts.grants.requireReference(each),
-    );
+    const files = await load((each) => parts.grants.requireReference(each));
     const context = { signal, metadata: {}, peer: "", caller: "RouterServer" };
-    return await applyInside(parts, loaded, context);
+    return (await applyInside(parts, files, [], context)).outcomes();
   }
 
   /** The URL for a client on this machine, such as `http://127.0.0.1:50051`. The router must have started. */

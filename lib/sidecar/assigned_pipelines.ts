@@ -33,6 +33,7 @@ import type { RoutingTable } from "./routing_table.ts";
 /** The parts of the flow that run pipelines. */
 export type PipelineRunner = Pick<
   Flow,
+  | "holdSources"
   | "setPipeline"
   | "finishPipeline"
   | "removePipeline"
@@ -100,6 +101,26 @@ export class AssignedPipelines {
     const running = this.#running.get(pipelineId);
     return running !== undefined &&
       hasRouterWork(configCodec.decode(running.config));
+  }
+
+  /** True if the cluster knows the source as a service of this pod. It then assigns all its pipelines to this sidecar. */
+  hasOwnSource(sourceId: string): boolean {
+    return this.#running.values().some(({ assignment }) =>
+      assignment.stages.some(({ stageType, serviceName, localEndpoint }) =>
+        stageType === StageType.Source && serviceName === sourceId &&
+        localEndpoint !== undefined
+      )
+    );
+  }
+
+  /** No record enters a pipeline during `change`. */
+  inOneStep(change: () => void): void {
+    const release = this.#parts.flow.holdSources();
+    try {
+      change();
+    } finally {
+      release();
+    }
   }
 
   get directoryRequest(): DirectoryRequest {

@@ -10,6 +10,7 @@ import type { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Timestamp } from "../../proto/messages/google.ts";
 import type {
+  PodDirectory,
   RegisterSidecarRequest,
   SidecarCommand,
   SidecarHeartbeatRequest,
@@ -169,11 +170,10 @@ export class ClusterAssignments {
     this.#registrationId = registrationId;
     this.#registeredAt = registeredAt;
     this.#versions = answer.versions;
-    assigned.withPods(
+    this.#take(
       answer.directory,
       () => assigned.replaceAll(answer.initialAssignments),
     );
-    this.#parts.onChange();
     log.info("Sidecar registered", {
       pipelines: assigned.pipelineIds.join(),
     });
@@ -214,11 +214,19 @@ export class ClusterAssignments {
       this.#parts.replaced(replaced(sidecarId, answer.replacedBy));
       return;
     }
-    assigned.withPods(answer.directory, () => {
+    this.#take(answer.directory, () => {
       for (const command of answer.commands) this.#apply(command);
     });
     this.#versions = answer.versions;
-    this.#parts.onChange();
+  }
+
+  /** One answer can change several readers of a source, and where that source belongs. */
+  #take(pods: PodDirectory | undefined, assign: () => void): void {
+    const { assigned, onChange } = this.#parts;
+    assigned.inOneStep(() => {
+      assigned.withPods(pods, assign);
+      onChange();
+    });
   }
 
   #apply(command: SidecarCommand): void {

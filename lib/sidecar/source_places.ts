@@ -22,10 +22,17 @@ import {
 
 export interface SourcePlacesParts {
   readonly cluster: Pick<Transport, "unary">;
-  readonly assigned: Pick<AssignedPipelines, "pipelinesOf" | "hasRouterWork">;
+  readonly assigned: Pick<
+    AssignedPipelines,
+    "pipelinesOf" | "hasRouterWork" | "hasOwnSource"
+  >;
   readonly flow: Pick<
     Flow,
-    "commitOffsets" | "giveUpPipeline" | "inFlightOf" | "troubledIds"
+    | "commitOffsets"
+    | "giveUpPipeline"
+    | "holdSources"
+    | "inFlightOf"
+    | "troubledIds"
   >;
   /** Called when `settled` may have another result. */
   readonly onChange: () => void;
@@ -51,7 +58,9 @@ interface Source {
   readonly users: Set<PlaceUser>;
   place: Place;
   /** The latest answer of a router. */
-  needsRouter?: boolean;
+  needs?: SourceNeeds;
+  /** Defined while the flow holds the source. */
+  endHold?: (() => void) | undefined;
   /** The number of the latest question that has ended; 0 before the first. */
   asked: number;
   /** Defined while the records in this flow finish. */
@@ -108,7 +117,7 @@ export class SourcePlaces {
   /** True if the source can run here, at the latest when its pipelines are assigned. */
   liesInPods(sourceId: string, pipelineId: string): boolean {
     const source = this.#sources.get(progressName(sourceId, pipelineId));
-    return source?.needsRouter === false;
+    return source?.needs?.needsRouter === false;
   }
 
   /** The place of a pulled source. Undefined before the first question, and while the source moves. */
@@ -125,6 +134,7 @@ export class SourcePlaces {
     for (const [name, source] of this.#sources) {
       const records = this.#parts.flow.inFlightOf(name);
       if (source.users.size > 0 || records > 0) used.add(source);
+      if (source.endHold || this.#isInDoubt(source)) used.add(source);
     }
     // This does not wait for the answer: no record may enter a new version that cannot run here.
     for (const source of used) if (source.asked) this.#decide(source);
@@ -143,7 +153,10 @@ export class SourcePlaces {
     this.#sources.delete(name);
     if (this.#sources.size >= sidecarSourcesKeptMax) {
       const idle = this.#sources.entries().find(([, { users }]) => !users.size);
-      if (idle) this.#sources.delete(idle[0]);
+      if (idle) {
+        this.#sources.delete(idle[0]);
+        this.#holdIfInDoubt(idle[1]);
+      }
     }
     this.#sources.set(name, source);
     return source;
@@ -187,8 +200,35 @@ export class SourcePlaces {
   }
 
   #decide(source: Source, needs?: SourceNeeds): void {
-    if (needs) source.needsRouter = needs.needsRouter;
-    const place = this.#placeOf(source, needs);
+    if (needs) source.needs = needs;
+    this.#move(source, this.#placeOf(source, needs));
+    this.#holdIfInDoubt(source);
+  }
+
+  #holdIfInDoubt(source: Source): void {
+    if (this.#isInDoubt(source)) {
+      source.endHold ??= this.#parts.flow.holdSources(source.sourceId);
+      return;
+    }
+    source.endHold?.();
+    source.endHold = undefined;
+  }
+
+  /**
+   * If a producer is no service of the pod, this sidecar may get only some of its pipelines. So its records wait
+   * while the pipelines here differ from those that a router has named.
+   */
+  #isInDoubt(source: Source): boolean {
+    const { sourceId, pipelineId, needs, place, moving } = source;
+    if (!needs || pipelineId !== "" || this.#routers === "older") return false;
+    if (place === "router" && !moving) return false;
+    const here = new Set(this.#pipelinesOf(source));
+    return here.size > 0 && this.#sources.get(sourceId) === source &&
+      here.symmetricDifference(new Set(needs.pipelineIds)).size > 0 &&
+      !this.#parts.assigned.hasOwnSource(sourceId);
+  }
+
+  #move(source: Source, place: Place): void {
     if (place === source.place || this.#frozen.signal.aborted) return;
     source.place = place;
     log.info(
@@ -201,6 +241,7 @@ export class SourcePlaces {
     if (place === "pod") return;
     source.moving ??= this.#finishHere(source).finally(() => {
       source.moving = undefined;
+      this.#holdIfInDoubt(source);
       this.#parts.onChange();
     });
   }

@@ -1335,6 +1335,11 @@ export interface DisablePipelineResponse {
    * Empty: nothing is in flight.
    */
   pending: PendingRecords[];
+  /**
+   * Names the pipelines that go on with its sources, whose records it will
+   * miss.
+   */
+  warnings?: string[] | undefined;
 }
 
 /** Records of a pipeline in flight on one router or sidecar. */

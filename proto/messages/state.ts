@@ -15,6 +15,8 @@ export interface Command {
   deletePipeline?: DeletePipeline | undefined;
   /** Enables or disables a pipeline. */
   setPipelineEnabled?: SetPipelineEnabled | undefined;
+  /** Changes several pipelines at once. */
+  changePipelines?: ChangePipelines | undefined;
   /** Raises offsets of sources. */
   commitOffsets?: CommitOffsets | undefined;
   /** Registers a service, or replaces its registration. */
@@ -213,6 +215,27 @@ export interface SetPipelineEnabled {
    * servers. From level 4 on.
    */
   isCutOver: boolean;
+}
+
+/**
+ * Changes several pipelines at once. If one step is refused, nothing changes.
+ * From level 10 on.
+ */
+export interface ChangePipelines {
+  /** The changes, in order. */
+  steps: PipelineStep[];
+}
+
+/**
+ * The change of one pipeline. It does what the command of the same name does.
+ */
+export interface PipelineStep {
+  /** Adds a pipeline. */
+  createPipeline?: CreatePipeline | undefined;
+  /** Replaces a pipeline. */
+  updatePipeline?: UpdatePipeline | undefined;
+  /** Enables or disables a pipeline. */
+  setPipelineEnabled?: SetPipelineEnabled | undefined;
 }
 
 /** The pipeline after a command. */

@@ -3,15 +3,15 @@ import { type Command, late } from "../command.ts";
 
 const enable: Command = {
   name: "enable",
-  words: ["ID"],
-  help: "enable a pipeline: it takes records",
+  words: ["ID", "[ID…]"],
+  help: "enable pipelines together: they take records",
   run: late("./pipelines/pipelines", "enable"),
 };
 
 const disable: Command = {
   name: "disable",
-  words: ["ID"],
-  help: "disable a pipeline: it takes no new records",
+  words: ["ID", "[ID…]"],
+  help: "disable pipelines together: they take no new records",
   flags: [{
     name: "drain",
     help: "wait until no router and no sidecar has records in flight",
@@ -77,11 +77,11 @@ export const pipelineCommands: readonly Command[] = [
   },
   {
     name: "delete",
-    words: ["ID"],
-    help: "delete a pipeline",
+    words: ["ID", "[ID…]"],
+    help: "delete pipelines",
     flags: [{
       name: "force",
-      help: "even if it is enabled or has records in flight",
+      help: "even if they are enabled or have records in flight",
     }],
     run: late("./pipelines/pipelines", "remove"),
   },

@@ -54,7 +54,7 @@ export async function apply(call: Call): Promise<void> {
     await noteEffects(call, configs.map((config) => ({ config })));
   }
   if (pruned.length > 0) await confirmPrune(call);
-  const accepted = await applyAll(call, admin, pipelines);
+  const accepted = await applyAll(call, admin, pipelines, pruned);
   if (accepted.length === pipelines.length) await prune(call, admin, pruned);
   else if (pruned.length > 0) {
     call.note("Nothing was removed, because a pipeline was refused");

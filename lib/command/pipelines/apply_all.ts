@@ -1,106 +1,140 @@
-/** Sends the pipelines of `apply` in waves, and reports each one in the order of the files. */
+/**
+ * Sends the pipelines of `apply` in waves, and then the readers that must change together. Reports each pipeline in
+ * the order of the files.
+ */
 import { applySlowWaveMs } from "../../../clients/limits.ts";
-import type { Applied } from "../../../clients/pipeline_init.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient } from "../../apply/admin_client.ts";
 import { applied, plansOnce } from "../../apply/applied.ts";
-import type { FilePipeline } from "../../apply/pipeline_file.ts";
-import { requireFreeId } from "../../apply/rename_order.ts";
-import { systemClock } from "../../base/clock.ts";
 import {
-  asConveyorError,
-  Code,
-  ConveyorError,
-  hasCode,
-} from "../../base/errors.ts";
+  type ApplyResult,
+  ApplyRun,
+  isUnanswered,
+} from "../../apply/apply_run.ts";
+import { applyOrder, filesOf, stoppedIdsOf } from "../../apply/joint_calls.ts";
+import type { FilePipeline } from "../../apply/pipeline_file.ts";
+import { systemClock } from "../../base/clock.ts";
+import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
+import { Plan } from "../../plan/plan.ts";
 import type { Call } from "../command.ts";
 import { pacedWaves, waveSizes } from "./apply_waves.ts";
+import { changeOptions } from "./pipelines.ts";
 
-interface Result {
-  readonly config: PipelineConfig;
-  readonly warnings: readonly string[];
-  readonly outcome: Applied | ConveyorError;
-}
-
-/** Returns the pipelines that the router has accepted. */
+/** Returns the pipelines that the router has accepted. Pruned readers stop together with the others. */
 export async function applyAll(
   call: Call,
   admin: AdminClient,
   pipelines: readonly FilePipeline[],
+  prunedIds: readonly string[] = [],
 ): Promise<readonly PipelineConfig[]> {
-  const accepted: PipelineConfig[] = [];
-  const refused: PipelineConfig[] = [];
+  await using joint = await call.session.joint();
+  const options = changeOptions(call);
+  const isSingle = pipelines.length + prunedIds.length < 2;
+  const stored = isSingle
+    ? undefined
+    : await admin.listPipelines(true).catch(unlessUnavailable);
+  const { alone, calls } = isSingle
+    ? { alone: pipelines, calls: [] }
+    : applyOrder(pipelines, prunedIds, await joint.cluster({}, stored ?? []));
+
   const plans = plansOnce(admin);
+  let sent: Promise<void>[] = [];
+  const run = new ApplyRun({
+    ...joint.port(options),
+    applyOne(file, onWarning) {
+      const earlier = [...sent];
+      // The warnings of unchanged pipelines must know what the earlier files have changed.
+      const all = () => Promise.all(earlier).then(plans);
+      return applied(admin, file, { ...options, onWarning }, all);
+    },
+  });
+  using report = new Report(call, pipelines, run.results);
 
-  async function send(
-    pipeline: FilePipeline,
-    earlier: readonly Promise<Result>[],
-  ): Promise<Result> {
-    const { config } = pipeline;
-    const warnings: string[] = [];
-    const onWarning = (warning: string) => void warnings.push(warning);
-    const options = { ...call.session.patient, onWarning };
-    // The warnings of unchanged pipelines must know what the earlier files have changed.
-    const stored = () => Promise.all(earlier).then(plans);
-    try {
-      requireFreeId(config, refused);
-      const outcome = await applied(admin, pipeline, options, stored);
-      return { config, warnings, outcome };
-    } catch (thrown) {
-      return { config, warnings, outcome: asConveyorError(thrown) };
-    }
-  }
-
-  const waves = await wavesOf(admin, pipelines);
+  const waves = await wavesOf(admin, alone, stored);
   // A wave can take twice as long as the one before it, and must end well within --timeout-ms.
-  const { timeoutMs = Infinity } = call.session.patient;
+  const { timeoutMs = Infinity } = options;
   const slowMs = Math.min(applySlowWaveMs, timeoutMs / 4);
   for (const wave of pacedWaves(waves, slowMs, systemClock)) {
-    const sent: Promise<Result>[] = [];
-    for (const pipeline of wave) sent.push(send(pipeline, [...sent]));
-    let unavailable: ConveyorError | undefined;
-    for (const result of sent) {
-      const done = accepted.length + refused.length;
-      const clear = showProgress(call, done, pipelines.length);
-      const { config, warnings, outcome } = await result.finally(clear);
-      for (const warning of warnings) call.note(`Warning: ${warning}`);
-      if (!(outcome instanceof ConveyorError)) {
-        const state = config.enabled ? "" : ", and is disabled";
-        call.say(`pipeline "${config.id}" ${outcome}${state}`);
-        accepted.push(config);
-      } else if (outcome.code === Code.Unavailable) {
-        unavailable ??= outcome;
-      } else {
-        refused.push(config);
-        call.fail(outcome);
-      }
-    }
-    // Without a router, the other pipelines would fail in the same way.
-    if (unavailable) throw unavailable;
+    sent = [];
+    for (const file of wave) sent.push(run.alone(file));
+    for (const each of sent) await report.after(each);
+    run.requireRouter(wave);
   }
-  return accepted;
+  for (const each of calls) {
+    await run.jointly(each, { retire: stoppedIdsOf(each) });
+    report.catchUp();
+    run.requireRouter(filesOf(each));
+  }
+  return report.accepted;
+}
+
+/** Prints each result once all earlier files have theirs. At its end, it prints the rest. */
+class Report implements Disposable {
+  readonly accepted: PipelineConfig[] = [];
+  readonly #call: Call;
+  readonly #files: readonly FilePipeline[];
+  readonly #results: ReadonlyMap<FilePipeline, ApplyResult>;
+  #printed = 0;
+
+  constructor(
+    call: Call,
+    files: readonly FilePipeline[],
+    results: ReadonlyMap<FilePipeline, ApplyResult>,
+  ) {
+    this.#call = call;
+    this.#files = files;
+    this.#results = results;
+  }
+
+  /** Only a terminal gets the line of progress meanwhile. */
+  async after(work: Promise<void>): Promise<void> {
+    const { isWatched, print } = this.#call;
+    const total = this.#files.length;
+    const shows = isWatched && total > 1;
+    const done = this.#results.size;
+    if (shows) print("stderr", `${done} of ${total} pipelines done\r`);
+    await work;
+    if (shows) print("stderr", "\x1b[K");
+    this.catchUp();
+  }
+
+  catchUp(): void {
+    while (this.#results.has(this.#files[this.#printed]!)) this.#printNext();
+  }
+
+  [Symbol.dispose](): void {
+    while (this.#printed < this.#files.length) this.#printNext();
+  }
+
+  #printNext(): void {
+    const { say, note, fail } = this.#call;
+    const file = this.#files[this.#printed++]!;
+    const { warnings = [], outcome } = this.#results.get(file) ?? {};
+    for (const warning of warnings) note(`Warning: ${warning}`);
+    if (outcome === undefined || isUnanswered(outcome)) return;
+    if (outcome instanceof ConveyorError) return fail(outcome);
+    const { config } = file;
+    const state = config.enabled ? "" : ", and is disabled";
+    say(`pipeline "${config.id}" ${outcome}${state}`);
+    this.accepted.push(config);
+  }
 }
 
 /** Each pipeline goes alone if the router cannot name its bounds, or cannot list what it has. */
 async function wavesOf(
   admin: AdminClient,
   pipelines: readonly FilePipeline[],
+  stored: readonly PipelineConfig[] | undefined,
 ): Promise<readonly FilePipeline[][]> {
-  const unknown = (error: unknown): undefined => {
-    if (hasCode(error, Code.Unavailable)) throw error;
-  };
   const bounds = pipelines.length > 1 &&
-    await admin.hostedBounds().catch(unknown);
-  const stored = bounds && await plansOnce(admin)().catch(unknown);
+    await admin.hostedBounds().catch(unlessUnavailable);
   if (!bounds || !stored) return pipelines.map((each) => [each]);
   const left = [...pipelines];
-  return waveSizes(pipelines.map(({ plan }) => plan), stored, bounds)
+  const storedPlans = stored.map((config) => new Plan(config));
+  return waveSizes(pipelines.map(({ plan }) => plan), storedPlans, bounds)
     .map((size) => left.splice(0, size));
 }
 
-/** Only a terminal gets the line. Returns the function that removes it. */
-function showProgress(call: Call, done: number, total: number): () => void {
-  if (total === 1 || !call.isWatched) return () => {};
-  call.print("stderr", `${done} of ${total} pipelines done\r`);
-  return () => call.print("stderr", "\x1b[K");
+function unlessUnavailable(error: unknown): undefined {
+  if (hasCode(error, Code.Unavailable)) throw error;
 }

@@ -1,7 +1,10 @@
 /** The commands for existing pipelines. */
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { answers } from "../../base/released_texts.ts";
-import type { PipelineConfig } from "../../../proto/messages/router.ts";
+import type {
+  PendingRecords,
+  PipelineConfig,
+} from "../../../proto/messages/router.ts";
 import type {
   AdminClient,
   GetPipelineOptions,
@@ -11,6 +14,7 @@ import { writeForm } from "../../../clients/forms/write_form.ts";
 import type { ChangePipelineOptions } from "../../../clients/pipeline_init.ts";
 import type { Call } from "../command.ts";
 import { pipelineType, saysAll } from "../../apply/pipeline_file.ts";
+import type { SwitchKind } from "../../apply/joint_client.ts";
 import { noteEffects } from "./preview.ts";
 import { shellWord } from "../../base/option_words.ts";
 
@@ -26,22 +30,27 @@ export async function get(call: Call): Promise<void> {
 }
 
 export async function remove(call: Call): Promise<void> {
-  const id = call.words[0]!;
+  const ids = call.words as readonly string[];
+  const force = call.flags.isSet("force");
   await using admin = await call.session.admin();
-  await found(
-    id,
-    admin.deletePipeline(id, call.flags.isSet("force"), changeOptions(call)),
-  ).catch(async (error) => {
-    if (!error.message.includes(answers.isEnabled)) throw error;
-    await noteEffects(call, [{ pipelineId: id }]);
-    throw new ConveyorError(
-      error.code,
-      `Cannot delete pipeline "${id}": it is enabled. First run "conveyor disable ${
-        shellWord(id)
-      } --drain", or add --force`,
-    );
-  });
-  call.say(`pipeline "${id}" deleted`);
+  await switchAll(call, force ? "retire" : "keep");
+  for (const id of ids) {
+    try {
+      await found(id, admin.deletePipeline(id, force, changeOptions(call)));
+      call.say(`pipeline "${id}" deleted`);
+    } catch (thrown) {
+      const { code, message } = asConveyorError(thrown);
+      if (!message.includes(answers.isEnabled)) throw thrown;
+      await noteEffects(call, [{ pipelineId: id }]);
+      const left = ids.slice(ids.indexOf(id)).map((each) => shellWord(each));
+      throw new ConveyorError(
+        code,
+        `Cannot delete pipeline "${id}": it is enabled. First run "conveyor disable ${
+          left.join(" ")
+        } --drain", or add --force`,
+      );
+    }
+  }
 }
 
 /** Connectors ask their servers during a change, which takes time and can give warnings. */
@@ -53,22 +62,38 @@ export function changeOptions({ session, note }: Call): ChangePipelineOptions {
 }
 
 export async function enable(call: Call): Promise<void> {
-  const id = call.words[0]!;
   await using admin = await call.session.admin();
-  await found(id, admin.enablePipeline(id, changeOptions(call)));
-  call.say(`pipeline "${id}" enabled`);
+  const joint = await switchAll(call, "enable");
+  for (const id of call.words as readonly string[]) {
+    if (!joint) await found(id, admin.enablePipeline(id, changeOptions(call)));
+    call.say(`pipeline "${id}" enabled`);
+  }
 }
 
 export async function disable(call: Call): Promise<void> {
-  const id = call.words[0]!;
-  await using admin = await call.session.admin();
-  const pending = call.flags.isSet("drain")
-    ? await drain(call, admin, id).then(() => 0n)
-    : await found(id, admin.disablePipeline(id));
-  const rest = pending === 0n
-    ? ""
-    : `: ${pending} records still in flight; --drain waits for them`;
-  call.say(`pipeline "${id}" disabled${rest}`);
+  const ids = call.words as readonly string[];
+  const drains = call.flags.isSet("drain");
+  await using joint = await call.session.joint();
+  const { timeoutMs: _, ...hasty } = changeOptions(call);
+  const options = drains ? changeOptions(call) : hasty;
+  const disabling = joint.disableAll(ids, drains, options);
+  const results =
+    await (ids.length > 1 ? disabling : found(ids[0]!, disabling));
+  for (const [at, { pending, pendingRecords }] of results.entries()) {
+    const id = ids[at]!;
+    const rest = pendingRecords === 0n
+      ? ""
+      : `: ${pendingRecords} records still in flight; --drain waits for them`;
+    if (drains && pending.length > 0) call.fail(notDrained(id, pending));
+    else call.say(`pipeline "${id}" disabled${rest}`);
+  }
+}
+
+/** Resolves with false if the pipelines of the command are still to be switched one by one. */
+async function switchAll(call: Call, kind: SwitchKind): Promise<boolean> {
+  const ids = call.words as readonly string[];
+  await using joint = await call.session.joint();
+  return await joint.switchAll(kind, ids, changeOptions(call)) !== undefined;
 }
 
 /** Disables the pipeline. If records are still in flight when the time is up, the error lists them. */
@@ -78,11 +103,17 @@ export async function drain(
   id: string,
 ): Promise<void> {
   const pending = await found(id, admin.drainPipeline(id, session.patient));
-  if (pending.length === 0) return;
+  if (pending.length > 0) throw notDrained(id, pending);
+}
+
+function notDrained(
+  id: string,
+  pending: readonly PendingRecords[],
+): ConveyorError {
   const lines = pending.map(({ place, records, error }) =>
     `  ${place}: ${error || `${records} records in flight`}`
   );
-  throw new ConveyorError(
+  return new ConveyorError(
     Code.Unavailable,
     [
       `Pipeline "${id}" is disabled, but its sinks may still get records:`,

@@ -34,7 +34,8 @@ import { applyInside } from "../../router/apply_inside.ts";
 import { filesStamp } from "./files_stamp.ts";
 import { grantAdvice } from "./grant_advice.ts";
 import { outlineOf } from "../../metadata/state/pipeline_outline.ts";
-import { requireFreeId } from "../../apply/rename_order.ts";
+import type { ApplyRun } from "../../apply/apply_run.ts";
+import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { serveAuthor } from "./removals.ts";
 import { ServedIds } from "./served_ids.ts";
 
@@ -175,22 +176,14 @@ export class ServedFiles implements FilesState {
         (each) => parts.grants.requireReference(each),
       );
       if (stamp && stamp !== await filesStamp(path)) return undefined;
-      // This comes first, because a new pipeline may need the port of a removed one.
-      await this.#ids?.disableRemoved(pipelines.map(({ config }) => config));
+      const { results } = await this.#applyDue(pipelines, stamp);
       const applied = new Map<string, PipelineConfig>(), refused: Plan[] = [];
       for (const pipeline of pipelines) {
-        const { config, plan } = pipeline, last = this.#applied.get(config.id);
-        try {
-          const isDue = !stamp || !last || !isUnchanged(last, config);
-          if (isDue && !await this.#ids?.isOutdated(config.id)) {
-            requireFreeId(config, refused.map((each) => each.config));
-            await applyInside(parts, pipeline, this.#context);
-          }
-          applied.set(config.id, config);
-        } catch (error) {
-          errors.push(asConveyorError(error));
-          refused.push(plan);
-        }
+        const outcome = results.get(pipeline)?.outcome;
+        if (outcome instanceof ConveyorError) {
+          errors.push(outcome);
+          refused.push(pipeline.plan);
+        } else applied.set(pipeline.config.id, pipeline.config);
       }
       [this.#applied, this.refused] = [applied, refused];
       this.#ids?.add(applied.keys());
@@ -213,6 +206,24 @@ export class ServedFiles implements FilesState {
       errors.push(asConveyorError(error));
     }
     return errors;
+  }
+
+  async #applyDue(
+    pipelines: readonly FilePipeline[],
+    stamp: string | undefined,
+  ): Promise<ApplyRun> {
+    const due: FilePipeline[] = [];
+    for (const pipeline of pipelines) {
+      const { config } = pipeline;
+      const last = this.#applied.get(config.id);
+      const isDue = !stamp || !last || !isUnchanged(last, config);
+      if (isDue && !await this.#ids?.isOutdated(config.id)) due.push(pipeline);
+    }
+    const parts = routerParts.get(this.#router)!;
+    const apply = (removedIds: readonly string[]) =>
+      applyInside(parts, due, removedIds, this.#context);
+    const wanted = pipelines.map(({ config }) => config);
+    return await (this.#ids?.withRemoved(wanted, apply) ?? apply([]));
   }
 }
 

@@ -28,32 +28,41 @@ export class ServedIds {
     this.#ids = new Set(new URLSearchParams(text).getAll("id"));
   }
 
-  /** Disables the pipelines that were in the files, and are not among `wanted`. */
-  async disableRemoved(wanted: readonly PipelineConfig[]): Promise<void> {
+  /** Calls `apply` with the pipelines to disable: they were in the files, and are not among `wanted`. */
+  async withRemoved<Result>(
+    wanted: readonly PipelineConfig[],
+    apply: (removedIds: readonly string[]) => Promise<Result>,
+  ): Promise<Result> {
     const gone = this.#ids.difference(new Set(wanted.map(({ id }) => id)));
-    if (gone.size === 0) return;
-    const { admin, replicated } = this.#parts, context = this.#context;
-    const { pipelines, history } = await replicated.upToDate(context.signal);
+    if (gone.size === 0) return await apply([]);
+    const { signal } = this.#context;
+    const { pipelines, history } = await this.#parts.replicated.upToDate(
+      signal,
+    );
     for (const { id, was } of wanted) {
       if (was && !pipelines.shownAs(id)) gone.delete(was);
     }
+    const removedIds: string[] = [];
     for (const id of gone) {
       const stored = pipelines.shownAs(id);
       if (!stored?.enabled) continue;
-      if (followsFile(history.of(stored.pipelineId))) {
-        await admin.disablePipeline({ pipelineId: id, drain: false }, context);
-        log.warn(
-          'Pipeline disabled: its file was removed. It keeps its position, slots and streams until "delete"',
-          { pipeline: id },
-        );
-      } else {
+      if (followsFile(history.of(stored.pipelineId))) removedIds.push(id);
+      else {
         log.warn(
           'Pipeline keeps running without its file: it was changed by hand. "disable" stops it',
           { pipeline: id },
         );
       }
     }
+    const result = await apply(removedIds);
+    for (const id of removedIds) {
+      log.warn(
+        'Pipeline disabled: its file was removed. It keeps its position, slots and streams until "delete"',
+        { pipeline: id },
+      );
+    }
     this.#store(this.#ids.difference(gone));
+    return result;
   }
 
   /** True if another router has seen this pipeline's file go, and this one has not yet. Warns of that. */

@@ -22,6 +22,7 @@ const pipelineEdits = [
   "updatePipeline",
   "deletePipeline",
   "setPipelineEnabled",
+  "changePipelines",
 ] as const;
 
 /**
@@ -90,11 +91,18 @@ export class ReplicatedState {
  * from another address, or at another router, and is still the same request.
  */
 function unsigned(command: MessageInit<Command>): Uint8Array | undefined {
-  const [kind, fields] = Object.entries(command)[0]!;
+  const steps = command.changePipelines?.steps?.map(withoutAuthor);
+  if (steps) return encodeCommand({ changePipelines: { steps } });
+  const [fields] = Object.values(command);
   if (!(fields as { readonly author?: string }).author) return undefined;
-  return encodeCommand({
+  return encodeCommand(withoutAuthor(command));
+}
+
+function withoutAuthor(command: MessageInit<Command>): MessageInit<Command> {
+  const [kind, fields] = Object.entries(command)[0]!;
+  return {
     [kind]: { ...fields, author: "", homes: undefined, gaps: undefined },
-  });
+  };
 }
 
 /**

@@ -5,6 +5,7 @@
  */
 import { Code } from "../../base/errors.ts";
 import {
+  type ChangePipelines,
   type Command,
   LeaseKind,
   type LeaseRef,
@@ -12,6 +13,7 @@ import {
 } from "../../../proto/messages/state.ts";
 import { decodeCommand } from "./command.ts";
 import type { CommandKind } from "./command_levels.ts";
+import { DraftPipelines } from "./draft_pipelines.ts";
 import type { Signed } from "./history.ts";
 import type { Pipelines } from "./pipelines.ts";
 import { shareOf } from "./pull_shares.ts";
@@ -33,6 +35,7 @@ const reducers: {
   setPipelineEnabled: recorded((all, command, at) =>
     all.setEnabled(command, at)
   ),
+  changePipelines,
   commitOffsets: (tables, command, at) =>
     tables.offsets.commit(
       command,
@@ -88,6 +91,26 @@ const reducers: {
     skipRefused(partitionHolds, command),
 };
 
+function reduce(tables: Tables, command: Command, at: AppliedAt): Outcome {
+  const kind = Object.keys(command)[0] as CommandKind;
+  return (reducers[kind] as Reducer<unknown>)(tables, command[kind], at);
+}
+
+/** The steps first run on a draft, so that a refused step leaves all pipelines as they are. */
+function changePipelines(
+  tables: Tables,
+  { steps }: ChangePipelines,
+  at: AppliedAt,
+): Outcome {
+  const draft = new DraftPipelines(tables.pipelines);
+  for (const step of steps) {
+    const outcome = draft.take(step, at.atMs);
+    if (outcome.kind !== "done") return outcome;
+  }
+  const outcomes = steps.map((step) => reduce(tables, step, at));
+  return done(outcomes.flatMap((it) => it.kind === "done" ? it.events : []));
+}
+
 /** A command that changes a pipeline, and enters its history. */
 function recorded<C extends Signed & { readonly pipelineId: string }>(
   change: (pipelines: Pipelines, command: C, at: AppliedAt) => Outcome,
@@ -124,9 +147,7 @@ export function applyCommand(
   if (typeof command === "string") {
     return refuse(Code.Unimplemented, "command", command, bytes);
   }
-  const kind = Object.keys(command)[0] as CommandKind;
-  const reduce = reducers[kind] as Reducer<unknown>;
-  const outcome = reduce(tables, command[kind], at);
+  const outcome = reduce(tables, command, at);
   return outcome.kind === "done"
     ? settleDependents(tables, outcome, at)
     : outcome;

@@ -61,6 +61,7 @@ export const previousRelease: Release = { commit: "dbc4ea43", level: 9 };
 /** The level that introduced each kind or field. Kinds and fields without a row have level 0. */
 const introduced: Levels = {
   "beginRestore.level": 1,
+  changePipelines: 10,
   "commitOffsets.holds": 1,
   "createPipeline.author": 3,
   "createPipeline.homes": 4,
@@ -109,6 +110,7 @@ export function levelsOf(
     levelOf(kind, levels),
     levelOfLabels(command),
     levelOfPipeline(command),
+    levelOfSteps(command, levels),
   );
   let full = least;
   for (const field of newFields(kind, 0, levels)) {
@@ -135,6 +137,17 @@ function levelOfPipeline(
   const restored = beginRestore?.level ?? 0;
   if (restored >= hostedLevel) return restored;
   return (createPipeline ?? updatePipeline)?.leastLevel ?? 0;
+}
+
+/** A step keeps all its fields, so every member must know them. */
+function levelOfSteps(
+  { changePipelines }: MessageInit<Command>,
+  levels: Levels,
+): number {
+  return (changePipelines?.steps ?? []).reduce(
+    (level, step) => Math.max(level, levelsOf(step, levels).full),
+    0,
+  );
 }
 
 function levelOfLabels({ registerService }: MessageInit<Command>): number {

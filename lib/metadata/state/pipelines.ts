@@ -30,6 +30,7 @@ import type {
 } from "./types.ts";
 
 type Change = Extract<StateEvent, { kind: "pipelineChanged" }>["change"];
+type Time = Pick<AppliedAt, "atMs">;
 
 /** Read access to the pipelines. */
 export interface PipelinesView {
@@ -107,7 +108,7 @@ export class Pipelines implements Aggregate, PipelinesView {
     return index;
   }
 
-  create(command: CreatePipeline, { atMs }: AppliedAt): Outcome {
+  create(command: CreatePipeline, { atMs }: Time): Outcome {
     const { pipelineId, config, enabled, homes } = command;
     const bad = badId("pipeline_id", pipelineId) ?? badConfig(config);
     if (bad) return bad;
@@ -134,7 +135,7 @@ export class Pipelines implements Aggregate, PipelinesView {
     });
   }
 
-  update(command: UpdatePipeline, { atMs }: AppliedAt): Outcome {
+  update(command: UpdatePipeline, { atMs }: Time): Outcome {
     const { pipelineId, config, enabled, expectedVersion, homes } = command;
     const before = this.#table.get(pipelineId);
     if (!before) return notFound("pipeline_id", "pipeline", pipelineId);
@@ -177,7 +178,7 @@ export class Pipelines implements Aggregate, PipelinesView {
     return changed("deleted", before, before);
   }
 
-  setEnabled(command: SetPipelineEnabled, { atMs }: AppliedAt): Outcome {
+  setEnabled(command: SetPipelineEnabled, { atMs }: Time): Outcome {
     const { pipelineId, enabled, isCutOver } = command;
     const before = this.#table.get(pipelineId);
     if (!before) return notFound("pipeline_id", "pipeline", pipelineId);

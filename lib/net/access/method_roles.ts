@@ -71,6 +71,7 @@ export const methodRoles: Readonly<
     EnablePipeline: operators,
     DisablePipeline: operators,
   },
+  "conveyor.router.JointChanges": { ChangePipelines: operators },
   "conveyor.history.PipelineHistory": {
     ListChanges: viewers,
     GetVersion: viewers,

@@ -47,7 +47,7 @@ export interface PullSignals {
 /** Takes the batches of an attempt. Only a source that renumbers needs `giveUp`. */
 export type PullSession =
   & Pick<SourceSession, "accept" | "close" | "inFlight" | "mayRead">
-  & Partial<Pick<SourceSession, "giveUp">>;
+  & Partial<Pick<SourceSession, "giveUp" | "isHeld">>;
 
 /** Gets the results of a session in another process. */
 export type PullListener = Pick<PullAttempt, "acked" | "failed">;
@@ -204,6 +204,7 @@ export class PullAttempt implements Attempt, SourceListener {
     const batches = channels.stream(url, pullRecords, request, signal);
     this.#openedMs = systemClock.monotonicMs();
     for await (const batch of batches) {
+      while (this.#session.isHeld) await this.#waitForRoom(signal);
       if (signal.aborted) return;
       this.#session.accept(batch);
       // A pulled batch never waits in the session, so its rejections are known here.

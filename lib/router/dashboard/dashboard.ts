@@ -191,10 +191,7 @@ export class Dashboard {
     const pipelineId = new Query(search).text("pipeline");
     const { error, warnings = [] } = pathname === "/api/resume"
       ? await admin.enablePipeline({ pipelineId }, by)
-      : {
-        ...await admin.disablePipeline({ pipelineId, drain: false }, by),
-        warnings: [],
-      };
+      : await admin.disablePipeline({ pipelineId, drain: false }, by);
     await this.#streams.update();
     return { warnings: error ? [error] : warnings };
   }

@@ -6,6 +6,7 @@ import { changeText, earlierVersions } from "../../metadata/state/history.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
+import { pauseWarnings } from "../../plan/paused_readers.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import {
@@ -243,6 +244,7 @@ async function graphOf(
     ...rowOf(state, pipeline, facts),
     ...shape,
     version,
+    pauseWarnings: pauseWarnings(state, [pipeline]),
     gaps: gaps.filter((each) => each.pipelineId === pipelineId).map((
       { stageId, gaps },
     ) => ({ stage: shown.stage(stageId), summary: shown.text(gaps.summary) })),

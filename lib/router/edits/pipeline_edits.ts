@@ -5,6 +5,7 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedCount } from "../../metadata/state/pipeline_outline.ts";
+import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { type Edit, editOf } from "../../plan/edits/edit.ts";
 import type { Plan } from "../../plan/plan.ts";
@@ -18,6 +19,8 @@ import {
   refuse,
 } from "../handlers/pipeline_checks.ts";
 import { EditReview, type ReviewParts } from "./edit_review.ts";
+import type { Step } from "./joint_entry.ts";
+import { warnOfPausedReaders } from "./reader_warnings.ts";
 
 export interface EditRequest {
   readonly action: "create" | "update";
@@ -26,10 +29,21 @@ export interface EditRequest {
   readonly written: Plan;
   readonly restoredVersion: number;
   readonly expectedVersion?: number;
-  readonly requestId: Parameters<ReplicatedState["change"]>[3];
+  readonly requestId?: Uint8Array;
 }
 
-/** An edit that has passed all checks. It rejects if the state refuses it. */
+/** An edit that has passed all checks, and is not stored yet. */
+export interface CheckedEdit {
+  /** The stored id of its pipeline. */
+  readonly pipelineId: string;
+  readonly step: Step;
+  /** True if it enables or disables a stored pipeline. */
+  readonly switches: boolean;
+  /** Does the work that follows the stored step. Resolves with all warnings. */
+  stored(version: number): Promise<string[]>;
+}
+
+/** Stores a checked edit. It rejects if the state refuses it. */
 export type Proposal = () => Promise<
   { readonly version: bigint; readonly warnings: string[] }
 >;
@@ -51,22 +65,68 @@ export class PipelineEdits {
 
   /** Rejects with InvalidArgument if the pipeline has a fault. */
   async prepare(request: EditRequest, call: CallContext): Promise<Proposal> {
-    const { action, pipelineId, written, restoredVersion: version } = request;
     const state = await this.#replicated.upToDate(call.signal);
-    const rollback = version > 0 ? { pipelineId, version } : undefined;
-    const edit = editOf(written, state, rollback), { plan, before } = edit;
-    refuse(written.config, edit.faults);
-    const checked = await checkHosted(plan, state.pipelines, this.#hosted);
-    const review = await this.#review(edit);
-    if (before && action === "update") await this.#hosted.update(plan, before);
+    const edit = await this.check(request, state.pipelines, call);
+    const { id } = request.written.config;
     return async () => {
-      const version = await this.#propose(request, edit, checked, review, call);
-      await review.stored(call.signal);
-      const late = await this.#hosted.kept(plan);
-      await review.started(late.length > 0);
-      const { text } = Ids.showing(plan.config);
-      const own = [...checked.warnings, ...late].map(text);
-      return { version: BigInt(version), warnings: [...own, ...review.lines] };
+      requireOwnId(request.action, id, edit.pipelineId, state.pipelines);
+      const { pipeline } = await this.#replicated.change(
+        `${request.action} pipeline "${id}"`,
+        edit.step,
+        call.signal,
+        request.requestId,
+      );
+      const { version = 0 } = pipeline ?? {};
+      const switched = edit.switches ? [edit.pipelineId] : [];
+      const missed = warnOfPausedReaders(state, switched);
+      const warnings = [...await edit.stored(version), ...missed];
+      return { version: BigInt(version), warnings };
+    };
+  }
+
+  /** Checks an edit beside these `pipelines`. Rejects with InvalidArgument if the pipeline has a fault. */
+  async check(
+    request: EditRequest,
+    pipelines: PipelinesView,
+    call: CallContext,
+  ): Promise<CheckedEdit> {
+    const { action, pipelineId, written, restoredVersion: version } = request;
+    const { history, checkpoints } = this.#replicated.state;
+    const rollback = version > 0 ? { pipelineId, version } : undefined;
+    const edit = editOf(written, { pipelines, history, checkpoints }, rollback);
+    const { plan, before, present } = edit;
+    refuse(written.config, edit.faults);
+    const checked = await checkHosted(plan, pipelines, this.#hosted);
+    const review = await this.#review(edit, pipelines);
+    if (before && action === "update") await this.#hosted.update(plan, before);
+    const { config } = plan;
+    const common = {
+      pipelineId: config.id,
+      config: checked.bytes,
+      enabled: config.enabled,
+      leastLevel: checked.level,
+      homes: checked.homes,
+      author: authorOf(call),
+      restoredVersion: version,
+    };
+    // The stored ids of renamed stages follow from the version that was read.
+    const expectedVersion = request.expectedVersion ||
+      (pipelines.withRenames.has(config.id) ? present?.version : 0);
+    return {
+      pipelineId: config.id,
+      step: action === "create"
+        ? { createPipeline: common }
+        : { updatePipeline: { ...common, expectedVersion, gaps: review.gaps } },
+      switches: present !== undefined && present.enabled !== config.enabled,
+      stored: async (version) => {
+        const fields = { pipeline: shownId(config), version };
+        audit(call, rollback ? "rollback" : action, fields);
+        await review.stored(call.signal);
+        const late = await this.#hosted.kept(plan);
+        await review.started(late.length > 0);
+        const { text } = Ids.showing(config);
+        return [...[...checked.warnings, ...late].map(text), ...review.lines];
+      },
     };
   }
 
@@ -91,55 +151,28 @@ export class PipelineEdits {
     return EditReview.of({ before, present: stored, others }, this.#parts);
   }
 
-  #review({ before, plan, earlier, present }: Edit): Promise<EditReview> {
+  #review(
+    { before, plan, earlier, present }: Edit,
+    pipelines: PipelinesView = this.#replicated.state.pipelines,
+  ): Promise<EditReview> {
     if (before || hostedCount(plan.config) === 0) {
       return EditReview.of({ before, plan, earlier, present }, this.#parts);
     }
-    const { state } = this.#replicated;
-    const deleted = deletedSharingSink(plan, state);
-    const others = sharingSink(plan, state.pipelines);
+    const { history } = this.#replicated.state;
+    const deleted = deletedSharingSink(plan, { pipelines, history });
+    const others = sharingSink(plan, pipelines);
     return EditReview.of({ plan, earlier, others, deleted }, this.#parts);
   }
+}
 
-  /** Returns the new version. */
-  async #propose(
-    { action, restoredVersion, expectedVersion, requestId }: EditRequest,
-    { plan: { config }, present }: Edit,
-    { bytes, level, homes }: Awaited<ReturnType<typeof checkHosted>>,
-    { gaps }: EditReview,
-    call: CallContext,
-  ): Promise<number> {
-    const { pipelines } = this.#replicated.state, id = shownId(config);
-    // The checks take seconds, in which another call can give the id away.
-    if ((pipelines.shownAs(id)?.pipelineId ?? config.id) !== config.id) {
-      const message = `Cannot ${action} pipeline ${quote(id)}: its id is taken`;
-      throw new ConveyorError(Code.Aborted, message);
-    }
-    const common = {
-      pipelineId: config.id,
-      config: bytes,
-      enabled: config.enabled,
-      leastLevel: level,
-      homes,
-      author: authorOf(call),
-      restoredVersion,
-    };
-    // The stored ids of renamed stages follow from the version that was read.
-    const isRenamed = pipelines.withRenames.has(config.id);
-    const expected = expectedVersion || (isRenamed ? present?.version : 0);
-    const { pipeline } = await this.#replicated.change(
-      `${action} pipeline "${id}"`,
-      action === "create"
-        ? { createPipeline: common }
-        : { updatePipeline: { ...common, expectedVersion: expected, gaps } },
-      call.signal,
-      requestId,
-    );
-    const { version = 0 } = pipeline ?? {};
-    audit(call, restoredVersion ? "rollback" : action, {
-      pipeline: id,
-      version,
-    });
-    return version;
-  }
+/** The checks take seconds, in which another call can give the id away. Throws Aborted then. */
+export function requireOwnId(
+  action: string,
+  id: string,
+  storedId: string,
+  pipelines: PipelinesView,
+): void {
+  if ((pipelines.shownAs(id)?.pipelineId ?? storedId) === storedId) return;
+  const message = `Cannot ${action} pipeline ${quote(id)}: its id is taken`;
+  throw new ConveyorError(Code.Aborted, message);
 }

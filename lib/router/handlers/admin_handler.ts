@@ -6,6 +6,7 @@
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
+  DisablePipelineResponse,
   PipelineConfig,
   PipelineStatus,
   RouterAdminMethods,
@@ -46,6 +47,8 @@ import { wayBack } from "./way_back.ts";
 import manifest from "../../../deno.json" with { type: "json" };
 import { shownConfig, shownIds } from "../../plan/shown_ids.ts";
 import { PipelineEdits } from "../edits/pipeline_edits.ts";
+import { warnOfPausedReaders } from "../edits/reader_warnings.ts";
+import { JointHandler } from "./joint_handler.ts";
 import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
 
 /** The pipelines that run on this node. */
@@ -72,6 +75,7 @@ type AdminHandlers = Required<Handlers<RouterAdminMethods>>;
 
 export class AdminHandler implements AdminHandlers {
   readonly edits: PipelineEdits;
+  readonly joint: JointHandler;
   readonly #replicated: ReplicatedState;
   readonly #activity: PipelineActivity;
   readonly #pending: PendingPort;
@@ -96,6 +100,12 @@ export class AdminHandler implements AdminHandlers {
       hosted,
       async (id) => await activity.clusterLetters?.(id) ?? new Map(),
     );
+    this.joint = new JointHandler({
+      replicated,
+      hosted,
+      edits: this.edits,
+      recordsLeft: (...asked) => this.#recordsLeft(...asked),
+    });
   }
 
   createPipeline: AdminHandlers["createPipeline"] = async (
@@ -252,9 +262,11 @@ export class AdminHandler implements AdminHandlers {
     context,
   ) => {
     const pipelineId = await this.#setEnabled(id, true, context);
-    const stored = this.#replicated.state.pipelines.get(pipelineId);
-    const warnings = stored && await this.#hosted.kept(storedPlan(stored));
-    return { success: true, warnings };
+    const { state } = this.#replicated;
+    const missed = warnOfPausedReaders(state, [pipelineId]);
+    const stored = state.pipelines.get(pipelineId);
+    const late = stored ? await this.#hosted.kept(storedPlan(stored)) : [];
+    return { success: true, warnings: [...late, ...missed] };
   };
 
   disablePipeline: AdminHandlers["disablePipeline"] = async (
@@ -262,6 +274,15 @@ export class AdminHandler implements AdminHandlers {
     context,
   ) => {
     const pipelineId = await this.#setEnabled(id, false, context);
+    const warnings = warnOfPausedReaders(this.#replicated.state, [pipelineId]);
+    return { ...await this.#recordsLeft(pipelineId, drain, context), warnings };
+  };
+
+  async #recordsLeft(
+    pipelineId: string,
+    drain: boolean,
+    context: CallContext,
+  ): Promise<MessageInit<DisablePipelineResponse>> {
     await using search = this.#pending.search(pipelineId);
     const { pipelines } = this.#replicated.state;
     const isEnabled = () => pipelines.get(pipelineId)?.enabled === true;
@@ -269,6 +290,7 @@ export class AdminHandler implements AdminHandlers {
       ? await drained(search, context, isEnabled)
       : await pendingNow(search, context);
     if (isEnabled()) {
+      const id = shownIds(pipelines, pipelineId).pipelineId;
       const error =
         `Cannot disable pipeline "${id}": it was enabled again meanwhile`;
       return { success: false, error };
@@ -278,7 +300,7 @@ export class AdminHandler implements AdminHandlers {
       pendingRecords: BigInt(pendingTotal(found)),
       pending: pendingMessages(found),
     };
-  };
+  }
 
   getClusterStatus: AdminHandlers["getClusterStatus"] = async (
     { problems: query },

@@ -5,12 +5,14 @@ import { ClusterHealth } from "../../../proto/messages/router.ts";
 import {
   adminService,
   historyService,
+  jointService,
   sourceAdminService,
 } from "../../../proto/services.ts";
 import { line } from "../../fixtures/routers/router_setup.ts";
 import type { Walk } from "./walk.ts";
 
 const admin = adminService.methods;
+const { changePipelines } = jointService.methods;
 const { listChanges, getVersion, previewEdit } = historyService.methods;
 const { acceptGaps, cutover, recopy, trigger, verify } =
   sourceAdminService.methods;
@@ -40,6 +42,7 @@ export const adminWalks: readonly Walk[] = [
       await here.refuses(Code.NotFound, cutover, of);
       await here.refuses(Code.NotFound, listChanges, of);
       await here.refuses(Code.NotFound, previewEdit, of);
+      await here.refuses(Code.NotFound, changePipelines, { enable: [id] });
       const endless = { ...config, edges: [] };
       await here.refuses(Code.InvalidArgument, admin.createPipeline, {
         config: endless,
@@ -75,6 +78,7 @@ export const adminWalks: readonly Walk[] = [
       });
       assertEquals([await listed(false), await listed(true)], [false, true]);
       await there.answers(admin.enablePipeline, of, { success: true });
+      await here.answers(changePipelines, { enable: [id] }, { warnings: [] });
       await here.answers(recopy, of, { tables: [] });
       await here.refuses(Code.FailedPrecondition, trigger, of);
       await here.answers(admin.deletePipeline, of, { success: false });

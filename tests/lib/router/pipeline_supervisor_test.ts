@@ -31,6 +31,7 @@ function recorded(): { port: PipelinesPort; told: string[] } {
     servicesChanged: () => void told.push("services"),
     positionChanged: (sourceId, partition) =>
       void told.push(`position of ${sourceId}/${partition}`),
+    holdSources: () => () => {},
     positionsChanged: () => {},
     skipRefused: (sourceId, partition) =>
       void told.push(`skips ${sourceId}/${partition}`),

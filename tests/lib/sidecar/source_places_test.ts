@@ -9,6 +9,9 @@ function setUp() {
   const steps: string[] = [];
   const facts = {
     pipelineIds: ["line"],
+    here: ["line"],
+    isOwn: false,
+    holds: 0,
     hasFunction: false,
     records: 0,
     error: undefined as Code | undefined,
@@ -21,11 +24,16 @@ function setUp() {
       },
     }),
     assigned: {
-      pipelinesOf: () => ["line"],
+      pipelinesOf: () => facts.here,
+      hasOwnSource: () => facts.isOwn,
       hasRouterWork: () => facts.hasFunction,
     },
     flow: {
       inFlightOf: () => facts.records,
+      holdSources: () => {
+        facts.holds++;
+        return () => facts.holds--;
+      },
       troubledIds: ["line"],
       giveUpPipeline: () => {
         facts.records = 0;
@@ -55,6 +63,29 @@ Deno.test("SourcePlaces passes nothing to an older router", async () => {
   const { places, facts } = setUp();
   Object.assign(facts, { hasFunction: true, error: Code.Unimplemented });
   assertEquals(await places.find("shop", ""), "pod");
+});
+
+Deno.test("SourcePlaces holds a source whose pipelines have changed, until a router has named them all", async () => {
+  const { places, facts, user } = setUp();
+  await places.find("shop", "", user);
+  facts.here = ["line", "second"];
+  facts.error = Code.Unavailable;
+  places.look([]);
+  await places.find("shop", "");
+  assertEquals(facts.holds, 1);
+  facts.pipelineIds = ["line", "second", "elsewhere"];
+  facts.error = undefined;
+  places.look([]);
+  assertEquals([await places.find("shop", ""), facts.holds], ["router", 0]);
+});
+
+Deno.test("SourcePlaces does not hold a source of its own pod", async () => {
+  const { places, facts, user } = setUp();
+  await places.find("shop", "", user);
+  Object.assign(facts, { here: ["line", "second"], isOwn: true });
+  places.look([]);
+  assertEquals(facts.holds, 0);
+  await places.find("shop", "");
 });
 
 for (const [records, ...between] of [[0], [5, "abandon", "give up"]]) {

@@ -39,6 +39,7 @@ import {
   type WaitingBatch,
   WaitingBatches,
 } from "./waiting_batches.ts";
+import type { SourceHolds } from "./source_holds.ts";
 import { SessionLink } from "./session_link.ts";
 
 /** A source that the router pulls from. It needs no credit. */
@@ -73,6 +74,7 @@ export interface SessionHost {
   readonly sources: Sources;
   readonly pipelines: Pipelines;
   readonly turns: NotedTurns;
+  readonly holds: SourceHolds;
   /** The one pipeline that gets the records. Empty if all pipelines of the source do. */
   readonly pipelineId: string;
   /** Commits the refused records that hold offsets back. Resolves with false if the commit failed. */
@@ -173,6 +175,11 @@ export class SourceSession implements BatchSender {
   expect(records: number, bytes: number): void {
     this.#largestRecords = records;
     this.#largestBytes = bytes;
+  }
+
+  /** True while pipelines change. A pushed batch then waits here, but a pulled one must wait for `mayRead`. */
+  get isHeld(): boolean {
+    return this.#host.holds.holdsAll;
   }
 
   /** True if the router can read another batch from the stream. */
@@ -443,6 +450,7 @@ export class SourceSession implements BatchSender {
 
   #hasRoom(): boolean {
     if (!this.#batches.isEmpty || this.#ignoresPause) return false;
+    if (this.#pulledFrom !== undefined && this.isHeld) return false;
     const { budget, options } = this.#host.context;
     if (this.isUnary && this.#inFlight >= options.creditWindowRecords) {
       return false;

@@ -116,6 +116,7 @@ export class WaitingBatches {
   #mayBeTaken(batch: WaitingBatch): boolean {
     const { context: { budget }, sources, pipelineId } = this.#host;
     const { view: { ids, count }, bytes, credit } = batch;
+    if (this.#host.holds.holdsAny(ids.sourceIds, count)) return false;
     if (!sources.hasRoomFor(ids, pipelineId) || !this.#isProducerKnown(batch)) {
       return false;
     }

@@ -43,6 +43,7 @@ import {
   SourceSession,
 } from "../admission/source_session.ts";
 import { Sources, type UsedNumbers } from "../admission/sources.ts";
+import { SourceHolds } from "../admission/source_holds.ts";
 import { StageEntry } from "../admission/stage_entry.ts";
 import { Views } from "../views.ts";
 import { type Places, placesOf } from "../admission/record_places.ts";
@@ -67,6 +68,7 @@ export class Flow implements AsyncDisposable {
   readonly #sessions: Set<SourceSession> = new Set();
   /** Sessions that wait for room. */
   readonly #waiting: Set<SourceSession> = new Set();
+  readonly #holds: SourceHolds = new SourceHolds();
   readonly #host: SessionHost;
   #closed = false;
   #isFlushing = false;
@@ -177,6 +179,15 @@ export class Flow implements AsyncDisposable {
    */
   setPipeline(pipeline: CompiledPipeline): void {
     this.#flushAcks(() => this.#pipelines.set(pipeline));
+  }
+
+  /** No batch of any source enters until the result is called. With `sourceId`, only its pushed batches wait. */
+  holdSources(sourceId?: string): () => void {
+    this.#holds.add(sourceId);
+    return () => {
+      this.#holds.remove(sourceId);
+      if (!this.#closed) this.#flushAcks();
+    };
   }
 
   /** Stops accepting records for the pipeline. Resolves when its records are settled. */
@@ -429,6 +440,7 @@ export class Flow implements AsyncDisposable {
       sources: this.#sources,
       pipelines: this.#pipelines,
       turns: this.turns,
+      holds: this.#holds,
       pipelineId,
       held: () => this.#committer.commitRaised(),
       sessionClosed: async (session) => {

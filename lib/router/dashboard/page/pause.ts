@@ -1,5 +1,5 @@
 /** The button that pauses and resumes a pipeline. */
-import type { PipelineRow, Switched } from "../types.ts";
+import type { PipelineGraph, PipelineRow, Switched } from "../types.ts";
 import { call, changed, live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
 import { notice } from "./widgets.ts";
@@ -9,11 +9,14 @@ let press:
   | { readonly pipeline: string; warnings?: readonly string[] }
   | undefined;
 
-export function pauseButton({ id: pipeline, enabled }: PipelineRow): Child {
+export function pauseButton(shown: PipelineGraph): Child {
+  const { id: pipeline, enabled } = shown;
+  const question = [
+    `Pause ${pipeline}? It then takes no new records.`,
+    ...shown.pauseWarnings,
+  ].join("\n\n");
   const onclick = async (): Promise<void> => {
-    if (
-      enabled && !confirm(`Pause ${pipeline}? It then takes no new records.`)
-    ) return;
+    if (enabled && !confirm(question)) return;
     const into: typeof press = press = { pipeline };
     changed();
     into.warnings = await call<Switched>(enabled ? "pause" : "resume", {

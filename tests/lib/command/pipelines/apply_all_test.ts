@@ -24,8 +24,13 @@ async function started({ isWatched = false, isOld = false } = {}) {
     },
   };
   const say = (line: string) => lines.push(line);
+  const joint = {
+    port: () => ({}),
+    cluster: () => ({ stored: () => undefined, find: () => [] }),
+    [Symbol.dispose]: () => {},
+  };
   const call = {
-    session: { patient: {} },
+    session: { patient: {}, joint: () => joint },
     isWatched,
     say,
     note: say,

@@ -182,3 +182,20 @@ Deno.test("Pipelines.using() and stagesNamed() follow updates, enabling and disa
   machine.run({ deletePipeline: { pipelineId: "o", force: true } });
   assertEquals([ids("enrich"), lanes("mid")], [[], []]);
 });
+
+Deno.test("ChangePipelines takes all its steps, or none if one is refused", () => {
+  const machine = created(true);
+  const states = () =>
+    machine.state.pipelines.list().map((it) => [it.pipelineId, it.enabled]);
+  const steps = [
+    { setPipelineEnabled: { pipelineId: "p", enabled: false } },
+    { createPipeline: { pipelineId: "q", config, enabled: true } },
+  ];
+  for (const bad of [steps[1]!, { updatePipeline: { pipelineId: "r" } }, {}]) {
+    const command = { changePipelines: { steps: [...steps, bad] } };
+    machine.refused(command);
+    assertEquals(states(), [["p", true]]);
+  }
+  const { events } = machine.run({ changePipelines: { steps } });
+  assertEquals([events.length, states()], [2, [["p", false], ["q", true]]]);
+});

@@ -1,0 +1,135 @@
+/** Applies the pipelines of one command, alone or together, and keeps the result of each. */
+import type { Applied } from "../../clients/pipeline_init.ts";
+import type { AppliedPipeline } from "../../proto/messages/joint_changes.ts";
+import type { PipelineConfig } from "../../proto/messages/router.ts";
+import { asConveyorError, Code, ConveyorError, quote } from "../base/errors.ts";
+import { filesOf, type JointCall } from "./joint_calls.ts";
+import { type JointPort, type JointRequest, tryJointly } from "./joint_port.ts";
+import { type FilePipeline, withLines } from "./pipeline_file.ts";
+import { requireFreeId } from "./rename_order.ts";
+
+export interface ApplyResult {
+  readonly warnings: readonly string[];
+  readonly outcome: Applied | ConveyorError;
+}
+
+export interface ApplyPort extends JointPort {
+  applyOne(
+    file: FilePipeline,
+    onWarning: (warning: string) => void,
+  ): Promise<Applied>;
+}
+
+export class ApplyRun {
+  readonly results: Map<FilePipeline, ApplyResult> = new Map();
+  readonly #port: ApplyPort;
+  readonly #refused: PipelineConfig[] = [];
+
+  constructor(port: ApplyPort) {
+    this.#port = port;
+  }
+
+  get hasRefusal(): boolean {
+    return this.#refused.length > 0;
+  }
+
+  /** Never rejects. */
+  async alone(file: FilePipeline): Promise<void> {
+    if (!this.#hasFreeId(file)) return;
+    const warnings: string[] = [];
+    const outcome = await this.#port
+      .applyOne(file, (warning) => warnings.push(warning))
+      .catch((thrown) => asConveyorError(thrown));
+    this.#keep(file, { warnings, outcome });
+  }
+
+  /** Resolves with false if the files went one by one, and `stops` are still to do. Rejects if the call fails. */
+  async jointly(
+    call: JointCall,
+    stops: Pick<JointRequest, "disable" | "retire"> = {},
+  ): Promise<boolean> {
+    const files = filesOf(call).filter((file) => this.#hasFreeId(file));
+    const answer = await tryJointly(this.#port, {
+      apply: files.map(({ config }) => config),
+      disable: stops.disable,
+      retire: this.hasRefusal ? [] : stops.retire,
+    });
+    for (const [at, file] of files.entries()) {
+      if (answer) this.#keep(file, resultOf(file, answer.applied[at]!));
+      else await this.alone(file);
+    }
+    for (const group of call) this.#warnOfRefused(group);
+    return answer !== undefined;
+  }
+
+  /** Throws the first error that says that no router has answered. The other pipelines would fail in the same way. */
+  requireRouter(files: readonly FilePipeline[]): void {
+    for (const file of files) {
+      const outcome = this.results.get(file)?.outcome;
+      if (isUnanswered(outcome)) throw outcome;
+    }
+  }
+
+  /** The outcomes by id. If pipelines were refused, it throws one error with all reasons. */
+  outcomes(): { readonly [pipelineId: string]: Applied } {
+    const applied: [string, Applied][] = [];
+    const errors: ConveyorError[] = [];
+    for (const [{ config }, { outcome }] of this.results) {
+      if (outcome instanceof ConveyorError) errors.push(outcome);
+      else applied.push([config.id, outcome]);
+    }
+    const [cause] = errors;
+    if (cause === undefined) return Object.fromEntries(applied);
+    if (errors.length === 1) throw cause;
+    const text = errors.map(({ message }) => message).join("\n");
+    throw new ConveyorError(cause.code, text, { cause });
+  }
+
+  #hasFreeId(file: FilePipeline): boolean {
+    try {
+      requireFreeId(file.config, this.#refused);
+      return true;
+    } catch (thrown) {
+      this.#keep(file, { warnings: [], outcome: asConveyorError(thrown) });
+      return false;
+    }
+  }
+
+  #keep(file: FilePipeline, result: ApplyResult): void {
+    this.results.set(file, result);
+    if (this.#isRefused(file)) this.#refused.push(file.config);
+  }
+
+  #isRefused(file: FilePipeline): boolean {
+    return this.results.get(file)!.outcome instanceof ConveyorError;
+  }
+
+  #warnOfRefused(group: JointCall[number]): void {
+    const readers = group.filter(({ after }) => after.enabled);
+    const running = readers.find(({ file }) => !this.#isRefused(file!));
+    if (running === undefined) return;
+    for (const { file, before, after } of readers) {
+      if (before?.enabled || !this.#isRefused(file!)) continue;
+      this.#port.warn(
+        `Pipeline ${quote(after.id)} was refused. Until it runs, it misses ` +
+          `the records that pipeline ${quote(running.after.id)} reads and acks`,
+      );
+    }
+  }
+}
+
+export function isUnanswered(outcome: unknown): boolean {
+  return outcome instanceof ConveyorError && outcome.code === Code.Unavailable;
+}
+
+function resultOf(
+  file: FilePipeline,
+  { version, warnings, code, error, faults }: AppliedPipeline,
+): ApplyResult {
+  if (error !== "") {
+    const refusal = new ConveyorError(code, error, { details: faults });
+    return { warnings, outcome: withLines(file, refusal) };
+  }
+  if (version === 0n) return { warnings, outcome: "unchanged" };
+  return { warnings, outcome: version === 1n ? "created" : "updated" };
+}

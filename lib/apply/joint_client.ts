@@ -1,0 +1,148 @@
+/** Changes the readers of a source together, through a connection. */
+import { Client } from "../../clients/client.ts";
+import type { ChangePipelineOptions } from "../../clients/pipeline_init.ts";
+import { ServiceType } from "../../proto/messages/common.ts";
+import type { ChangePipelinesResponse } from "../../proto/messages/joint_changes.ts";
+import type { RegisteredService } from "../../proto/messages/registry.ts";
+import type {
+  DisablePipelineResponse,
+  PipelineConfig,
+} from "../../proto/messages/router.ts";
+import {
+  adminService,
+  jointService,
+  registryService,
+} from "../../proto/services.ts";
+import { Code, ConveyorError, invalidArgument, quote } from "../base/errors.ts";
+import { timeoutMsMax } from "../base/limits.ts";
+import { requiredString } from "../base/options.ts";
+import { sourceIdLabel } from "../metadata/state/pull_shares.ts";
+import { callTimeoutMs } from "../net/limits.ts";
+import { jointGroups } from "../plan/edits/joint_groups.ts";
+import type { FindSources } from "../plan/shared_sources.ts";
+import type { KnownCluster } from "./joint_calls.ts";
+import { type JointPort, tryJointly } from "./joint_port.ts";
+
+/** `retire` disables pipelines for their deletion, and `keep` only checks their ids. */
+export type SwitchKind = "enable" | "disable" | "drain" | "retire" | "keep";
+
+export class JointClient extends Client {
+  /** Each applied pipeline gets the whole timeout, as it would alone. */
+  port({ onWarning, ...options }: ChangePipelineOptions): JointPort {
+    const { timeoutMs: eachMs = callTimeoutMs } = options;
+    return {
+      warn: (warning) => onWarning?.(warning),
+      change: (request) => {
+        const allMs = eachMs * (request.apply?.length || 1);
+        return this.call(jointService.methods.changePipelines, request, {
+          ...options,
+          timeoutMs: Math.min(allMs, timeoutMsMax),
+        });
+      },
+    };
+  }
+
+  /** Asks for the registered sources, and for the pipelines unless the caller has them. */
+  async cluster(
+    options: ChangePipelineOptions,
+    known?: readonly PipelineConfig[],
+  ): Promise<KnownCluster> {
+    // The timeout of a change is long. With it, a read would not move on from a silent router.
+    const { timeoutMs: _, onWarning: __, ...reading } = options;
+    const { pipelines } = known ? { pipelines: known } : await this.call(
+      adminService.methods.listPipelines,
+      { includeDisabled: true },
+      reading,
+    );
+    const { services } = await this.call(
+      registryService.methods.listServices,
+      { typeFilter: ServiceType.Source, includeUnhealthy: true },
+      reading,
+    );
+    const byId = new Map(pipelines.map((config) => [config.id, config]));
+    return { stored: (id) => byId.get(id), find: sourcesAmong(services) };
+  }
+
+  /**
+   * Switches the pipelines in one step if some of them share a source. Resolves with undefined if the caller must
+   * switch them one by one. An unknown id changes nothing, because it can be a misspelled reader.
+   */
+  async switchAll(
+    kind: SwitchKind,
+    ids: readonly string[],
+    options: ChangePipelineOptions,
+  ): Promise<ChangePipelinesResponse | undefined> {
+    if (!Array.isArray(ids) || new Set(ids).size < ids.length) {
+      throw invalidArgument("ids", "must list each pipeline once", ids);
+    }
+    if (ids.length < 2) return undefined;
+    const { stored, find } = await this.cluster(options);
+    const changes = ids.map((id) => {
+      const before = stored(id);
+      if (before === undefined) throw unknownPipeline(id);
+      return { before, after: { ...before, enabled: kind === "enable" } };
+    });
+    if (kind === "keep") return undefined;
+    if (jointGroups(changes, find).length === 0) return undefined;
+    return await tryJointly(
+      this.port(options),
+      kind === "drain" ? { disable: ids, drain: true } : { [kind]: ids },
+    );
+  }
+
+  /** Resolves with the records that each pipeline still has in flight. */
+  async disableAll(
+    ids: readonly string[],
+    drain: boolean,
+    options: ChangePipelineOptions,
+  ): Promise<readonly DisablePipelineResponse[]> {
+    const joint = await this.switchAll(
+      drain ? "drain" : "disable",
+      ids,
+      options,
+    );
+    // No pipeline may go on reading while another one drains.
+    const results = joint?.disabled ??
+      await Promise.all(ids.map((id) => this.#disable(id, drain, options)));
+    const refused = results.find(({ success }) => !success);
+    if (refused === undefined) return results;
+    throw new ConveyorError(Code.FailedPrecondition, refused.error);
+  }
+
+  async #disable(
+    pipelineId: string,
+    drain: boolean,
+    { onWarning, ...options }: ChangePipelineOptions,
+  ): Promise<DisablePipelineResponse> {
+    const result = await this.call(
+      adminService.methods.disablePipeline,
+      { pipelineId: requiredString("pipelineId", pipelineId), drain },
+      // A drain waits for one router, so the call is not sent to another.
+      drain ? { timeoutMs: callTimeoutMs, ...options } : options,
+    );
+    for (const warning of result.warnings ?? []) onWarning?.(warning);
+    return result;
+  }
+}
+
+function unknownPipeline(id: string): ConveyorError {
+  return new ConveyorError(
+    Code.NotFound,
+    `There is no pipeline ${quote(id)}, so no pipeline was changed`,
+  );
+}
+
+/** The list does not say which groups a service has joined, so it counts as a member of each. */
+function sourcesAmong(services: readonly RegisteredService[]): FindSources {
+  const all = services.map(({ identity, metadata }) => ({
+    name: identity?.name ?? "",
+    id: identity?.serviceId ?? "",
+    labels: metadata?.labels ?? {},
+  }));
+  return ({ service, labels }) =>
+    all.filter(({ name, id }) => ["", name, id].includes(service))
+      .filter((source) =>
+        Object.keys(labels).every((key) => source.labels[key] === labels[key])
+      )
+      .map((source) => source.labels[sourceIdLabel] || source.id);
+}

@@ -1,0 +1,49 @@
+// Pure: no I/O, no clock, no randomness.
+/** Turns the steps of a joint change into commands of the log. Only the last command starts or stops a pipeline. */
+import type { MessageInit } from "../../../proto/codec.ts";
+import type { Command, PipelineStep } from "../../../proto/messages/state.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
+import { sameBytes } from "../../base/same_bytes.ts";
+import { commandBytesMax } from "../../metadata/limits.ts";
+import { encodeCommand } from "../../metadata/state/command.ts";
+import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+
+export type Step = MessageInit<PipelineStep>;
+
+/** If the steps do not fit into one command, the pipelines that do not run yet are first stored as disabled ones. */
+export function jointCommands(
+  steps: readonly Step[],
+  pipelines: Pick<PipelinesView, "get">,
+): readonly MessageInit<Command>[] {
+  if (steps.length < 2) return steps;
+  const whole = { changePipelines: { steps } };
+  if (encodeCommand(whole).length <= commandBytesMax) return [whole];
+  const parts = steps.map((step) => inTwo(step, pipelines));
+  const last = { changePipelines: { steps: parts.map((it) => it.last) } };
+  const { length } = encodeCommand(last);
+  if (length <= commandBytesMax) {
+    return [...parts.flatMap(({ first }) => first ?? []), last];
+  }
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `The edits of running pipelines must have at most ${commandBytesMax} bytes together, found ${length}`,
+  );
+}
+
+function inTwo(
+  step: Step,
+  pipelines: Pick<PipelinesView, "get">,
+): { readonly first?: Step; readonly last: Step } {
+  const edit = step.createPipeline ?? step.updatePipeline;
+  const stored = edit && pipelines.get(edit.pipelineId!);
+  if (!edit || stored?.enabled) return { last: step };
+  const { pipelineId, enabled, author } = edit;
+  const last = { setPipelineEnabled: { pipelineId, enabled, author } };
+  // Another router with the same files has stored it, and can enable it at any moment.
+  if (stored && sameBytes(stored.config, edit.config!)) return { last };
+  const disabled = { ...edit, enabled: false };
+  const first = step.createPipeline
+    ? { createPipeline: disabled }
+    : { updatePipeline: disabled };
+  return { first, last };
+}

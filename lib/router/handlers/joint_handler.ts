@@ -1,0 +1,264 @@
+/**
+ * JointChanges: changes several pipelines with one entry of the log. Each pipeline is checked against a draft that has
+ * the earlier ones, so it gets the keys and warnings that it would get alone.
+ */
+import { serveAttempts } from "../../../clients/limits.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
+import type {
+  AppliedPipeline,
+  ChangePipelinesRequest,
+  ChangePipelinesResponse,
+} from "../../../proto/messages/joint_changes.ts";
+import type {
+  DisablePipelineResponse,
+  PipelineConfig,
+} from "../../../proto/messages/router.ts";
+import type { PipelineStep } from "../../../proto/messages/state.ts";
+import { codecNamed } from "../../../proto/schema.ts";
+import { requireFreeId } from "../../apply/rename_order.ts";
+import { systemClock } from "../../base/clock.ts";
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  hasCode,
+  invalidArgument,
+  quote,
+} from "../../base/errors.ts";
+import { requiredString } from "../../base/options.ts";
+import { systemScheduler } from "../../base/scheduler.ts";
+import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
+import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
+import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
+import { refusalError } from "../../metadata/state/answer.ts";
+import { DraftPipelines } from "../../metadata/state/draft_pipelines.ts";
+import type { CallContext } from "../../net/rpc/handler.ts";
+import { shownConfig } from "../../plan/shown_ids.ts";
+import { configOf, storedPlan } from "../../plan/stored_plan.ts";
+import { jointCommands, type Step } from "../edits/joint_entry.ts";
+import {
+  type CheckedEdit,
+  type PipelineEdits,
+  requireOwnId,
+} from "../edits/pipeline_edits.ts";
+import { warnOfPausedReaders } from "../edits/reader_warnings.ts";
+import { audit, authorOf } from "./audit.ts";
+import { checkedPlan } from "./pipeline_checks.ts";
+import { requestIdOf } from "./request_id.ts";
+
+export interface JointParts {
+  readonly replicated: ReplicatedState;
+  readonly edits: PipelineEdits;
+  readonly hosted: Pick<HostedLifecycle, "kept">;
+  /** Looks for the records of a pipeline that was just disabled. */
+  readonly recordsLeft: (
+    pipelineId: string,
+    drain: boolean,
+    call: CallContext,
+  ) => Promise<MessageInit<DisablePipelineResponse>>;
+}
+
+/** Undefined if the pipeline is unchanged. */
+type Verdict = CheckedEdit | ConveyorError | undefined;
+
+interface Switch {
+  /** The id that the caller knows. */
+  readonly id: string;
+  readonly pipelineId: string;
+  readonly enabled: boolean;
+}
+
+/** The steps of a request that are stored. */
+interface Stored {
+  readonly draft: DraftPipelines;
+  readonly verdicts: readonly Verdict[];
+  readonly enabled: readonly Switch[];
+  readonly disabled: readonly Switch[];
+}
+
+const stepCodec = codecNamed<PipelineStep>("conveyor.state.PipelineStep");
+
+export class JointHandler {
+  readonly #parts: JointParts;
+
+  constructor(parts: JointParts) {
+    this.#parts = parts;
+  }
+
+  changePipelines = async (
+    request: ChangePipelinesRequest,
+    call: CallContext,
+  ): Promise<MessageInit<ChangePipelinesResponse>> => {
+    requireDistinct(request);
+    const { replicated: { state }, hosted, recordsLeft } = this.#parts;
+    const { draft, verdicts, enabled, disabled } = await this.#store(
+      request,
+      call,
+    );
+    const edited = verdicts.filter(isEdit).filter((it) => it.switches);
+    const switchedIds = [...edited, ...enabled, ...disabled]
+      .map(({ pipelineId }) => pipelineId);
+    const missed = warnOfPausedReaders(state, switchedIds);
+    const [applied, kept, left] = await Promise.all([
+      Promise.all(verdicts.map((verdict) => resultOf(verdict, draft))),
+      Promise.all(
+        enabled.map((it) => hosted.kept(storedPlan(draft.get(it.pipelineId)!))),
+      ),
+      Promise.all(
+        disabled.map((it) => recordsLeft(it.pipelineId, request.drain, call)),
+      ),
+    ]);
+    return { applied, disabled: left, warnings: [...missed, ...kept.flat()] };
+  };
+
+  /** All routers of a cluster can get the same files at once. One of them writes, and the others look again. */
+  async #store(
+    request: ChangePipelinesRequest,
+    call: CallContext,
+  ): Promise<Stored> {
+    for (let attempt = 1;; attempt++) {
+      try {
+        return await this.#attempt(request, call);
+      } catch (error) {
+        const isRace = hasCode(error, Code.AlreadyExists, Code.Aborted);
+        if (!isRace || attempt === serveAttempts) throw error;
+      }
+    }
+  }
+
+  async #attempt(
+    request: ChangePipelinesRequest,
+    call: CallContext,
+  ): Promise<Stored> {
+    const { replicated } = this.#parts;
+    const { pipelines } = await replicated.upToDate(call.signal);
+    const switchOf = (id: string, enabled: boolean): Switch => {
+      const pipelineId = pipelines.shownAs(id)?.pipelineId ?? noPipeline(id);
+      return { id, pipelineId, enabled };
+    };
+    const enabled = request.enable.map((id) => switchOf(id, true));
+    const disabled = request.disable.map((id) => switchOf(id, false));
+    const retired = request.retire.map((id) => switchOf(id, false));
+
+    const draft = new DraftPipelines(pipelines);
+    const verdicts = await this.#checkAll(request.apply, draft, call);
+    for (const [at, verdict] of verdicts.entries()) {
+      const { id } = request.apply[at]!;
+      if (isEdit(verdict)) requireOwnId("apply", id, verdict.pipelineId, draft);
+    }
+    const isRefused = verdicts.some((it) => it instanceof ConveyorError);
+    const switches = [...enabled, ...disabled, ...isRefused ? [] : retired];
+    const author = authorOf(call);
+    // The stops come first, because a new pipeline may need their ports.
+    const steps: Step[] = [];
+    for (const { pipelineId, enabled } of switches) {
+      const step = { setPipelineEnabled: { pipelineId, enabled, author } };
+      addStep(draft, step);
+      steps.push(step);
+    }
+    steps.push(...verdicts.filter(isEdit).map(({ step }) => step));
+    const requestId = requestIdOf(call);
+    for (const command of jointCommands(steps, pipelines)) {
+      await replicated.change(action, command, call.signal, requestId);
+    }
+    for (const { id, enabled } of switches) {
+      audit(call, enabled ? "enable" : "disable", { pipeline: id });
+    }
+    return { draft, verdicts, enabled, disabled };
+  }
+
+  async #checkAll(
+    configs: readonly PipelineConfig[],
+    draft: DraftPipelines,
+    call: CallContext,
+  ): Promise<readonly Verdict[]> {
+    const verdicts: Verdict[] = [];
+    const refused: PipelineConfig[] = [];
+    for (const config of configs) {
+      // Thousands of checks in one turn would delay the heartbeats.
+      await new Promise<void>((resolve) => systemScheduler.soon(resolve));
+      call.signal.throwIfAborted();
+      try {
+        requireFreeId(config, refused);
+        verdicts.push(await this.#check(config, draft, call));
+      } catch (error) {
+        if (!hasCode(error, ...refusalCodes)) throw error;
+        refused.push(config);
+        verdicts.push(asConveyorError(error));
+      }
+    }
+    return verdicts;
+  }
+
+  async #check(
+    config: PipelineConfig,
+    draft: DraftPipelines,
+    call: CallContext,
+  ): Promise<CheckedEdit | undefined> {
+    const { isUnchanged } = await import("../../apply/unchanged.ts");
+    const { id, was = id } = config;
+    const written = checkedPlan(config).named(id);
+    const stored = draft.shownAs(id) ?? draft.shownAs(was);
+    if (stored && isUnchanged(shownConfig(configOf(stored)), written.config)) {
+      return undefined;
+    }
+    const request = {
+      action: stored ? "update" : "create",
+      pipelineId: id,
+      written,
+      restoredVersion: 0,
+      expectedVersion: stored?.version ?? 0,
+    } as const;
+    const edit = await this.#parts.edits.check(request, draft, call);
+    addStep(draft, edit.step, `${request.action} pipeline ${quote(id)}`);
+    return edit;
+  }
+}
+
+const action = "change the pipelines";
+
+/** These errors are about one pipeline. After any other error, no pipeline may start without the others. */
+const refusalCodes = [
+  Code.InvalidArgument,
+  Code.FailedPrecondition,
+  Code.PermissionDenied,
+  Code.ResourceExhausted,
+] as const;
+
+function addStep(draft: DraftPipelines, step: Step, what = action): void {
+  const whole = stepCodec.decode(stepCodec.encode(step));
+  const outcome = draft.take(whole, systemClock.nowMs());
+  if (outcome.kind === "refused") throw refusalError(what, outcome.refusal);
+}
+
+function isEdit(verdict: Verdict): verdict is CheckedEdit {
+  return verdict !== undefined && !(verdict instanceof ConveyorError);
+}
+
+async function resultOf(
+  verdict: Verdict,
+  draft: DraftPipelines,
+): Promise<MessageInit<AppliedPipeline>> {
+  if (verdict === undefined) return {};
+  if (verdict instanceof ConveyorError) {
+    const { code, message, details } = verdict;
+    return { code, error: message, faults: details };
+  }
+  const { version } = draft.get(verdict.pipelineId)!;
+  return { version: BigInt(version), warnings: await verdict.stored(version) };
+}
+
+function requireDistinct(request: ChangePipelinesRequest): void {
+  const { enable, disable, retire } = request;
+  const applied = request.apply.map(({ id }) => id);
+  const lists = { "apply.id": applied, enable, disable, retire };
+  const seen = new Set<string>();
+  for (const [field, ids] of Object.entries(lists)) {
+    for (const id of ids) {
+      if (seen.has(requiredString(field, id))) {
+        throw invalidArgument(field, "must name each pipeline once", id);
+      }
+      seen.add(id);
+    }
+  }
+}
