@@ -11,6 +11,7 @@ import {
   fifthRelease,
   firstRelease,
   fourthRelease,
+  ninthRelease,
   packageOf,
   releaseMissing,
   secondRelease,
@@ -45,6 +46,7 @@ for (
     [sixthRelease, "sixth_program.ts"],
     [seventhRelease, "seventh_program.ts"],
     [eighthRelease, "eighth_program.ts"],
+    [ninthRelease, "ninth_program.ts"],
   ] as const
 ) {
   const path = `${root}tests/releases/${program}`;

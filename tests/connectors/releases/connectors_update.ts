@@ -31,6 +31,7 @@ import { kafkaMissing, KafkaServer } from "../servers/kafka.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { eighthChecks } from "./eighth_update.ts";
+import { ninthChecks } from "./ninth_update.ts";
 import { fifthChecks } from "./fifth_update.ts";
 import { fourthChecks } from "./fourth_update.ts";
 import { secondChecks } from "./second_update.ts";
@@ -50,7 +51,7 @@ const checksOf: Record<
   [sixthRelease]: sixthChecks,
   [seventhRelease]: seventhChecks,
   [eighthRelease]: eighthChecks,
-  [ninthRelease]: eighthChecks,
+  [ninthRelease]: ninthChecks,
 };
 
 /** The numbers that are sent at a time. */

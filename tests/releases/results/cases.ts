@@ -47,6 +47,10 @@ const events =
 {"id":2,"user":{"id":8,"name":null},"tags":[],"score":2,"extra":true}
 {"id":3,"user":
 `;
+const totals = `aggregate: {
+  id: json.id, by: { paid: json.paid }, window: { size: 1mo, time: json.at, zone: Europe/Berlin },
+  values: { orders: count, notes: count(json.note), revenue: sum(json.total), mean: avg(json.total) } }`
+  .replaceAll("\n", "");
 const items = `create schema app;
   create table app.items (id int primary key, code text not null, price numeric(5, 2));
   insert into app.items values (1, 'a', 1.5)`;
@@ -291,5 +295,16 @@ edges:
     command: "copy $PG_URL $PG_URL --table app.items --into items --key id",
   }, {
     command: "copy $PG_URL $PG_URL --table app.recent --into items --key id",
+  }],
+}, {
+  name: "totals",
+  since: 9,
+  runs: [{
+    "in.csv": orders,
+    "p.yaml": load(
+      file("in.csv"),
+      sqlite("sales", totals),
+      postgres("sales", totals),
+    ),
   }],
 }];

@@ -48,6 +48,10 @@ export const migrations: Readonly<Record<string, Sources>> = {
   "user's additions": { $PG_URL: "insert into app.items values (2, 'b', 3)" },
   "user's removal": { $PG_URL: "alter table items alter code drop not null" },
   "user's view": { $PG_URL: "insert into app.items values (2, 'b', 3)" },
+  "totals": {
+    "in.csv":
+      "id,total,paid,at\n1,5,true,2026-01-01 10:00\n4,0.125,true,2026-01-31T23:30:00Z\n5,1,,soon\n",
+  },
   "more decimals": {
     $PG_URL:
       "alter table app.items alter price type numeric(9, 3); update app.items set price = 1.125",
