@@ -22,4 +22,26 @@ export const leftoverMutants: readonly Mutant[] = [{
     from: "abortable(reading.next(), stopped.signal)",
     to: "Promise.race([admission.ended, reading.next()])",
   }],
+}, {
+  name: "the cache of a lookup keeps the whole block of each answer",
+  job: "lib/records/flow/calls/lookup_cache",
+  edits: [{
+    file: "lib/records/flow/calls/lookup_cache.ts",
+    from: "new Uint8Array(answer)",
+    to: "answer",
+  }],
+}, {
+  name: "the cache of a lookup keeps bytes for each hit",
+  job: "integration/leftovers/bytes",
+  args: ["lookup"],
+  edits: [{
+    file: "lib/records/flow/calls/lookup_cache.ts",
+    from: "  #bytes = 0;",
+    to: "  #bytes = 0; oldest = this.#entries.keys();",
+  }, {
+    file: "lib/records/flow/calls/lookup_cache.ts",
+    from: "return entry.answer;",
+    to:
+      "this.#entries.delete(key); this.#entries.set(key, entry); return entry.answer;",
+  }],
 }];

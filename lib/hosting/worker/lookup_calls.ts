@@ -103,8 +103,7 @@ export class LookupCalls {
         ),
       );
     }
-    // A copy does not keep the writer's larger buffer.
-    this.#cache?.set(id, new Uint8Array(outcome), nowMs);
+    this.#cache?.set(id, outcome, nowMs);
     return outcome;
   }
 

@@ -13,7 +13,8 @@ export class RequestTable {
   readonly #answers = new Map<string, string>();
   /**
    * The iterator is never restarted. Deleted entries leave gaps in the map, and a new iterator
-   * would cross tens of thousands of them at every request.
+   * would cross tens of thousands of them at every request. It holds the map's former tables until
+   * its next step, so each deletion must come with a step.
    */
   readonly #oldest = this.#answers.entries();
   #bytes = 0;

@@ -13,17 +13,46 @@ import type { LaneBatch } from "./lane_batch.ts";
 /** Serialized metadata to add to the record, or `"miss"` if the lookup found nothing. */
 export type LookupAnswer = Uint8Array | "miss";
 
-interface Entry {
+/** An answer, linked to its neighbours in a ring. */
+class Entry {
+  readonly key: string;
   readonly answer: LookupAnswer;
   readonly untilMs: number;
+  older: Entry = this;
+  newer: Entry = this;
+
+  constructor(key: string, answer: LookupAnswer, untilMs: number) {
+    this.key = key;
+    this.answer = answer;
+    this.untilMs = untilMs;
+  }
+
+  get bytes(): number {
+    return this.key.length * 2 + this.answer.length;
+  }
+
+  unlink(): void {
+    this.older.newer = this.newer;
+    this.newer.older = this.older;
+  }
+
+  linkBefore(newer: Entry): void {
+    this.older = newer.older;
+    this.newer = newer;
+    this.older.newer = this;
+    newer.older = this;
+  }
 }
 
 export class LookupCache {
   readonly #entriesMax: number;
   readonly #ttlMs: number;
-  /** In the order of their last use. */
   readonly #entries: Map<string, Entry> = new Map();
-  #oldest: MapIterator<[string, Entry]> = this.#entries.entries();
+  /**
+   * Closes the ring between the latest use and the oldest one. The map's own order would not do: a new iterator passes
+   * the places of all deleted entries, and a kept one holds each table that the map has had since its last step.
+   */
+  readonly #end = new Entry("", "miss", 0);
   #bytes = 0;
 
   constructor(entriesMax: number, ttlMs: number) {
@@ -39,9 +68,12 @@ export class LookupCache {
   get(key: string, nowMs: number): LookupAnswer | undefined {
     const entry = this.#entries.get(key);
     if (entry === undefined) return undefined;
-    this.#delete(key, entry);
-    if (entry.untilMs <= nowMs) return undefined;
-    this.#put(key, entry);
+    if (entry.untilMs <= nowMs) {
+      this.#delete(entry);
+      return undefined;
+    }
+    entry.unlink();
+    entry.linkBefore(this.#end);
     return entry.answer;
   }
 
@@ -49,34 +81,24 @@ export class LookupCache {
   set(key: string, answer: LookupAnswer, nowMs: number): void {
     if (answer.length > lookupCacheAnswerBytesMax) return;
     const before = this.#entries.get(key);
-    if (before !== undefined) this.#delete(key, before);
-    this.#put(key, { answer, untilMs: nowMs + this.#ttlMs });
+    if (before !== undefined) this.#delete(before);
+    // A small answer is part of a shared block, and would keep that whole block in memory.
+    const copy = answer === "miss" ? answer : new Uint8Array(answer);
+    const entry = new Entry(key, copy, nowMs + this.#ttlMs);
+    entry.linkBefore(this.#end);
+    this.#entries.set(key, entry);
+    this.#bytes += entry.bytes;
     while (
       this.#entries.size > this.#entriesMax || this.#bytes > lookupCacheBytesMax
     ) {
-      const [oldest, entry] = this.#nextOldest();
-      this.#delete(oldest, entry);
+      this.#delete(this.#end.newer);
     }
   }
 
-  /** The oldest entry. One iterator is reused, as a new one would first pass the places of all deleted entries. */
-  #nextOldest(): [key: string, entry: Entry] {
-    let next = this.#oldest.next();
-    if (next.done) {
-      this.#oldest = this.#entries.entries();
-      next = this.#oldest.next();
-    }
-    return next.value!;
-  }
-
-  #put(key: string, entry: Entry): void {
-    this.#entries.set(key, entry);
-    this.#bytes += bytesOf(key, entry);
-  }
-
-  #delete(key: string, entry: Entry): void {
-    this.#entries.delete(key);
-    this.#bytes -= bytesOf(key, entry);
+  #delete(entry: Entry): void {
+    entry.unlink();
+    this.#entries.delete(entry.key);
+    this.#bytes -= entry.bytes;
   }
 }
 
@@ -96,10 +118,6 @@ export function cachedIn(
     const key = lookupCacheKey(view, batch.indexes[position]!, keyFields);
     return key !== undefined && cache.get(key, nowMs) !== undefined;
   };
-}
-
-function bytesOf(key: string, { answer }: Entry): number {
-  return key.length * 2 + answer.length;
 }
 
 /**

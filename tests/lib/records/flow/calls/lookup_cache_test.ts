@@ -34,6 +34,19 @@ Deno.test("LookupCache removes the least recently used answer", () => {
   );
 });
 
+Deno.test("LookupCache keeps its order after an answer is replaced or has expired", () => {
+  const cache = new LookupCache(3, 100);
+  for (const key of "abc") cache.set(key, answer, 0);
+  cache.set("a", "miss", 50);
+  assertEquals(cache.get("b", 100), undefined);
+  for (const key of "bd") cache.set(key, answer, 100);
+  assertEquals(cache.size, 3);
+  assertEquals(
+    [..."abd"].map((key) => cache.get(key, 100)),
+    ["miss", answer, answer],
+  );
+});
+
 Deno.test("LookupCache limits its bytes, and keeps no very large answer", () => {
   const cache = new LookupCache(1_000_000, 1_000);
   cache.set("huge", new Uint8Array(lookupCacheAnswerBytesMax + 1), 0);
@@ -44,6 +57,12 @@ Deno.test("LookupCache limits its bytes, and keeps no very large answer", () => 
   assertEquals(cache.size <= fit, true);
   assertEquals(cache.get("key 0", 1), undefined);
   assertEquals(cache.get(`key ${fit + 9}`, 1), large);
+});
+
+Deno.test("LookupCache does not keep the block that an answer is part of", () => {
+  const cache = new LookupCache(1, 100);
+  cache.set("a", new Uint8Array(8_192).subarray(0, 2), 0);
+  assertEquals((cache.get("a", 0) as Uint8Array).buffer.byteLength, 2);
 });
 
 Deno.test("lookupCacheKey() contains the key fields, and is undefined if one is missing", () => {
