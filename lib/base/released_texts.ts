@@ -8,6 +8,7 @@
 export const answers = {
   unknownVersion: "because its version is unknown",
   isEnabled: "must name a disabled pipeline unless force is set",
+  noLetterRoom: "Cannot store another dead letter of",
   unknownId: "pipeline_id",
   tooLarge: /must be at most \d+ bytes when encoded/,
   beforeSentence: /^Cannot call "\/[^"]+": (?=Cannot )/,

@@ -3,10 +3,13 @@
  * record is settled when a router has stored its dead letter. Until then its stage keeps the record.
  */
 import type { DeadLetterClient } from "../../clients/dead_letter_client.ts";
+import { routerAttemptTimeoutMs } from "../../clients/limits.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { DeadLetter } from "../../proto/messages/dead_letters.ts";
 import { recordCodec } from "../../proto/shared_codecs.ts";
 import type { Clock } from "../base/clock.ts";
+import { asConveyorError, ConveyorError } from "../base/errors.ts";
+import { answers } from "../base/released_texts.ts";
 import type { Random } from "../base/random.ts";
 import { timestampOf } from "../base/wire_time.ts";
 import { LetterIds } from "../records/dead_letters/letter_id.ts";
@@ -35,14 +38,23 @@ export class ClusterLetters implements DeadLetterPort {
     this.#ids = new LetterIds(sidecar, undefined);
   }
 
-  /** The router applies the limits of the pipeline. */
+  /**
+   * The router applies the limits of the pipeline. At a limit it stores the first dead letters, and does not say how
+   * many. Single calls find that out. Otherwise these would be stored again after each replay or discard.
+   */
   async put(letters: readonly FailedRecord[]): Promise<number> {
     const others = letters.filter((letter) => !this.#collect(letter));
-    if (others.length > 0) {
-      await this.#letters.keep(others.map((letter) => ({
-        ...messageOf(letter),
-        deadLetterId: this.#idOf(letter),
-      })));
+    if (others.length === 0) return letters.length;
+    try {
+      await this.#keep(others);
+    } catch (error) {
+      if (letters.length === 1 || !isFull(error)) throw error;
+      for (const letter of others) {
+        const isKept = await this.#keep([letter]).then(() => true, () => false);
+        if (isKept) continue;
+        if (letter === letters[0]) throw error;
+        return letters.indexOf(letter);
+      }
     }
     return letters.length;
   }
@@ -64,6 +76,27 @@ export class ClusterLetters implements DeadLetterPort {
     }
   }
 
+  /** Only the stage retries, because it must learn of a refusal before an operator makes room. */
+  async #keep(letters: readonly FailedRecord[]): Promise<void> {
+    const messages = letters.map((letter) => ({
+      ...messageOf(letter),
+      deadLetterId: this.#idOf(letter),
+    }));
+    try {
+      await this.#letters.keep(messages, {
+        timeoutMs: routerAttemptTimeoutMs,
+        retry: { maxAttempts: 1 },
+      });
+    } catch (cause) {
+      if (!isFull(cause)) throw cause;
+      const { code, message } = asConveyorError(cause);
+      throw new ConveyorError(code, message, {
+        cause,
+        problem: { kind: "dead_letters_full" },
+      });
+    }
+  }
+
   /** Whether the caller of the replay stores the dead letter. */
   #collect(letter: FailedRecord): boolean {
     const left = this.#collected.get(letter.replayOf ?? "");
@@ -79,6 +112,10 @@ export class ClusterLetters implements DeadLetterPort {
     }
     return id;
   }
+}
+
+function isFull(error: unknown): boolean {
+  return asConveyorError(error).message.includes(answers.noLetterRoom);
 }
 
 function messageOf(letter: FailedRecord): MessageInit<DeadLetter> {

@@ -1,4 +1,4 @@
-/** Bugs that let an edit skip data in silence, or let a rename lose its state. */
+/** Bugs that let an edit skip or repeat data in silence, or let a rename lose its state. */
 import type { Mutant } from "./mutant.ts";
 
 function inPlan(
@@ -11,7 +11,56 @@ function inPlan(
   return { name, job, edits: [{ file: `${job}.ts`, from, to }] };
 }
 
+function inFlow(
+  name: string,
+  module: string,
+  from: string,
+  to: string,
+): Mutant {
+  const edits = [{ file: `lib/records/flow/${module}.ts`, from, to }];
+  return { name, job: "lib/records/flow/freed_records", edits };
+}
+
 export const editMutants: readonly Mutant[] = [
+  inFlow(
+    "freeing a record repeats the healthy branches",
+    "pipelines/pipeline_versions",
+    "this.#active.takePolicies(pipeline)",
+    "this.#take(pipeline)",
+  ),
+  inFlow(
+    "freeing a record keeps the old rule for its batch",
+    "stages/batch_run",
+    "if (this.#areRetriesOld) this.#renewRetries();",
+    "",
+  ),
+  inFlow(
+    "freeing a record by a restart counts no repeat",
+    "pipelines/pipeline_run",
+    "!this.repeats.isEmpty",
+    "false",
+  ),
+  inFlow(
+    "freeing a record lets dedupe drop the copy of a dead letter",
+    "stages/dedupe_run",
+    "stage.run.pipeline.stages[other.index]",
+    "pipeline.stages[other.index]",
+  ),
+  inFlow(
+    "freeing room by a replay waits for that room",
+    "stages/dead_letter_queue",
+    "this.#stage.run.replays > 0",
+    "false",
+  ),
+  {
+    name: "freeing room lets a sidecar store its dead letters twice",
+    job: "lib/sidecar/cluster_letters",
+    edits: [{
+      file: "lib/sidecar/cluster_letters.ts",
+      from: "return letters.indexOf(letter);",
+      to: "throw error;",
+    }],
+  },
   inPlan("an edit ignores was", "renames", "claim(formerId);", ""),
   inPlan(
     "an edit that is a rollback follows the present ids",

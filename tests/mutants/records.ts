@@ -436,8 +436,8 @@ export const recordMutants: readonly Mutant[] = [{
   job: "lib/sidecar/cluster_letters",
   edits: [{
     file: "lib/sidecar/cluster_letters.ts",
-    from: "this.#idOf(letter),\n      })));",
-    to: "this.#idOf(letter),\n      }))).catch(() => {});",
+    from: "await this.#keep(others);",
+    to: "await this.#keep(others).catch(() => {});",
   }],
 }, {
   // Undoes a fix of be803402.

@@ -5,6 +5,7 @@
  */
 import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { answers } from "../../base/released_texts.ts";
 import { pipelineLetterShare } from "../limits.ts";
 import type { LetterIndex } from "./letter_index.ts";
 import { LetterUsage } from "./letter_usage.ts";
@@ -94,7 +95,7 @@ function noRoom(
   reason: string,
   advice = "; replay or discard some",
 ): ConveyorError {
-  const what = `Cannot store another dead letter of ${whose}: ${reason}`;
+  const what = `${answers.noLetterRoom} ${whose}: ${reason}`;
   return new ConveyorError(Code.ResourceExhausted, what + advice, {
     problem: { kind: "dead_letters_full", text: what },
   });

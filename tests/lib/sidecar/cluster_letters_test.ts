@@ -57,3 +57,33 @@ Deno.test("ClusterLetters forgets a replay that has ended or failed, so a late d
     assertEquals(kept, 1);
   }
 });
+
+Deno.test("ClusterLetters counts the dead letters that a full router has stored", async () => {
+  const stored = new Set<string | undefined>();
+  const full = new ConveyorError(
+    Code.ResourceExhausted,
+    'Cannot store another dead letter of pipeline "orders"',
+  );
+  const port = new ClusterLetters(
+    {
+      keep: (letters: readonly MessageInit<DeadLetter>[]) => {
+        for (const { deadLetterId: id } of letters) {
+          if (stored.size === 2 && !stored.has(id)) return Promise.reject(full);
+          stored.add(id);
+        }
+        return Promise.resolve();
+      },
+    },
+    { nowMs: () => 0, monotonicMs: () => 0 },
+    () => 0.5,
+  );
+  const letters = [1, 2, 3, 4].map((n) =>
+    letter(n, { record: new Uint8Array(0) })
+  );
+  assertEquals(await port.put(letters), 2);
+  const { problem } = await assertRejects(
+    () => port.put(letters.slice(2)),
+    ConveyorError,
+  );
+  assertEquals(problem?.kind, "dead_letters_full");
+});

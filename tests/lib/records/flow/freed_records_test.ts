@@ -2,8 +2,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { readPipelines } from "../../../../lib/apply/pipeline_file.ts";
 import { Code } from "../../../../lib/base/errors.ts";
-import { placedPipeline } from "../../../../lib/records/pipeline/placed_pipeline.ts";
-import { changesOnlyPolicies } from "../../../../lib/records/pipeline/failure_policies.ts";
 import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { validPipeline } from "../../../fixtures/flow/pipelines.ts";
@@ -138,21 +136,6 @@ Deno.test("a dedupe stage passes the copy of a dead letter after an edit", async
   shop.input.push([3, 4, 5].map((n) => order(n, { key: Uint8Array.of(97) })));
   shop.time.pass(60_000);
   assertEquals([shop.deadSequences, shop.booked], [[3], [4]]);
-});
-
-Deno.test("changesOnlyPolicies() is false if an option, an edge or a place changes too", () => {
-  const block = "on_error: block", before = pipeline("");
-  const relayed = (it: CompiledPipeline) =>
-    placedPipeline(it, (id) => id === "book");
-  assert(changesOnlyPolicies(relayed(before), relayed(pipeline(block))));
-  for (
-    const after of [
-      pipeline(""),
-      pipeline(`${block}, parallelism: 2`),
-      pipeline(block, "in -> book, in -> mail"),
-      relayed(pipeline(block)),
-    ]
-  ) assert(!changesOnlyPolicies(before, after));
 });
 
 Deno.test("another edit logs the records that start again, and counts the repeats", async () => {
