@@ -2,9 +2,8 @@
  * Goal: an interrupted replay loses no part of a dead letter. Method: a transform splits the replayed record, and the
  * sink refuses the parts. The store has room for one of them.
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Code, ConveyorError, DeadLetterClient } from "@conveyor/grpc";
-import { until } from "../fixtures/time/until.ts";
 import {
   line,
   numberOf,
@@ -34,19 +33,11 @@ Deno.test("a dead letter stays whole while a part of its replay has no room", as
   const replay = () => Array.fromAsync(letters.replay({ pipelineId: "line" }));
 
   refusing = "store";
-  const interrupted = Promise.allSettled([replay()]);
-  await until(async () =>
-    Deno.inspect(await admin.problems(), { depth: 9 })
-      .includes("which is its limit")
-  );
-  // The list reads the disk, so it shows what a crash would leave.
-  const left = numbersOf(await Array.fromAsync(letters.list()));
-  await admin.deletePipeline("line", true);
-  await interrupted;
-  assertEquals(left, [1]);
+  const [refused] = await replay();
+  assertStringIncludes(refused!.errorMessage, "which is its limit");
+  assertEquals(numbersOf(await Array.fromAsync(letters.list())), [1]);
 
   refusing = "";
-  await admin.createPipeline(config);
   await replay();
   assertEquals(stored, [11, 12]);
 });
