@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { AdminClient } from "../../../../lib/apply/admin_client.ts";
+import { JointClient } from "../../../../lib/apply/joint_client.ts";
 import type { Call } from "../../../../lib/command/command.ts";
 import { pipelineType } from "../../../../lib/apply/pipeline_file.ts";
 import { apply } from "../../../../lib/command/pipelines/apply.ts";
@@ -25,7 +26,10 @@ Deno.test("apply does not try further pipelines once no router answers", async (
   const call = {
     words: [],
     flags: { texts: () => ["-"], isSet: () => false },
-    session: { admin: () => new AdminClient(transport as Transport) },
+    session: {
+      admin: () => new AdminClient(transport as Transport),
+      joint: () => new JointClient(transport as Transport),
+    },
     read: () => JSON.stringify(forms),
     fail: (error: unknown) => assert(false, `${error}`),
   };
