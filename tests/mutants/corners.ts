@@ -77,4 +77,68 @@ export const cornerMutants: readonly Mutant[] = [{
     from: "inUtc(text)",
     to: "text",
   }],
+}, {
+  name: "drawn graphs: an edit of on_error repeats the healthy branches",
+  job: "lib/records/flow/drawn_graphs",
+  edits: [{
+    file: "lib/records/flow/pipelines/pipeline_versions.ts",
+    from: "changesOnlyPolicies(this.#active.pipeline, pipeline)",
+    to: "false",
+  }],
+}, {
+  name: "drawn graphs: a replay waits behind full dead letters",
+  job: "lib/records/flow/drawn_graphs",
+  edits: [{
+    file: "lib/records/flow/stages/dead_letter_queue.ts",
+    from: "this.#failures > 0 && this.#stage.run.replays > 0",
+    to: "false",
+  }],
+}, {
+  name: "drawn graphs: two paths give one key to a shared sink",
+  job: "lib/records/flow/drawn_graphs",
+  edits: [{
+    file: "lib/records/flow/calls/sink_call.ts",
+    from: "this.#settings.extendsKeys || sharesKey(parent)",
+    to: "sharesKey(parent)",
+  }],
+}, {
+  name: "drawn graphs: only two readers of a source get its records",
+  job: "lib/records/flow/drawn_graphs",
+  edits: [{
+    file: "lib/records/flow/pipelines/pipelines.ts",
+    from: "[...new Set(ids)].flatMap((id) => {",
+    to: "[...new Set(ids)].slice(0, 2).flatMap((id) => {",
+  }],
+}, {
+  name: "drawn graphs: a deleted reader acks its records",
+  job: "lib/records/flow/drawn_graphs",
+  edits: [{
+    file: "lib/records/flow/pipelines/pipeline_run.ts",
+    from: "(slot) => this.abandon(slot)",
+    to: "(slot) => this.settle(Uint32Array.of(slot))",
+  }],
+}, {
+  name: "drawn graphs: on_error: block makes dead letters",
+  job: "lib/records/flow/drawn_graphs",
+  edits: [{
+    file: "lib/records/flow/stages/error_policy.ts",
+    from: 'onError !== "dead_letter"',
+    to: "false",
+  }],
+}, {
+  name: "drawn graphs: a new version overtakes the old one",
+  job: "lib/records/flow/drawn_graphs",
+  edits: [{
+    file: "lib/records/flow/pipelines/pipeline_versions.ts",
+    from: "this.#runs.length === 1",
+    to: "true",
+  }],
+}, {
+  name: "drawn graphs: a batch enters in the middle of a command",
+  job: "lib/records/flow/drawn_graphs",
+  edits: [{
+    file: "lib/records/flow/admission/waiting_batches.ts",
+    from: "this.#host.holds.holdsAny(ids.sourceIds, count)",
+    to: "false",
+  }],
 }];

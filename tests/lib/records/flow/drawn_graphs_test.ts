@@ -1,0 +1,24 @@
+/**
+ * Goal: pipelines and branches that share sources and a sink lose nothing, and repeat nothing without a reason.
+ * Method: each seed draws graphs, outages and an operator's commands, and plays them in virtual time. A model checks
+ * each write, each dead letter and each ack. At the end, the advised edits and replays must deliver every row.
+ *
+ * An argument sets the number of seeds: `SEED=7 deno task test FILE -- 1` plays seed 7 alone.
+ */
+import { assert } from "@std/assert";
+import { DrawnRun } from "../../../fixtures/flow/drawn/drawn_run.ts";
+import { testSeeds } from "../../../fixtures/test_seed.ts";
+
+Deno.test("Flow gives each sink of drawn graphs what the model says", async () => {
+  const seeds = testSeeds(Number(Deno.args[0]) || 25);
+  let rows = 0;
+  for (const seed of seeds) {
+    const run = new DrawnRun(seed);
+    await run.play().catch((cause: Error) => {
+      const lines = [`SEED=${seed}: ${cause.message}`, ...run.story];
+      throw new Error(lines.join("\n"), { cause });
+    });
+    rows += run.books.rows;
+  }
+  assert(rows > 10 * seeds.length, `the sinks got only ${rows} rows`);
+});
