@@ -52,6 +52,8 @@ export const overloadedLagMs = 100;
 export const lateSignOfLifeMs = 2 * problemLookMs;
 /** Lost sources of one stage that the cluster remembers. Further ones are not named. */
 export const lostSourcesMax = 100;
+/** Pipelines in one advised command. With more, the advice describes them. */
+export const advisedPipelinesMax = 20;
 /** The least time between two stored occurrences of an omission. Each router looks for stored ones as often. */
 export const omissionStoreMs = 30_000;
 /** Omissions of one stage that the cluster stores. Further ones wait on their router. */

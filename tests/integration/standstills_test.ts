@@ -56,20 +56,45 @@ async function registerDead(
 
 test("a dead source is a problem beyond its lease and a restart", async () => {
   await using router = await HostedRouter.start();
-  for (const id of ["done", "needed"]) {
+  for (const id of ["a", "b"]) {
     await router.apply(chainOf(id, [{ source: "ticks" }, on("log", {})]));
   }
   await registerDead(router, "ticks");
   await router.restart();
   const open = await opens(router, "source_failing", "source_failing");
-  const { advice } = open.find(({ pipelineId }) => pipelineId === "done")!;
+  const { advice } = open[0]!;
   await router.ctl(.../"conveyor (.*)"/.exec(advice)![1]!.split(" "));
-  await opens(router, "source_failing");
+  await opens(router);
   await using _ = await serveSource(async function* ({ sourceId }) {
     yield { id: { sourceId, sequenceNumber: 1n }, text: "back" };
   }, registered(router.url, "ticks"));
-  await until(() => router.logged.length > 0);
+  await router.ctl("enable", "a", "b");
+  await until(() => router.logged.length === 2);
   await opens(router);
+});
+
+test("a pipeline with a living source is not paused for a dead one", async () => {
+  await using orders = await SharedOrders.start();
+  const { router, got, sent } = orders;
+  const read = (...sources: string[]) =>
+    orders.edit({
+      pipeline: {
+        stages: [...sources.map((id) => ({ id, source: id })), {
+          id: "mail",
+          sink: "mail",
+        }],
+        edges: sources.map((id) => `${id} -> mail`),
+      },
+    });
+  await read("orders", "ticks");
+  await registerDead(router, "ticks");
+  const { advice } = (await opens(router, "source_failing"))[0]!;
+  assertMatch(advice, /is done, remove stage "ticks" from/);
+  await read("orders");
+  orders.push(10);
+  await orders.acked();
+  await opens(router);
+  assertEquals([got.mail, got.audit], [sent, sent]);
 });
 
 test("the advice for a source that is gone for good costs no reader a record of the living one", async () => {
@@ -96,15 +121,15 @@ test("the advice for a source that is gone for good costs no reader a record of 
   }
 });
 
-test("the advice parts a healthy sink from a dead one, and both get all records", async () => {
+test("the advice parts a healthy sink from a dead one, and both get each record once", async () => {
   const count = 600;
   await using router = await HostedRouter.start({
     args: ["--buffer-source-records", "100"],
   });
-  const got = { well: new Set<string>(), dead: new Set<string>() };
+  const got = { well: [] as string[], dead: [] as string[] };
   const serve = (name: keyof typeof got) =>
     serveSink(
-      ({ text }) => void got[name].add(text),
+      ({ text }) => void got[name].push(text),
       registered(router.url, name),
     );
   const file = (more = "") =>
@@ -120,16 +145,18 @@ edges: [in -> well, in -> dead]`;
   await using _well = await serve("well");
   await router.apply(file());
   const { advice } = (await opens(router, "stage_waiting"))[0]!;
-  assertEquals(got.well.size < count, true);
+  assertEquals(got.well.length < count, true);
   await router.apply(
     file(/To part them, set "(.*?)" on stage "dead"/.exec(advice)![1]),
   );
-  await until(() => got.well.size === count);
+  await until(() => got.well.length >= count);
   await using _dead = await serve("dead");
   await until(async () => {
     await router.ctl("letters", "replay", "--pipeline", "both");
-    return got.dead.size === count;
+    return got.dead.length >= count;
   });
+  const sent = lines.map((line) => line.trim()).toSorted();
+  assertEquals([got.well.toSorted(), got.dead.toSorted()], [sent, sent]);
 });
 
 test("a service that refuses connections gets the advice to check its address", async () => {

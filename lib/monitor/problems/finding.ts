@@ -23,6 +23,8 @@ export interface Finding extends Pick<Problem, "stage"> {
   readonly cause?: string | undefined;
   /** Replaces the advice of the kind. */
   readonly nextStep?: string | undefined;
+  /** The shown ids that PIPELINE stands for in the next step. @default its own pipeline */
+  readonly together?: readonly string[];
   /** True if records still flow, so that the finding explains no other. */
   readonly stopsNothing?: boolean;
   readonly line?: OwnLine;
@@ -51,6 +53,7 @@ export function listed(
   const { severity, advice } = problemKinds[kind];
   const pipelineId = ids?.pipelineId ?? pipeline;
   const stageId = ids?.stage(stage) ?? stage;
+  const { together = [pipelineId] } = finding;
   return {
     kind,
     severity,
@@ -61,7 +64,7 @@ export function listed(
     detail: shortened(ids?.text(detail) ?? detail),
     advice: (finding.nextStep ?? advice).replace(
       /PIPELINE|STAGE/g,
-      (word) => word === "STAGE" ? stageId : shellWord(pipelineId),
+      (word) => word === "STAGE" ? stageId : together.map(shellWord).join(" "),
     ),
     beganAt: timestampOf(beganMs),
     places: [place],

@@ -11,6 +11,7 @@
  *
  * The note also has the single sources that are lost, because a stage can select several.
  */
+import { editRepeats } from "../../base/advice.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { StageName } from "../../connector/contract.ts";
 import type { VersionNotes } from "../../hosting/stages/version_notes.ts";
@@ -22,6 +23,7 @@ import {
 import type { State } from "../../metadata/state/state.ts";
 import { absenceSeenMs, sourceReturnMs } from "../../monitor/limits.ts";
 import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+import { type DoneStep, doneSteps, removal } from "./done_sources.ts";
 import { type LostSource, lostSources } from "./lost_sources.ts";
 
 export interface PulledNote {
@@ -45,6 +47,7 @@ export interface MissingSourceParts {
 
 interface Watched {
   readonly stage: StageName;
+  readonly selection: string;
   readonly presence: SourcePresence;
   readonly isStored: boolean;
   readonly wanted: PulledNote | undefined;
@@ -52,11 +55,16 @@ interface Watched {
 
 export function missingSourceFinder(parts: MissingSourceParts): Finder {
   let watched: readonly Watched[] = [];
+  let steps: ReadonlyMap<string, DoneStep> = new Map();
   let watchedIndex: number | undefined;
   return function* () {
     if (watchedIndex !== parts.appliedIndex()) {
       watchedIndex = parts.appliedIndex();
       watched = [...watchedStages(parts)];
+      steps = doneSteps(
+        parts.state,
+        watched.filter((it) => it.wanted?.dueMs !== undefined),
+      );
     }
     for (const each of watched) {
       const { stage, isStored, wanted } = each;
@@ -67,8 +75,9 @@ export function missingSourceFinder(parts: MissingSourceParts): Finder {
       if (!isStored && parts.isLeader()) parts.notes.set(stage, wanted);
       const isDue = ({ dueMs = Infinity }) => dueMs <= parts.clock.nowMs();
       const lost = wanted?.lost?.filter(isDue) ?? [];
-      if (wanted && isDue(wanted)) yield missing(stage);
-      else if (lost.length > 0) yield partlyMissing(stage, lost);
+      if (wanted && isDue(wanted)) {
+        yield missing(stage, steps.get(stage.pipelineId) ?? removal);
+      } else if (lost.length > 0) yield partlyMissing(stage, lost);
     }
   };
 }
@@ -108,7 +117,7 @@ function* watchedStages(
     const isStored = JSON.stringify(wanted) === JSON.stringify(stored) &&
       (stored !== undefined || !ever.has(name));
     if (!isStored || wanted?.dueMs !== undefined || wanted?.lost) {
-      yield { stage, presence, isStored, wanted };
+      yield { stage, selection, presence, isStored, wanted };
     }
   }
 }
@@ -136,7 +145,7 @@ function nextNote(
   }
 }
 
-function missing({ pipelineId, stageId }: StageName): Finding {
+function unreadable({ pipelineId, stageId }: StageName): Finding {
   return {
     kind: "source_failing",
     pipeline: pipelineId,
@@ -144,9 +153,15 @@ function missing({ pipelineId, stageId }: StageName): Finding {
     text: "The source cannot be read",
     detail: "its service has no working replica",
     cause: "no working replica",
-    nextStep:
-      'Start or repair the service. If its work is done, run "conveyor disable PIPELINE". ' +
-      "If a producer has replaced it, wait for the first push, or give the stage a new id",
+  };
+}
+
+function missing(stage: StageName, { words, ...ids }: DoneStep): Finding {
+  return {
+    ...unreadable(stage),
+    ...ids,
+    nextStep: `Start or repair the service. If its work is done, ${words}. ` +
+      `If a producer has replaced it, wait for the first push, or give the stage a new id. ${editRepeats}`,
   };
 }
 
@@ -154,11 +169,11 @@ function missing({ pipelineId, stageId }: StageName): Finding {
 function partlyMissing(stage: StageName, lost: readonly LostSource[]): Finding {
   const ids = lost.map(({ sourceId }) => sourceId).join(", ");
   return {
-    ...missing(stage),
+    ...unreadable(stage),
     text: "A source of the stage cannot be read",
     detail: `no working replica has all partitions of: ${ids}`,
     nextStep:
-      'Start or repair the service. If it is gone for good, apply the pipeline with a new "description"',
+      `Start or repair the service. If it is gone for good, apply the pipeline with a new "description". ${editRepeats}`,
     stopsNothing: true,
   };
 }

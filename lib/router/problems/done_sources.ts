@@ -1,0 +1,49 @@
+/**
+ * Advises what to do with a source whose work is done. Its readers stop together, because the source may return, and
+ * a reader that still runs would then ack its records alone.
+ */
+import type { StageName } from "../../connector/contract.ts";
+import { sourceStages } from "../../metadata/state/selection.ts";
+import type { State } from "../../metadata/state/state.ts";
+import { advisedPipelinesMax } from "../../monitor/limits.ts";
+import type { Finding } from "../../monitor/problems/finding.ts";
+import { shownIds } from "../../plan/shown_ids.ts";
+
+export interface DoneStep extends Pick<Finding, "together"> {
+  readonly words: string;
+}
+
+interface Reader {
+  readonly stage: StageName;
+  readonly selection: string;
+}
+
+/** For a pipeline with further sources, whose records it would miss in a pause. */
+export const removal: DoneStep = {
+  words: 'remove stage "STAGE" from the pipeline',
+};
+
+/** The steps of the pipelines that have no further source, by their ids. */
+export function doneSteps(
+  { pipelines }: State,
+  readers: readonly Reader[],
+): ReadonlyMap<string, DoneStep> {
+  const steps = new Map<string, DoneStep>();
+  const idle = readers.filter(({ stage }) =>
+    sourceStages(pipelines.get(stage.pipelineId)!).length === 1
+  );
+  for (const group of Map.groupBy(idle, (it) => it.selection).values()) {
+    const ids = group.map(({ stage }) => stage.pipelineId);
+    const step = pauseOf(ids.map((id) => shownIds(pipelines, id).pipelineId));
+    for (const id of ids) steps.set(id, step);
+  }
+  return steps;
+}
+
+function pauseOf(together: readonly string[]): DoneStep {
+  return together.length > advisedPipelinesMax
+    ? {
+      words: "disable all pipelines that read only this source, in one command",
+    }
+    : { words: 'run "conveyor disable PIPELINE"', together };
+}
