@@ -1,6 +1,7 @@
 /** The first `apply` of a cluster sets `own_keys` between services only if each member knows the option. */
 import { assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   releaseMissing,
   secondRelease,
@@ -8,6 +9,7 @@ import {
 } from "../fixtures/releases/released_source.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 
+const missing = await releaseMissing(secondRelease);
 const fork = {
   id: "fork",
   stages: [
@@ -19,14 +21,14 @@ const fork = {
 };
 
 for (const isMixed of [true, false]) {
-  Deno.test({
-    name: `two paths to a service get ${
+  testOrSkip(
+    missing,
+    `two paths to a service get ${
       isMixed
         ? "a warning beside the second release"
         : "own_keys in a new cluster"
     }`,
-    ignore: await releaseMissing(secondRelease) !== undefined,
-    fn: () =>
+    () =>
       withVersions(secondRelease, async ({ released, present }) => {
         await using cluster = await RouterCluster.start(3, (id) =>
           isMixed && id === 3 ? released : present);
@@ -40,5 +42,5 @@ for (const isMixed of [true, false]) {
         assertEquals(stages[2]!.ownKeys ?? false, !isMixed);
         assertEquals(warnings.some((it) => it.includes("own_keys")), isMixed);
       }),
-  });
+  );
 }
