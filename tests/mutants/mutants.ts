@@ -28,6 +28,7 @@ import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
 import { groupMutants } from "./groups.ts";
 import { schedulingMutants } from "./scheduling.ts";
+import { sharedSourceMutants } from "./shared_sources.ts";
 import { totalsMutants } from "./totals.ts";
 import { wholeMutants } from "./whole.ts";
 
@@ -46,6 +47,7 @@ export const mutants: readonly Mutant[] = [
   ...keptMutants,
   ...earlierTargetMutants,
   ...editMutants,
+  ...sharedSourceMutants,
   ...leakMutants,
   ...leftoverMutants,
   ...alertMutants,

@@ -13,6 +13,10 @@ import {
 import { adminService } from "../../../proto/services.ts";
 import { until } from "../../fixtures/consensus/metadata_cluster.ts";
 import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
+import { FlowWorld } from "../../fixtures/flow/flow_world.ts";
+import { writesAll } from "../../fixtures/flow/world_services.ts";
+import { order } from "../../fixtures/flow/world_source.ts";
+import { configCodec } from "../../../proto/shared_codecs.ts";
 import { register } from "../../fixtures/state/services.ts";
 import { StateCluster } from "../../fixtures/state/state_cluster.ts";
 import { configOf, serviceNamed } from "../../fixtures/state/machine.ts";
@@ -300,3 +304,51 @@ Deno.test("PipelineSupervisor names a pipeline that it cannot run, until it is d
   assertEquals([...supervisor.invalidIds], []);
   await supervisor.close();
 });
+
+/** One command creates two readers. A record arrives after the start of each, and both sinks must get both. */
+async function assertStartTogether(isWatching: boolean): Promise<void> {
+  await using cluster = await StateCluster.start(1);
+  const { replicated } = cluster.node(1);
+  const world = new FlowWorld();
+  await using flow = world.flow;
+  const source = world.source();
+  let pushed = 0;
+  const port: PipelinesPort = {
+    ...recorded().port,
+    holdSources: () => flow.holdSources(),
+    setPipeline(pipeline) {
+      flow.setPipeline(pipeline);
+      source.push([order(++pushed)]);
+    },
+  };
+  let ms = 0;
+  const { time } = cluster;
+  const clock = { ...time, monotonicMs: () => (ms += pipelinesSliceMs) };
+  const supervisor = new PipelineSupervisor(replicated, port, clock, time);
+  const steps = ["a", "b"].map((id) => {
+    world.serve(id, writesAll);
+    const config = configCodec.encode({
+      id,
+      stages: [stage("orders", "source"), stage(id, "sink")],
+      edges: [edge("orders", id)],
+    });
+    return { createPipeline: { pipelineId: id, config, enabled: true } };
+  });
+  if (isWatching) {
+    await supervisor.start();
+    await supervisor.caughtUp();
+  }
+  await replicated.change("create", { changePipelines: { steps } });
+  if (!isWatching) await supervisor.start();
+  await supervisor.caughtUp();
+  await supervisor.close();
+  world.time.pass(1_000);
+  assertEquals(world.sequencesOf("a").flat(), [1, 2]);
+  assertEquals(world.sequencesOf("b").flat(), [1, 2]);
+}
+
+Deno.test("PipelineSupervisor lets no record in between the events of a command", () =>
+  assertStartTogether(true));
+
+Deno.test("PipelineSupervisor lets no record in between the slices of a whole state", () =>
+  assertStartTogether(false));

@@ -17,6 +17,9 @@ import { RoutingTable } from "../../../lib/sidecar/routing_table.ts";
 import type { SidecarCoordinatorMethods } from "../../../proto/messages/sidecar.ts";
 import { sidecarService } from "../../../proto/services.ts";
 import { FlowWorld } from "../../fixtures/flow/flow_world.ts";
+import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
+import { writesAll } from "../../fixtures/flow/world_services.ts";
+import { order } from "../../fixtures/flow/world_source.ts";
 import { podOf } from "../../fixtures/sidecars/local_instances.ts";
 import { until } from "../../fixtures/time/until.ts";
 
@@ -26,7 +29,7 @@ const sidecarId = "pod-1";
 async function coordinated(
   handlers: Handlers<SidecarCoordinatorMethods>,
   more: Partial<ClusterAssignmentsParts>,
-  work: (assignments: ClusterAssignments) => Promise<void>,
+  work: (assignments: ClusterAssignments, world: FlowWorld) => Promise<void>,
 ): Promise<void> {
   await using server = new RpcServer(undefined, () => {});
   const address = await server.add(sidecarService, handlers)
@@ -63,7 +66,7 @@ async function coordinated(
     ...more,
   });
   await assignments.start();
-  await work(assignments);
+  await work(assignments, world);
   await assignments.close(100);
   assigned.close();
   await world.flow.close();
@@ -149,4 +152,47 @@ Deno.test("a sidecar reports the latest assignment versions at the rate that its
     { orders: 8n },
     { orders: 8n },
   ]);
+});
+
+/** A pipeline in this pod, from "orders" to the sink that is named like it. */
+function readerAssignment(id: string) {
+  const config = pipelineConfig({
+    id,
+    stages: [stage("orders", "source"), stage(id, "sink")],
+    edges: [edge("orders", id)],
+  });
+  const stages = config.stages.map(({ id, stageType }) => ({
+    stageId: id,
+    stageType,
+    serviceName: id,
+    localEndpoint: "http://127.0.0.1:1",
+  }));
+  return { pipelineId: id, isLocalComplete: true, stages, config };
+}
+
+Deno.test("a sidecar lets no record in between the readers of one answer", async () => {
+  const due: string[] = [];
+  const handlers = {
+    registerSidecar: () => ({ success: true, registrationId: "r" }),
+    heartbeat: () => ({
+      acknowledged: true,
+      commands: due.splice(0).map((id) => ({ assign: readerAssignment(id) })),
+    }),
+  };
+  await coordinated(handlers, {}, async (_, world) => {
+    const { flow } = world;
+    const source = world.source();
+    const setPipeline = flow.setPipeline.bind(flow);
+    let pushed = 0;
+    flow.setPipeline = (pipeline) => {
+      setPipeline(pipeline);
+      source.push([order(++pushed)]);
+    };
+    for (const id of ["a", "b"]) world.serve(id, writesAll);
+    due.push("a", "b");
+    await until(() => pushed === 2);
+    world.time.pass(1_000);
+    assertEquals(world.sequencesOf("a").flat(), [1, 2]);
+    assertEquals(world.sequencesOf("b").flat(), [1, 2]);
+  });
 });

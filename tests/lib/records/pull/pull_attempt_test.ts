@@ -13,6 +13,7 @@ import {
 import { schema } from "../../../../proto/schema.ts";
 import { straight } from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { edge, stage } from "../../../fixtures/flow/pipelines.ts";
 import { writesAll } from "../../../fixtures/flow/world_services.ts";
 import { order } from "../../../fixtures/flow/world_source.ts";
 import { until } from "../../../fixtures/time/until.ts";
@@ -182,4 +183,25 @@ Deno.test("PullAttempt acks a record only when the cluster has the doubt under w
   });
   assertEquals([early, [...acks]], [0, [[1, "Accepted"]]]);
   await world.flow.close();
+});
+
+Deno.test("PullAttempt keeps a batch that arrives while the readers change", async () => {
+  const world = new FlowWorld();
+  await using flow = world.flow;
+  world.serve("billing", writesAll);
+  const second = straight({}, {
+    id: "second",
+    stages: [stage("orders", "source"), stage("billing", "sink")],
+    edges: [edge("orders", "billing")],
+  });
+  const acks = await pull(world, [[order(1)]], () => {
+    const release = flow.holdSources();
+    world.time.after(1, () => {
+      flow.setPipeline(second);
+      release();
+    });
+  });
+  assertEquals([...acks], [[1, "Accepted"]]);
+  assertEquals(world.sequencesOf("archive"), [[1]]);
+  assertEquals(world.sequencesOf("billing"), [[1]]);
 });
