@@ -2,6 +2,8 @@
 import { hostedCount } from "../metadata/state/pipeline_outline.ts";
 import { keyWarnings } from "../plan/key_collisions.ts";
 import { Plan } from "../plan/plan.ts";
+import { removalWarnings } from "../plan/removal_checks.ts";
+import { othersAmong } from "../plan/shared_uses.ts";
 import type { AdminClient } from "./admin_client.ts";
 import type {
   Applied,
@@ -17,26 +19,34 @@ type StoredPlans = () => Promise<readonly Plan[]>;
 
 /** Lists the pipelines of the cluster at the first call only, because one `apply` can have thousands. */
 export function plansOnce(admin: AdminClient): StoredPlans {
-  let plans: readonly Plan[] | undefined;
-  return async () =>
-    plans ??= (await admin.listPipelines(true)).map((each) => new Plan(each));
+  let plans: Promise<readonly Plan[]> | undefined;
+  const list = async () =>
+    (await admin.listPipelines(true)).map((each) => new Plan(each));
+  return () => plans ??= list();
 }
 
+/** Without `plans`, an unchanged pipeline of services lists nothing, because a program can apply thousands. */
 export async function applied(
   admin: AdminClient,
   { config, refusal }: Pick<FilePipeline, "config" | "refusal">,
   options: ChangePipelineOptions,
-  plans: StoredPlans = plansOnce(admin),
+  plans?: StoredPlans,
 ): Promise<Applied> {
   // The timeout of a change is long. With it, a read would not move on from a silent router.
   const { timeoutMs: _, ...reading } = options;
   const stored = (await admin.getPipeline(config.id, reading))?.config;
   if (stored && isUnchanged(stored, config)) {
-    const all = hostedCount(stored) > 0 ? await plans() : [];
+    const all = hostedCount(stored) > 0
+      ? await (plans ?? plansOnce(admin))()
+      // The list can be too large for a message, and only warnings need it.
+      : await plans?.().catch(() => []) ?? [];
     const plan = new Plan(stored);
-    for (const warning of [...plan.warnings, ...keyWarnings(plan, all)]) {
-      options.onWarning?.(warning);
-    }
+    const warnings = [
+      ...plan.warnings,
+      ...keyWarnings(plan, all),
+      ...removalWarnings(plan, othersAmong(plan, all)),
+    ];
+    for (const warning of warnings) options.onWarning?.(warning);
     return "unchanged";
   }
   const version = await admin.putPipeline(config, options).catch((thrown) => {

@@ -43,23 +43,24 @@ export class ApplyRun {
     this.#keep(file, { warnings, outcome });
   }
 
-  /** Resolves with false if the files went one by one, and `stops` are still to do. Rejects if the call fails. */
+  /** If the files must go one by one, `stopFirst` runs before them. Rejects if the call fails. */
   async jointly(
     call: JointCall,
     stops: Pick<JointRequest, "disable" | "retire"> = {},
-  ): Promise<boolean> {
+    stopFirst?: () => Promise<void>,
+  ): Promise<void> {
     const files = filesOf(call).filter((file) => this.#hasFreeId(file));
     const answer = await tryJointly(this.#port, {
       apply: files.map(({ config }) => config),
       disable: stops.disable,
       retire: this.hasRefusal ? [] : stops.retire,
     });
+    if (!answer) await stopFirst?.();
     for (const [at, file] of files.entries()) {
       if (answer) this.#keep(file, resultOf(file, answer.applied[at]!));
       else await this.alone(file);
     }
     for (const group of call) this.#warnOfRefused(group);
-    return answer !== undefined;
   }
 
   /** Throws the first error that says that no router has answered. The other pipelines would fail in the same way. */

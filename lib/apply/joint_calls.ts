@@ -37,6 +37,7 @@ export function applyOrder(
   const changes: FileChange[] = [...changesOf(files, stored), ...stops];
   const groups = jointGroups(changes, find).map((group) =>
     group.filter(({ before, after }) => !before || !isUnchanged(before, after))
+      .sort(pausesFirst)
   ).filter(({ length }) => length > 0);
   const joint = new Set(groups.flat().map(({ file }) => file));
   const stopping = groups.filter(hasStop);
@@ -70,6 +71,13 @@ function changesOf(
     if (before && before.id !== after.id) renamed.add(before.id);
     return { file, before, after };
   });
+}
+
+/** A successor must not be checked as if it ran beside the pipeline that it replaces. */
+function pausesFirst(a: FileChange, b: FileChange): number {
+  const rank = ({ before, after }: FileChange) =>
+    before?.enabled && !after.enabled && before.id === after.id ? 0 : 1;
+  return rank(a) - rank(b);
 }
 
 function hasStop(group: readonly FileChange[]): boolean {

@@ -5,6 +5,7 @@ import type {
   ChangePipelinesResponse,
 } from "../../proto/messages/joint_changes.ts";
 import { Code, hasCode, quote } from "../base/errors.ts";
+import { answers } from "../base/released_texts.ts";
 
 export type JointRequest = MessageInit<ChangePipelinesRequest>;
 
@@ -24,6 +25,10 @@ export async function tryJointly(
     return answer;
   } catch (error) {
     if (!hasCode(error, Code.Unimplemented, Code.FailedPrecondition)) {
+      throw error;
+    }
+    // Only `apply` is released in this form. The other commands can wait for a missing router.
+    if (!request.apply && error.message.includes(answers.unknownVersion)) {
       throw error;
     }
     const reason = error.code === Code.Unimplemented

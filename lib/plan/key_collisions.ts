@@ -113,7 +113,10 @@ export function keyWarnings(
     ),
     ...ofProducers.map(({ stage, scope, rival }) =>
       start(stage, scope, rival) +
-      `. If a record takes both ways, a target that drops repeats loses one output. ${advice}`
+      `. If a record takes both ways, a target that drops repeats loses one output. ${advice}` +
+      (stage.connector
+        ? ""
+        : '. A sink service gets own keys only if it states "exactly_once"')
     ),
   ];
 }

@@ -1,4 +1,5 @@
 /** Warns that a paused pipeline misses the records that the other readers of its source ack. */
+import { type PipelineConfig, StageType } from "../../proto/messages/router.ts";
 import type { Pipeline } from "../../proto/messages/state.ts";
 import { quote } from "../base/errors.ts";
 import { shellWord } from "../base/option_words.ts";
@@ -9,6 +10,7 @@ import {
   sourcesOf,
   sourceStages,
 } from "../metadata/state/selection.ts";
+import { advisedPipelinesMax } from "../monitor/limits.ts";
 import {
   type SourceChoice,
   sourceNames,
@@ -22,6 +24,20 @@ const anyName = "*";
 const running: PipelineNames = (it) => it.enabled ? selectedNames(it) : [];
 const paused: PipelineNames = (it) => it.enabled ? [] : selectedNames(it);
 
+/** True if an edit pauses a pipeline, or lets it begin to read a source. */
+export function switchesReading(
+  before: PipelineConfig | undefined,
+  after: PipelineConfig,
+): boolean {
+  if (after.enabled !== (before?.enabled ?? false)) return true;
+  return after.enabled && !selectors(after).isSubsetOf(selectors(before!));
+}
+
+function selectors({ stages }: PipelineConfig): ReadonlySet<string> {
+  const sources = stages.filter((it) => it.stageType === StageType.Source);
+  return new Set(sources.map((it) => JSON.stringify(it.serviceSelector)));
+}
+
 /** What these pipelines miss if only they are paused. */
 export function pauseWarnings(state: SelectedFrom, own: Readers): string[] {
   return [...bySource(state, own)].flatMap(([name, { choice, readers }]) => {
@@ -33,11 +49,16 @@ export function pauseWarnings(state: SelectedFrom, own: Readers): string[] {
   });
 }
 
-/** What paused pipelines miss from now on, because these pipelines have resumed a source that had no reader. */
-export function resumeWarnings(state: SelectedFrom, own: Readers): string[] {
+/** What paused pipelines miss from now on, because `own` have resumed a source that had no reader. */
+export function resumeWarnings(
+  state: SelectedFrom,
+  own: Readers,
+  justPaused: Readers = [],
+): string[] {
   return [...bySource(state, own)].flatMap(([name, { choice, readers }]) => {
     const left = readersOf(state, choice, paused);
     if (left.length === 0) return [];
+    if (without(left, justPaused).length < left.length) return [];
     if (without(readersOf(state, choice, running), own).length > 0) return [];
     const all = commandWords([...readers, ...left]);
     return `${lossText(name, left, readers)} To lose nothing, ` +
@@ -48,7 +69,9 @@ export function resumeWarnings(state: SelectedFrom, own: Readers): string[] {
 function lossText(source: string, losers: Readers, others: Readers): string {
   return `While paused, ${named(losers)} will miss the records of source ${
     quote(source)
-  } for good, because ${named(others)} will read and ack them.`;
+  } for good, because ${
+    named(others)
+  } will read and ack them. That is harmless for a retired pipeline.`;
 }
 
 interface ReadSource {
@@ -110,6 +133,8 @@ function selectedNames(pipeline: Readonly<Pipeline>): readonly string[] {
 
 function named(readers: Readers): string {
   const ids = shownIdsOf(readers).map((id) => quote(id));
+  const { length: more } = ids.splice(advisedPipelinesMax);
+  if (more > 0) ids.push(`and ${more} more`);
   return `${ids.length > 1 ? "pipelines" : "pipeline"} ${ids.join(", ")}`;
 }
 

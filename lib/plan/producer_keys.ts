@@ -61,9 +61,11 @@ export function producerCollisions(
   return sinksOf(plan).flatMap((sink) => {
     const { stage, target, producers, feeds, work, join } = sink;
     if (stage.ownKeys === false) return [];
+    // A disabled pipeline gets its warning when it is applied or enabled.
+    const uses = plan.config.enabled ? producers.map(running) : producers;
     const rival = join
       ? "another path to it"
-      : others.having(producers.flatMap((it) => overlapNames(it, target)));
+      : others.having(uses.flatMap((it) => overlapNames(it, target)));
     if (rival === undefined) return [];
     const isCertain = join === "certain" ||
       feeds.some((feed) => others.count(feed) > others.count(feed + work));
@@ -75,8 +77,15 @@ export function producerCollisions(
 export function producerKeyNames(plan: Plan): readonly string[] {
   return sinksOf(plan).flatMap(({ target, producers, feeds, work }) => [
     ...producers.flatMap((producer) => useNames(producer, target)),
+    ...producers.flatMap((producer) =>
+      plan.config.enabled ? useNames(running(producer), target) : []
+    ),
     ...feeds.flatMap((feed) => [feed, feed + work]),
   ]);
+}
+
+function running(producer: string): string {
+  return `running ${producer}`;
 }
 
 const knownSinks: WeakMap<Plan, readonly Sink[]> = new WeakMap();

@@ -52,7 +52,7 @@ export async function applyInside(
     for (const file of alone) await run.alone(file);
     for (const call of calls) {
       const disable = stoppedIdsOf(call);
-      if (!await run.jointly(call, { disable })) await stop(disable);
+      await run.jointly(call, { disable }, () => stop(disable));
     }
   } finally {
     for (const [{ config }, result] of run.results) logResult(config, result);

@@ -257,9 +257,7 @@ export class PipelineSupervisor {
     this.invalidIds.delete(pipelineId);
     this.#running.set(pipelineId, pipeline);
     this.#pipelines.setPipeline(compiled);
-    if (hostedCountIn(pipeline.config) > 0) {
-      warnOfCollisions(storedPlan(pipeline), this.#replicated.state.pipelines);
-    }
+    warnOfCollisions(storedPlan(pipeline), this.#replicated.state.pipelines);
   }
 
   /** The old version finishes its records. */

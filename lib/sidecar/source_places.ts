@@ -169,6 +169,10 @@ export class SourcePlaces {
       if (source.asked > question) continue;
       source.asked = question;
       this.#decide(source, needs[at]);
+      if (!source.endHold || needs[at]) continue;
+      log.warn("Source waits until a router names its changed pipelines", {
+        source: source.sourceId,
+      });
     }
     this.#parts.onChange();
   }

@@ -219,3 +219,30 @@ Deno.test("a stored sink keeps the producer's keys until its user follows the wa
   await source.push(ordersFrom(3));
   assertEquals(ledger.entries, [...earlier, ...bothSides].sort());
 });
+
+Deno.test("a successor keeps the producer's keys, and its predecessor gets a warning when it returns", async () => {
+  await using setup = await RouterSetup.start();
+  const { ledger, apply } = await booksOf(setup);
+  const admin = await setup.admin();
+  const old = pipeline("old", ["debit"]);
+  const next = pipeline("next", ["credit"]);
+  await apply(old);
+  await admin.applyAll([next, { ...old, enabled: false }]);
+  await (await setup.source()).push(ordersFrom(1));
+  assertEquals(ledger.keys, producerKeys);
+
+  const warnings: string[] = [];
+  const onWarning = (text: string) => warnings.push(text);
+  await admin.enablePipeline("old", { onWarning });
+  assertMatch(warnings.splice(0).join(), /collide .* pipeline "next"/);
+  const outcomes = await admin.applyAll([next], { onWarning });
+  assertEquals(outcomes, { next: "unchanged" });
+  assertMatch(warnings.join(), /collide .* pipeline "old"/);
+});
+
+Deno.test("a new reader warns that it takes the backlog of a paused one", async () => {
+  await using setup = await RouterSetup.start();
+  const { apply } = await booksOf(setup);
+  await apply({ ...pipeline("old", ["debit"]), enabled: false });
+  assertMatch(await apply(pipeline("next", ["credit"])), /"old" will miss/);
+});

@@ -10,6 +10,7 @@ import type { CallContext } from "../../net/rpc/handler.ts";
 import { type Edit, editOf } from "../../plan/edits/edit.ts";
 import type { Plan } from "../../plan/plan.ts";
 import { deletedSharingSink, sharingSink } from "../../plan/related_plans.ts";
+import { switchesReading } from "../../plan/paused_readers.ts";
 import { Ids, shownId } from "../../plan/shown_ids.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import { audit, authorOf } from "../handlers/audit.ts";
@@ -37,7 +38,7 @@ export interface CheckedEdit {
   /** The stored id of its pipeline. */
   readonly pipelineId: string;
   readonly step: Step;
-  /** True if it enables or disables a stored pipeline. */
+  /** True if it pauses the pipeline, or lets it begin to read a source. */
   readonly switches: boolean;
   /** Does the work that follows the stored step. Resolves with all warnings. */
   stored(version: number): Promise<string[]>;
@@ -117,7 +118,7 @@ export class PipelineEdits {
       step: action === "create"
         ? { createPipeline: common }
         : { updatePipeline: { ...common, expectedVersion, gaps: review.gaps } },
-      switches: present !== undefined && present.enabled !== config.enabled,
+      switches: switchesReading(before?.config, config),
       stored: async (version) => {
         const fields = { pipeline: shownId(config), version };
         audit(call, rollback ? "rollback" : action, fields);

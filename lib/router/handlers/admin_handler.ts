@@ -47,7 +47,10 @@ import { wayBack } from "./way_back.ts";
 import manifest from "../../../deno.json" with { type: "json" };
 import { shownConfig, shownIds } from "../../plan/shown_ids.ts";
 import { PipelineEdits } from "../edits/pipeline_edits.ts";
-import { warnOfPausedReaders } from "../edits/reader_warnings.ts";
+import {
+  startWarnings,
+  warnOfPausedReaders,
+} from "../edits/reader_warnings.ts";
 import { JointHandler } from "./joint_handler.ts";
 import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
 
@@ -264,9 +267,8 @@ export class AdminHandler implements AdminHandlers {
     const pipelineId = await this.#setEnabled(id, true, context);
     const { state } = this.#replicated;
     const missed = warnOfPausedReaders(state, [pipelineId]);
-    const stored = state.pipelines.get(pipelineId);
-    const late = stored ? await this.#hosted.kept(storedPlan(stored)) : [];
-    return { success: true, warnings: [...late, ...missed] };
+    const own = await startWarnings(state, this.#hosted, pipelineId);
+    return { success: true, warnings: [...own, ...missed] };
   };
 
   disablePipeline: AdminHandlers["disablePipeline"] = async (

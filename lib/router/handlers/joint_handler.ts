@@ -34,14 +34,17 @@ import { refusalError } from "../../metadata/state/answer.ts";
 import { DraftPipelines } from "../../metadata/state/draft_pipelines.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { shownConfig } from "../../plan/shown_ids.ts";
-import { configOf, storedPlan } from "../../plan/stored_plan.ts";
+import { configOf } from "../../plan/stored_plan.ts";
 import { jointCommands, type Step } from "../edits/joint_entry.ts";
 import {
   type CheckedEdit,
   type PipelineEdits,
   requireOwnId,
 } from "../edits/pipeline_edits.ts";
-import { warnOfPausedReaders } from "../edits/reader_warnings.ts";
+import {
+  startWarnings,
+  warnOfPausedReaders,
+} from "../edits/reader_warnings.ts";
 import { audit, authorOf } from "./audit.ts";
 import { checkedPlan } from "./pipeline_checks.ts";
 import { requestIdOf } from "./request_id.ts";
@@ -102,7 +105,7 @@ export class JointHandler {
     const [applied, kept, left] = await Promise.all([
       Promise.all(verdicts.map((verdict) => resultOf(verdict, draft))),
       Promise.all(
-        enabled.map((it) => hosted.kept(storedPlan(draft.get(it.pipelineId)!))),
+        enabled.map((it) => startWarnings(state, hosted, it.pipelineId)),
       ),
       Promise.all(
         disabled.map((it) => recordsLeft(it.pipelineId, request.drain, call)),
@@ -141,6 +144,13 @@ export class JointHandler {
     const retired = request.retire.map((id) => switchOf(id, false));
 
     const draft = new DraftPipelines(pipelines);
+    const stepOf = ({ pipelineId, enabled }: Switch): Step => ({
+      setPipelineEnabled: { pipelineId, enabled, author: authorOf(call) },
+    });
+    // The stops come first. A successor then keeps its producer's keys, and finds its ports free.
+    for (const each of [...enabled, ...disabled, ...retired]) {
+      addStep(draft, stepOf(each));
+    }
     const verdicts = await this.#checkAll(request.apply, draft, call);
     for (const [at, verdict] of verdicts.entries()) {
       const { id } = request.apply[at]!;
@@ -148,15 +158,8 @@ export class JointHandler {
     }
     const isRefused = verdicts.some((it) => it instanceof ConveyorError);
     const switches = [...enabled, ...disabled, ...isRefused ? [] : retired];
-    const author = authorOf(call);
-    // The stops come first, because a new pipeline may need their ports.
-    const steps: Step[] = [];
-    for (const { pipelineId, enabled } of switches) {
-      const step = { setPipelineEnabled: { pipelineId, enabled, author } };
-      addStep(draft, step);
-      steps.push(step);
-    }
-    steps.push(...verdicts.filter(isEdit).map(({ step }) => step));
+    const edits = verdicts.filter(isEdit).map(({ step }) => step);
+    const steps = [...switches.map(stepOf), ...edits];
     const requestId = requestIdOf(call);
     for (const command of jointCommands(steps, pipelines)) {
       await replicated.change(action, command, call.signal, requestId);

@@ -43,11 +43,13 @@ Deno.test("a second pipeline keeps a producer's key if it may replace the first"
   await assertDoes("marks", second, first);
   await assertDoes("warns", second, first, second);
   await assertDoes("warns", linePlan("q", [orders, debit, book]), first);
+  const paused = linePlan("p", [orders, debit, book], { enabled: false });
   await assertDoes(
-    "warns",
+    "nothing",
     second,
-    linePlan("p", [orders, debit, book], { enabled: false }),
+    paused,
   );
+  await assertDoes("warns", paused, second);
   await assertDoes("nothing", first, first);
   await assertDoes(
     "nothing",

@@ -1,5 +1,10 @@
 /** Names the option of a stage that can mend a failed call. Only the code and the facts of the call decide. */
-import { type Advice, advice, withAdvice } from "../../../base/advice.ts";
+import {
+  type Advice,
+  advice,
+  editRepeats,
+  withAdvice,
+} from "../../../base/advice.ts";
 import type { Blame } from "../../../base/blame.ts";
 import type { ConveyorError } from "../../../base/errors.ts";
 import { slowFailureMs, timedOutShare } from "../../limits.ts";
@@ -17,7 +22,7 @@ const waysOut = {
   onError:
     'If the record is the cause, set "on_error: dead_letter" on the stage',
   probes:
-    'If a repeated POST does no harm, "replaces_by: nothing" lets the stage find that out',
+    `If a repeated POST does no harm, "replaces_by: nothing" lets the stage find that out. ${editRepeats}`,
   onUnavailable:
     'If the record is the cause, "on_unavailable: dead_letter" on the stage ends the wait, but can make dead letters of good records too',
 };
