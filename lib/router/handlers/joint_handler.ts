@@ -15,7 +15,6 @@ import type {
 } from "../../../proto/messages/router.ts";
 import type { PipelineStep } from "../../../proto/messages/state.ts";
 import { codecNamed } from "../../../proto/schema.ts";
-import { requireFreeId } from "../../apply/rename_order.ts";
 import { systemClock } from "../../base/clock.ts";
 import {
   asConveyorError,
@@ -175,6 +174,7 @@ export class JointHandler {
     draft: DraftPipelines,
     call: CallContext,
   ): Promise<readonly Verdict[]> {
+    const { requireFreeId } = await import("../../apply/rename_order.ts");
     const verdicts: Verdict[] = [];
     const refused: PipelineConfig[] = [];
     for (const config of configs) {

@@ -20,7 +20,10 @@ Deno.test("status --check fails while a problem is open, and its history survive
     ...line("store"),
     edges: [{ fromStage: "numbers", toStage: "store", condition }],
   });
-  await (await setup.source()).push(numbers(1));
+  const source = await setup.source();
+  await source.push(numbers(1));
+  // An open producer would dial during the restart, and grpc-js keeps a timer after a refused dial.
+  await source.close();
   const { code, stdout } = await run("status", "--check");
   assertMatch(stdout, /^Problem at line\/numbers on router 1 \(warning, cond/m);
   assertEquals([code, (await run("status")).code], [1, 0]);
