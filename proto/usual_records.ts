@@ -144,9 +144,14 @@ function readNumbers(
       partition = word >> 8 & 0x7f;
       pos += 2;
     } else if ((word & 0xff) !== 0x18) {
-      if ((word & ~0x7f_7f00) !== 0x1800_8010) break;
-      partition = word >> 8 & 0x7f | word >> 9 & 0x3f80;
-      pos += 3;
+      if ((word & 0xff) !== 0x10) break;
+      word = view.getInt32(pos + 1, true);
+      const size = varintBytes(word);
+      // A fresh partition has its four highest bits in a fifth byte.
+      const highest = size === 5 ? view.getUint8(pos + 5) : 0;
+      pos += 1 + size;
+      if (highest > 0x0f || view.getUint8(pos) !== 0x18) break;
+      partition = varintBits(word & varintMask(word)) | highest << 28;
     }
 
     // The sequence number, in groups of 28 bits.

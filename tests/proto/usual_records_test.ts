@@ -58,7 +58,10 @@ Deno.test("the loops read numbers and names of every usual length", () => {
     });
     ids.push({ sourceId: "s".repeat(Number(bits)) });
   }
-  for (const partition of [0, 127, 128, 16_383]) ids.push({ partition });
+  for (let bits = 0; bits < 32; bits++) {
+    ids.push({ partition: 2 ** bits - 1 }, { partition: 2 ** bits });
+  }
+  ids.push({ partition: 2 ** 32 - 1 });
   for (const id of ids) {
     const record = recordWith(id);
     for (const first of [record, recordWith({}, "other")]) {
@@ -74,7 +77,11 @@ Deno.test("the loops read a damaged record as a FieldReader does, or stop at it"
   ) {
     const name = "n".repeat(length);
     const first = recordWith(
-      { sourceId: name, sequenceNumber: 2n ** bits },
+      {
+        sourceId: name,
+        partition: 2 ** Number(bits / 2n),
+        sequenceNumber: 2n ** bits,
+      },
       name,
     );
     for (const [at, byte] of first.entries()) {
