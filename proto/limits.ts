@@ -9,5 +9,7 @@ export const retryDelayMsMax = 60_000;
 /** Records in one view. More are refused, as empty records cost more in memory than on the wire. */
 export const viewRecordsMax = 1_000_000;
 
-/** Buffer for rewritten records that is kept between batches. A larger one is released. */
-export const rewrittenBytesKept = 2 * 1024 * 1024;
+/** Requested keys of metadata whose bytes are kept. One more removes them all. */
+export const encodedKeysMax = 64;
+/** A longer key is encoded again after each other key. */
+export const encodedKeyBytesMax = 256;

@@ -4,6 +4,7 @@
  * the last value counts, as in every protobuf map.
  */
 import type { FieldReader } from "./field_reader.ts";
+import { encodedKeyBytesMax, encodedKeysMax } from "./limits.ts";
 import { cachedText } from "./text_cache.ts";
 
 const metadataTag = 0x2a;
@@ -11,6 +12,8 @@ const keyTag = 0x0a;
 const valueTag = 0x12;
 
 const encoder = new TextEncoder();
+/** Requested keys and their bytes, because a lookup with several key fields requests them in turn. */
+const encodedKeys = new Map<string, Uint8Array>();
 
 /** Reads the entries of one record at a time. */
 export class MetadataReader {
@@ -52,7 +55,7 @@ export class MetadataReader {
   ): T | undefined {
     if (key !== this.#key) {
       this.#key = key;
-      this.#keyBytes = encoder.encode(key);
+      this.#keyBytes = encoded(key);
     }
     let start = -1;
     let end = -1;
@@ -111,6 +114,15 @@ export class MetadataReader {
     }
     return true;
   }
+}
+
+function encoded(key: string): Uint8Array {
+  const known = encodedKeys.get(key);
+  if (known !== undefined) return known;
+  const bytes = encoder.encode(key);
+  if (encodedKeys.size === encodedKeysMax) encodedKeys.clear();
+  if (bytes.length <= encodedKeyBytesMax) encodedKeys.set(key, bytes);
+  return bytes;
 }
 
 function rangeOf(buf: Uint8Array, start: number, end: number): Uint8Array {

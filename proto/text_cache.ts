@@ -14,9 +14,9 @@ const cachedTextsMax = 2_048;
 /** Longer texts are decoded each time they are read. */
 const cachedTextBytesMax = 128;
 
-const cachedBytes: (Uint8Array | undefined)[] = Array(cachedTextsMax).fill(
-  undefined,
-);
+/** A row for each slot, with the bytes of its text. So a new text allocates only its string. */
+const cachedBytes = new Uint8Array(cachedTextsMax * cachedTextBytesMax);
+const cachedSizes = new Uint8Array(cachedTextsMax);
 const cachedTexts: string[] = Array(cachedTextsMax).fill("");
 
 /** The UTF-8 text in a range of `buf`. Throws a WireError if it is not UTF-8. */
@@ -32,16 +32,14 @@ export function cachedText(
     hash = Math.imul(hash ^ buf[i]!, 0x01000193);
   }
   const slot = (hash ^ hash >>> 16) & cachedTextsMax - 1;
-  const key = cachedBytes[slot];
-  if (
-    key !== undefined && key.length === end - start &&
-    sameBytes(key, buf, start)
-  ) {
+  const row = slot * cachedTextBytesMax;
+  const size = end - start;
+  if (cachedSizes[slot] === size && isInRow(row, buf, start, size)) {
     return cachedTexts[slot]!;
   }
   const found = textIn(buf, start, end);
-  // The `slice` of a Buffer is a view, whose bytes may change.
-  cachedBytes[slot] = new Uint8Array(buf.subarray(start, end));
+  for (let i = 0; i < size; i++) cachedBytes[row + i] = buf[start + i]!;
+  cachedSizes[slot] = size;
   cachedTexts[slot] = found;
   return found;
 }
@@ -77,9 +75,14 @@ export class RepeatedText {
   }
 }
 
-function sameBytes(a: Uint8Array, b: Uint8Array, start: number): boolean {
-  for (let i = 0; i < a.length; i++) {
-    if (a[i] !== b[start + i]) return false;
+function isInRow(
+  row: number,
+  buf: Uint8Array,
+  start: number,
+  size: number,
+): boolean {
+  for (let i = 0; i < size; i++) {
+    if (cachedBytes[row + i] !== buf[start + i]) return false;
   }
   return true;
 }

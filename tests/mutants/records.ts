@@ -170,6 +170,22 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "reused buffers: a lookup's next call overwrites its outputs",
+  job: "lib/records/flow/reused_buffers",
+  edits: [{
+    file: "lib/data/record_rewriter.ts",
+    from: "return copy;",
+    to: "return this.#out.written;",
+  }],
+}, {
+  name: "reused buffers: the next answer overwrites a cached one",
+  job: "lib/records/flow/reused_buffers",
+  edits: [{
+    file: "lib/records/flow/calls/lookup_cache.ts",
+    from: "new Uint8Array(answer)",
+    to: "answer",
+  }],
+}, {
   name: "flow waits for a second test record that never comes",
   job: "lib/records/flow/who_is_at_fault",
   filter: "only one record follows",

@@ -27,7 +27,7 @@ export function childLineage(
   place: number,
   sharing: boolean = sharesKey(parent),
 ): number {
-  const low = parent % twoTo32 | 0;
+  const low = parent | 0;
   const high = Math.floor(parent / twoTo32);
   const salted = mixed(low ^ stageHash);
   // Different places always give different values here.

@@ -1,6 +1,6 @@
 /** Reuses views, as their columns would be the largest allocation for a batch. Very large views are dropped. */
 import { viewRecordsKept, viewsKeptMax } from "../limits.ts";
-import { LookupResultView } from "../../../proto/lookup_result_view.ts";
+import { LookupResultView } from "../../data/lookup_result_view.ts";
 import { RelayAckView } from "../../../proto/relay_ack_view.ts";
 import { RecordView } from "../../../proto/record_view.ts";
 import { TransformResultView } from "../../../proto/transform_result_view.ts";

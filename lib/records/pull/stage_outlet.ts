@@ -7,7 +7,7 @@ import type { AckRequestView } from "../../../proto/ack_request_view.ts";
 import { WriteStatus } from "../../../proto/messages/sink.ts";
 import { AckStatus, type PullRequest } from "../../../proto/messages/source.ts";
 import { RecordJoin, type RecordRanges } from "../../../proto/record_join.ts";
-import { RecordRewriter } from "../../../proto/record_rewriter.ts";
+import { RecordRewriter } from "../../data/record_rewriter.ts";
 import { RecordView } from "../../../proto/record_view.ts";
 import { sinkService } from "../../../proto/services.ts";
 import { WireReader } from "../../../proto/wire.ts";

@@ -4,7 +4,7 @@
  * its id. If the service does not repeat tags, a call ends before the second record with an id.
  */
 import type { RecordJoin } from "../../../../proto/record_join.ts";
-import { RecordRewriter } from "../../../../proto/record_rewriter.ts";
+import { RecordRewriter } from "../../../data/record_rewriter.ts";
 import { hashOfNames } from "../lineage.ts";
 import { firstPositions, type LaneBatch } from "./lane_batch.ts";
 

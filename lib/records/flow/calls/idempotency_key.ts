@@ -7,37 +7,51 @@
  */
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
 import { sharesKey } from "../lineage.ts";
 
-const encoder = new TextEncoder();
 /** Follows the source id: a zero byte, partition, sequence number and lineage. */
 const tailBytes = 1 + 4 + 8 + 8;
+const slash = 0x2f;
+const twoTo32 = 0x1_0000_0000;
 
-/** The key for record `i` of `view`. Undefined if the record has the right key. */
+const out = new ByteWriter();
+
+/** The key for record `i` of `view`. Undefined if the record has the right key. The next call overwrites it. */
 export function newIdempotencyKey(
   view: RecordView,
   i: number,
   lineage: number,
 ): Uint8Array | undefined {
   const own = view.idempotencyKey(i);
-  if (own.length === 0) return keyOf(view.ids, i, lineage);
-  if (!sharesKey(lineage)) return undefined;
-  const place = encoder.encode(`/${lineage.toString(16)}`);
-  const key = new Uint8Array(own.length + place.length);
-  key.set(own);
-  key.set(place, own.length);
-  return key;
+  out.length = 0;
+  if (own.length === 0) writeIdentity(view.ids, i, lineage);
+  else if (sharesKey(lineage)) writeExtended(own, lineage);
+  else return undefined;
+  return out.written;
 }
 
-function keyOf(ids: RecordIds, i: number, lineage: number): Uint8Array {
-  const source = encoder.encode(ids.sourceIds[i]!);
-  const key = new Uint8Array(source.length + tailBytes);
-  key.set(source);
-  const view = new DataView(key.buffer, source.length + 1);
-  view.setUint32(0, ids.partitions[i]!);
-  view.setUint32(4, ids.sequenceHighs[i]!);
-  view.setUint32(8, ids.sequenceLows[i]!);
-  view.setUint32(12, Math.floor(lineage / 0x1_0000_0000));
-  view.setUint32(16, lineage % 0x1_0000_0000);
-  return key;
+function writeIdentity(ids: RecordIds, i: number, lineage: number): void {
+  out.text(ids.sourceIds[i]!).reserve(tailBytes);
+  const { view, length: at } = out;
+  view.setUint8(at, 0);
+  view.setUint32(at + 1, ids.partitions[i]!);
+  view.setUint32(at + 5, ids.sequenceHighs[i]!);
+  view.setUint32(at + 9, ids.sequenceLows[i]!);
+  view.setUint32(at + 13, lineage / twoTo32 >>> 0);
+  view.setUint32(at + 17, lineage >>> 0);
+  out.length += tailBytes;
+}
+
+/** The highest of the lineage's 53 bits is set, so it always has 14 hexadecimal digits. */
+function writeExtended(own: Uint8Array, lineage: number): void {
+  out.raw(own).byte(slash);
+  writeHex(lineage / twoTo32 | 0, 6);
+  writeHex(lineage | 0, 8);
+}
+
+function writeHex(value: number, digits: number): void {
+  for (let shift = 4 * (digits - 1); shift >= 0; shift -= 4) {
+    out.byte("0123456789abcdef".charCodeAt(value >> shift & 15));
+  }
 }

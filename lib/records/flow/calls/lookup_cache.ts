@@ -4,6 +4,7 @@
  * answers or bytes, the least recently used answer is removed.
  */
 import type { RecordView } from "../../../../proto/record_view.ts";
+import { cachedText } from "../../../../proto/text_cache.ts";
 import {
   lookupCacheAnswerBytesMax,
   lookupCacheBytesMax,
@@ -82,7 +83,7 @@ export class LookupCache {
     if (answer.length > lookupCacheAnswerBytesMax) return;
     const before = this.#entries.get(key);
     if (before !== undefined) this.#delete(before);
-    // A small answer is part of a shared block, and would keep that whole block in memory.
+    // An answer is part of a shared buffer. The next call may overwrite it, and it would keep that buffer in memory.
     const copy = answer === "miss" ? answer : new Uint8Array(answer);
     const entry = new Entry(key, copy, nowMs + this.#ttlMs);
     entry.linkBefore(this.#end);
@@ -130,22 +131,27 @@ export function lookupCacheKey(
   i: number,
   keyFields: readonly string[],
 ): string | undefined {
+  if (keyFields.length === 1) return fieldValue(view, i, keyFields[0]!);
   const values: string[] = [];
   for (const field of keyFields) {
-    const value = view.metadataValue(i, field) ?? ownField(view, i, field);
+    const value = fieldValue(view, i, field);
     if (value === undefined) return undefined;
     values.push(value);
   }
   return JSON.stringify(values);
 }
 
-function ownField(
+function fieldValue(
   view: RecordView,
   i: number,
   field: string,
 ): string | undefined {
+  const value = view.metadataValue(i, field);
+  if (value !== undefined) return value;
   if (field === "record_type") return view.recordTypes[i];
   if (field !== "key") return undefined;
+  const key = view.key(i);
+  if (key.every((byte) => byte < 128)) return cachedText(key, 0, key.length);
   // Each byte becomes one character, so that binary keys stay different.
-  return Array.from(view.key(i), (byte) => String.fromCharCode(byte)).join("");
+  return key.reduce((text, byte) => text + String.fromCharCode(byte), "");
 }

@@ -13,10 +13,10 @@ import {
   lookupCacheKey,
 } from "./lookup_cache.ts";
 import { ResultMatch } from "./result_match.ts";
-import type { LookupResultView } from "../../../../proto/lookup_result_view.ts";
+import type { LookupResultView } from "../../../data/lookup_result_view.ts";
 import { LookupStatus } from "../../../../proto/messages/lookup.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
-import { RecordRewriter } from "../../../../proto/record_rewriter.ts";
+import { RecordRewriter } from "../../../data/record_rewriter.ts";
 import type { LookupStage } from "../../pipeline/types.ts";
 import type { MadeRecords, Outputs, StageCall } from "./stage_call.ts";
 import type { Views } from "../views.ts";
@@ -47,7 +47,7 @@ export class LookupCall implements StageCall {
   readonly #batch: LaneBatch;
   readonly #hide: (text: string) => string;
   /** Answers from the cache or the service, by position. */
-  readonly #answers: Map<number, LookupAnswer> = new Map();
+  readonly #answers: (LookupAnswer | undefined)[];
   readonly #isTagged: boolean;
   #missed = 0;
 
@@ -67,6 +67,7 @@ export class LookupCall implements StageCall {
     this.#cache = cache;
     this.#batch = batch;
     this.#hide = hide;
+    this.#answers = new Array(batch.count);
     const isInOrder = settings.selector.hosted?.kind === "connector";
     const ids = callIds(batch, positions, isInOrder ? "in order" : "together");
     this.positions = this.sent = ids.positions;
@@ -93,14 +94,14 @@ export class LookupCall implements StageCall {
   }
 
   decode(answer: Uint8Array | undefined, nowMs: number): MadeRecords {
+    const view = this.#views.lookups.take();
     if (answer !== undefined) {
-      const view = this.#views.lookups.take();
-      view.reset(answer).addResponse();
-      this.#readResults(view, nowMs);
-      this.#views.lookups.give(view);
+      this.#readResults(view.reset(answer).addResponse(), nowMs);
     }
     const dropped: number[] = [];
     const outputs = this.#merge(dropped);
+    // The view holds the bytes of the answers until they are merged.
+    this.#views.lookups.give(view);
     return {
       kind: "made",
       outputs,
@@ -115,7 +116,7 @@ export class LookupCall implements StageCall {
   #isKnown(position: number, nowMs: number): boolean {
     const key = this.#cacheKey(position);
     const answer = key === undefined ? key : this.#cache!.get(key, nowMs);
-    if (answer !== undefined) this.#answers.set(position, answer);
+    if (answer !== undefined) this.#answers[position] = answer;
     return answer !== undefined;
   }
 
@@ -176,7 +177,7 @@ export class LookupCall implements StageCall {
   }
 
   #learn(position: number, answer: LookupAnswer, nowMs: number): void {
-    this.#answers.set(position, answer);
+    this.#answers[position] = answer;
     // If a miss is a failure, the retry must ask the service again.
     if (answer === "miss" && this.#settings.lookup.onMiss === "error") return;
     const key = this.#cache && this.#cacheKey(position);
@@ -189,7 +190,7 @@ export class LookupCall implements StageCall {
     const made: number[] = [];
     rewriter.reset();
     for (const position of this.positions) {
-      const answer = this.#answers.get(position);
+      const answer = this.#answers[position];
       if (answer === undefined) continue;
       const { onMiss } = this.#settings.lookup;
       if (answer === "miss" && onMiss === "error") {
@@ -213,9 +214,11 @@ export class LookupCall implements StageCall {
   #outputsOf(made: readonly number[]): Outputs {
     const { records } = this.#views;
     const view = records.take().reset(rewriter.batch()).addBatch();
+    const slots = new Uint32Array(made.length);
+    made.forEach((position, n) => slots[n] = this.#batch.slots[position]!);
     return {
       view,
-      slots: Uint32Array.from(made, (at) => this.#batch.slots[at]!),
+      slots,
       lineage: this.#lineageOf(made),
       recycle: () => records.give(view),
     };
@@ -226,7 +229,7 @@ export class LookupCall implements StageCall {
     if (sharedLineage !== undefined) {
       return childLineage(sharedLineage, this.#stageHash, 0);
     }
-    return Float64Array.from(made, (position) => {
+    return new Float64Array(made).map((position) => {
       const buffer = this.#batch.buffer(position);
       const lineage = buffer.lineageOf(this.#batch.indexes[position]!);
       return childLineage(lineage, this.#stageHash, 0);

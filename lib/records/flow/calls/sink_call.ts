@@ -16,7 +16,7 @@ import {
   WriteStatus,
 } from "../../../../proto/messages/sink.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
-import { RecordRewriter } from "../../../../proto/record_rewriter.ts";
+import { RecordRewriter } from "../../../data/record_rewriter.ts";
 import type { WriteResultView } from "../../../../proto/write_result_view.ts";
 import type { SinkStage } from "../../pipeline/types.ts";
 import type { PendingSink, StageCall, WrittenRecords } from "./stage_call.ts";

@@ -15,7 +15,7 @@ import { areIdsOf, ResultMatch } from "./result_match.ts";
 import type { TextField } from "../../../../proto/bad_texts.ts";
 import { TransformStatus } from "../../../../proto/messages/transform.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
-import { RecordRewriter } from "../../../../proto/record_rewriter.ts";
+import { RecordRewriter } from "../../../data/record_rewriter.ts";
 import type { TransformResultView } from "../../../../proto/transform_result_view.ts";
 import type { TransformStage } from "../../pipeline/types.ts";
 import type { MadeRecords, SplitRecord, StageCall } from "./stage_call.ts";

@@ -1,5 +1,5 @@
 /** Applies the `rate` of a stage to its calls. */
-import { cachedRecordsIn } from "../../../../proto/lookup_result_view.ts";
+import { cachedRecordsIn } from "../../../data/lookup_result_view.ts";
 import { log } from "../../../base/log.ts";
 import { RateShare } from "../../rate/rate_share.ts";
 import { StageRate } from "../../rate/stage_rate.ts";

@@ -4,7 +4,7 @@ import {
   type Renumbering,
 } from "../../../../lib/records/pull/pull_queue.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
-import { RecordRewriter } from "../../../../proto/record_rewriter.ts";
+import { RecordRewriter } from "../../../../lib/data/record_rewriter.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
 import { recordsOf, viewOf } from "../../../fixtures/flow/record_buffers.ts";
 

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { PulledIdentity } from "../../../../lib/records/pull/pulled_identity.ts";
-import { RecordRewriter } from "../../../../proto/record_rewriter.ts";
+import { RecordRewriter } from "../../../../lib/data/record_rewriter.ts";
 import { RecordView } from "../../../../proto/record_view.ts";
 import { viewOf } from "../../../fixtures/flow/record_buffers.ts";
 import { recordBatchMessage } from "../../../fixtures/wire/record_messages.ts";

@@ -76,7 +76,7 @@ Deno.test("lookupCacheKey() contains the key fields, and is undefined if one is 
   ]);
   assertEquals(lookupCacheKey(view, 0, ["a", "b"]), '["x","y"]');
   assertEquals(lookupCacheKey(view, 1, ["a", "b"]), undefined);
-  assertEquals(lookupCacheKey(view, 0, ["record_type"]), '["order"]');
+  assertEquals(lookupCacheKey(view, 0, ["record_type"]), "order");
   assertEquals(
     lookupCacheKey(view, 0, ["key"]) === lookupCacheKey(view, 1, ["key"]),
     false,

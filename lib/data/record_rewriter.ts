@@ -5,10 +5,12 @@
  * A record never gets a second `id`. The specification merges the two, but protobufjs 7 keeps only
  * the last one.
  */
-import { FieldReader, varintSize } from "./field_reader.ts";
-import { rewrittenBytesKept } from "./limits.ts";
-import { type RecordRanges, withBytes } from "./record_join.ts";
-import { grown } from "./record_ids.ts";
+import { FieldReader, varintSize } from "../../proto/field_reader.ts";
+import { type RecordRanges, withBytes } from "../../proto/record_join.ts";
+import { grown } from "../../proto/record_ids.ts";
+import { takeBytes } from "../base/byte_pool.ts";
+import { ByteWriter } from "./byte_writer.ts";
+import { spareOutputBytesMax } from "./limits.ts";
 
 /** RecordBatch.records */
 const recordTag = 0x12;
@@ -20,33 +22,64 @@ const keyTag = 0x22;
 const tagTag = 0xa0;
 const none = new Uint8Array(0);
 
+/** Ranges of the fields that a record keeps. Neighbours become one range. */
+class KeptFields {
+  /** The size of all ranges, in bytes. */
+  size = 0;
+  /** Starts and ends. The array is never cut, because it would lose its memory. */
+  readonly #edges: number[] = [];
+  #used = 0;
+
+  clear(): void {
+    this.size = this.#used = 0;
+  }
+
+  add(start: number, end: number): void {
+    const edges = this.#edges;
+    if (this.#used > 0 && edges[this.#used - 1] === start) this.#used--;
+    else edges[this.#used++] = start;
+    edges[this.#used++] = end;
+    this.size += end - start;
+  }
+
+  copy(source: DataView, out: ByteWriter): void {
+    for (let n = 0; n < this.#used; n += 2) {
+      out.range(source, this.#edges[n]!, this.#edges[n + 1]!);
+    }
+  }
+}
+
 // Shared by all rewriters. Nothing waits while it uses them.
 const reader = new FieldReader(none);
-/** Starts and ends of the fields that a record keeps, in its id and outside of it. */
-const keptInId: number[] = [];
-const keptOutside: number[] = [];
+const keptInId = new KeptFields();
+const keptOutside = new KeptFields();
 
 /** A part of RecordId. */
 type IdPart = "identity" | "key" | "tag";
 
 /** Rewritten records, in order. */
 export class RecordRewriter implements RecordRanges {
-  /** The output buffer. Only the first `length` bytes are valid. */
-  bytes: Uint8Array = new Uint8Array(1024);
-  length = 0;
   readonly packed: boolean = true;
   readonly tail: Uint8Array = new Uint8Array(0);
   count = 0;
   /** Ranges of the records, without tag and length. */
   starts: Uint32Array = new Uint32Array(64);
   ends: Uint32Array = new Uint32Array(64);
+  #out = new ByteWriter();
+
+  /** The output buffer. Only the first `length` bytes are valid. */
+  get bytes(): Uint8Array {
+    return this.#out.bytes;
+  }
+
+  get length(): number {
+    return this.#out.length;
+  }
 
   /** Removes all records and reuses the buffer, as `batch()` returns a copy. */
   reset(): void {
-    if (this.bytes.length > rewrittenBytesKept) {
-      this.bytes = new Uint8Array(1024);
-    }
-    this.length = this.count = 0;
+    if (this.bytes.length > spareOutputBytesMax) this.#out = new ByteWriter();
+    this.#out.length = this.count = 0;
   }
 
   /** Adds record `i` of `from`, with serialized entries of metadata. They replace earlier ones. */
@@ -55,7 +88,8 @@ export class RecordRewriter implements RecordRanges {
     const start = records.starts[i]!;
     const end = records.ends[i]!;
     this.#open(end - start + records.tail.length + metadata.length);
-    this.#write(records.bytes.subarray(start, end));
+    if (reader.buf !== records.bytes) reader.reset(records.bytes);
+    this.#out.range(reader.view, start, end);
     this.#write(records.tail);
     this.#write(metadata);
   }
@@ -65,10 +99,10 @@ export class RecordRewriter implements RecordRanges {
     const records = withBytes(from);
     const keyBytes = 1 + varintSize(key.length) + key.length;
     this.#openId(records, i, "key", keyBytes);
-    this.#copy(records.bytes, keptInId);
+    keptInId.copy(reader.view, this.#out);
     this.#writeHead(keyTag, key.length);
     this.#write(key);
-    this.#copy(records.bytes, keptOutside);
+    keptOutside.copy(reader.view, this.#out);
     this.#write(records.tail);
   }
 
@@ -81,8 +115,8 @@ export class RecordRewriter implements RecordRanges {
     const records = withBytes(from);
     this.#openId(records, i, "identity", identity.length);
     this.#write(identity);
-    this.#copy(records.bytes, keptInId);
-    this.#copy(records.bytes, keptOutside);
+    keptInId.copy(reader.view, this.#out);
+    keptOutside.copy(reader.view, this.#out);
     this.#write(records.tail);
   }
 
@@ -90,19 +124,17 @@ export class RecordRewriter implements RecordRanges {
   addWithTag(from: RecordRanges, i: number, tag: number): void {
     const records = withBytes(from);
     this.#openId(records, i, "tag", tag === 0 ? 0 : 2 + varintSize(tag));
-    this.#copy(records.bytes, keptInId);
-    if (tag !== 0) {
-      // The number of this field takes two bytes.
-      this.bytes[this.length++] = tagTag;
-      this.#writeHead(1, tag);
-    }
-    this.#copy(records.bytes, keptOutside);
+    keptInId.copy(reader.view, this.#out);
+    if (tag !== 0) this.#out.varint(tagTag).varint(tag);
+    keptOutside.copy(reader.view, this.#out);
     this.#write(records.tail);
   }
 
-  /** The records as a serialized conveyor.common.RecordBatch, in a new buffer. */
+  /** The records as a serialized conveyor.common.RecordBatch, in a buffer of their own. */
   batch(): Uint8Array {
-    return this.bytes.slice(0, this.length);
+    const copy = takeBytes(this.length);
+    copy.set(this.#out.written);
+    return copy;
   }
 
   /** Begins a record and its id, in which `newBytes` take the place of the `replaced` fields. */
@@ -113,48 +145,30 @@ export class RecordRewriter implements RecordRanges {
     newBytes: number,
   ): void {
     findKept(bytes, starts[i]!, ends[i]!, replaced);
-    const idBytes = sizeOf(keptInId) + newBytes;
-    const otherBytes = sizeOf(keptOutside) + tail.length;
+    const idBytes = keptInId.size + newBytes;
+    const otherBytes = keptOutside.size + tail.length;
     this.#open(1 + varintSize(idBytes) + idBytes + otherBytes);
     this.#writeHead(idTag, idBytes);
   }
 
   /** Begins a record of `size` bytes. */
   #open(size: number): void {
-    this.#reserve(1 + varintSize(size) + size);
+    if (this.count === this.starts.length) this.#grow();
+    this.#out.reserve(1 + varintSize(size) + size);
     this.#writeHead(recordTag, size);
     this.starts[this.count] = this.length;
     this.ends[this.count++] = this.length + size;
   }
 
   #writeHead(tag: number, size: number): void {
-    const { bytes } = this;
-    bytes[this.length++] = tag;
-    let rest = size;
-    for (; rest > 127; rest >>>= 7) bytes[this.length++] = rest & 127 | 128;
-    bytes[this.length++] = rest;
+    this.#out.byte(tag).varint(size);
   }
 
   #write(bytes: Uint8Array): void {
-    this.bytes.set(bytes, this.length);
-    this.length += bytes.length;
+    if (bytes.length > 0) this.#out.raw(bytes);
   }
 
-  #copy(bytes: Uint8Array, ranges: readonly number[]): void {
-    for (let n = 0; n < ranges.length; n += 2) {
-      this.#write(bytes.subarray(ranges[n], ranges[n + 1]));
-    }
-  }
-
-  #reserve(size: number): void {
-    if (this.length + size > this.bytes.length) {
-      const larger = new Uint8Array(
-        Math.max(this.length + size, this.bytes.length * 2),
-      );
-      larger.set(this.bytes.subarray(0, this.length));
-      this.bytes = larger;
-    }
-    if (this.count < this.starts.length) return;
+  #grow(): void {
     const capacity = this.starts.length * 2;
     this.starts = grown(this.starts, capacity);
     this.ends = grown(this.ends, capacity);
@@ -168,7 +182,8 @@ function findKept(
   end: number,
   replaced: IdPart,
 ): void {
-  keptInId.length = keptOutside.length = 0;
+  keptInId.clear();
+  keptOutside.clear();
   if (reader.buf !== bytes) reader.reset(bytes);
   reader.pos = start;
   reader.end = end;
@@ -177,7 +192,7 @@ function findKept(
     const tag = reader.field();
     if (tag !== idTag) {
       reader.skipValue(tag);
-      keep(keptOutside, field, reader.pos);
+      keptOutside.add(field, reader.pos);
       continue;
     }
     for (const idEnd = reader.valueEnd; reader.pos < idEnd;) {
@@ -187,22 +202,7 @@ function findKept(
       const isReplaced = replaced === "identity"
         ? innerTag >>> 3 < keyTag >>> 3
         : innerTag === (replaced === "key" ? keyTag : tagTag);
-      if (!isReplaced) keep(keptInId, inner, reader.pos);
+      if (!isReplaced) keptInId.add(inner, reader.pos);
     }
   }
-}
-
-/** Adds a range. Neighbours become one range. */
-function keep(ranges: number[], start: number, end: number): void {
-  const last = ranges.length - 1;
-  if (last > 0 && ranges[last] === start) ranges[last] = end;
-  else ranges.push(start, end);
-}
-
-function sizeOf(ranges: readonly number[]): number {
-  let size = 0;
-  for (let n = 0; n < ranges.length; n += 2) {
-    size += ranges[n + 1]! - ranges[n]!;
-  }
-  return size;
 }

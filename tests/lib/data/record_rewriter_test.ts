@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
-import { RecordRewriter } from "../../proto/record_rewriter.ts";
-import { RecordView } from "../../proto/record_view.ts";
-import { recordsOf, viewOf } from "../fixtures/flow/record_buffers.ts";
+import { RecordRewriter } from "../../../lib/data/record_rewriter.ts";
+import { RecordView } from "../../../proto/record_view.ts";
+import { recordsOf, viewOf } from "../../fixtures/flow/record_buffers.ts";
 import {
   recordBatchMessage,
   recordMessage,
-} from "../fixtures/wire/record_messages.ts";
+} from "../../fixtures/wire/record_messages.ts";
 
 Deno.test("RecordRewriter adds fields after those of a record, and does not change the record", () => {
   const view = viewOf(recordsOf(...Array.from({ length: 300 }, (_, i) => i)));

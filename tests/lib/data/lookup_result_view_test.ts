@@ -1,12 +1,12 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { LookupResultView } from "../../proto/lookup_result_view.ts";
-import { LookupStatus } from "../../proto/messages/lookup.ts";
-import { WireError } from "../../proto/wire.ts";
+import { LookupResultView } from "../../../lib/data/lookup_result_view.ts";
+import { LookupStatus } from "../../../proto/messages/lookup.ts";
+import { WireError } from "../../../proto/wire.ts";
 import {
   type Fields,
   lookupResponseMessage,
   recordMessage,
-} from "../fixtures/wire/record_messages.ts";
+} from "../../fixtures/wire/record_messages.ts";
 
 const encoder = new TextEncoder();
 
