@@ -8,6 +8,7 @@ import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { isGivenUp } from "../../base/gateway.ts";
 import { throughOwnProxy } from "../../base/own_proxy.ts";
 import { retryAfterMs } from "../../base/retry_after.ts";
+import { systemScheduler } from "../../base/scheduler.ts";
 import { secretHider } from "../../base/secret_hider.ts";
 import { withSeenCuts } from "../../base/seen_cuts.ts";
 import { compressed } from "../../formats/compression.ts";
@@ -124,7 +125,8 @@ export class HttpClient implements Disposable {
     for (const [name, value] of this.#headers) sent.set(name, value);
     const over = new AbortController();
     const abort = (): void => over.abort(new Error("no answer in time"));
-    const timer = setTimeout(abort, Math.max(0, deadlineMs - nowMs));
+    const leftMs = Math.max(0, deadlineMs - nowMs);
+    const cancelTimer = systemScheduler.after(leftMs, abort);
     signal?.addEventListener("abort", abort);
     try {
       signal?.throwIfAborted();
@@ -139,10 +141,11 @@ export class HttpClient implements Disposable {
           signal: over.signal,
           client,
         });
-      const { ok, status, headers, body } = await (given && isReplacing
+      const response = await (given && isReplacing
         ? withSeenCuts(given, send, lostAnswer)
         : send(given ?? null));
-      const bytes = await firstBytes(body, request.answerBytesMax).catch(
+      const { ok, status, headers } = response;
+      const bytes = await firstBytes(response, request.answerBytesMax).catch(
         (error) => {
           if (ok && request.needsOnlyStatus) {
             return new Uint8Array(0);
@@ -168,7 +171,7 @@ export class HttpClient implements Disposable {
         `Cannot reach ${origin}${throughOwnProxy(origin)}: ${reason}`,
       );
     } finally {
-      clearTimeout(timer);
+      cancelTimer();
       signal?.removeEventListener("abort", abort);
     }
   }
@@ -204,14 +207,24 @@ export function tlsOptions(
 }
 
 async function firstBytes(
-  body: Response["body"],
+  response: Response,
   bytesMax = httpAnswerBytesMax,
 ): Promise<Uint8Array> {
+  // A stream costs as much as the rest of a short request.
+  if (declaredBytes(response) <= bytesMax) return await response.bytes();
   const chunks: Uint8Array[] = [];
   let length = 0;
-  for await (const chunk of body ?? []) {
+  for await (const chunk of response.body ?? []) {
     chunks.push(chunk);
     if ((length += chunk.length) >= bytesMax) break;
   }
   return joined(chunks);
+}
+
+/** The runtime reads no more than this. An encoded body can be longer than its header says. */
+function declaredBytes({ headers }: Response): number {
+  const isEncoded = headers.has("content-encoding") ||
+    headers.has("transfer-encoding");
+  const length = headers.get("content-length");
+  return length && !isEncoded ? Number(length) : Infinity;
 }
