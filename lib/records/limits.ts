@@ -116,6 +116,12 @@ export const payloadValuesMax = 1_000_000;
 /** The same for the payload or the metadata in an expression with a loop, and with nested loops. */
 export const loopValuesMax = 20_000;
 export const nestedLoopValuesMax = 1_000;
+/** Objects and lists of one payload in which expressions search for members. Further ones are parsed whole. */
+export const lazyHoldersMax = 16;
+/** Different members that are searched in one of them. At the next, it is parsed whole. */
+export const lazyReadsMax = 16;
+/** A table with the positions of more members is freed after its batch. */
+export const spareMembersMax = 1_024;
 /** Cached regular expressions from records' data. When there are more, all are removed. */
 export const cachedRegexesMax = 256;
 

@@ -18,6 +18,7 @@ import {
   type ExpressionRecord,
   type RecordField,
 } from "./expression_record.ts";
+import { installSteps } from "./expression_steps.ts";
 import { inspectExpression } from "./expression_tree.ts";
 import { TextMismatches } from "./text_mismatch.ts";
 
@@ -70,17 +71,21 @@ function compile(source: string): ExpressionResult {
     loopValuesMax,
     nestedLoopValuesMax,
   ][tree.loops]!;
+  installSteps(program.ast);
   const texts = new TextMismatches(program.ast);
   const test = (record: ExpressionRecord): boolean | undefined => {
     record.valuesMax = valuesMax;
     record.excess = undefined;
     texts.begin(record.readsValues);
-    let value: unknown, error: unknown = notBoolean;
+    let value: unknown;
     try {
       value = program(record.variables);
       if (typeof value === "boolean" && !texts.isSilent) return value;
     } catch (thrown) {
-      error = thrown;
+      value = thrown;
+    }
+    const error = value instanceof Error ? value : notBoolean;
+    if (error !== notBoolean) {
       // Of two errors in `a || b`, the library throws only one. So the record notes its own bounds.
       if (error instanceof ExpressionExcess) record.excess = error;
       if (record.excess) {

@@ -8,6 +8,7 @@ import { UnsignedInt } from "@marcbachmann/cel-js/evaluator";
 import { payloadValuesMax } from "../limits.ts";
 import { ExpressionMetadata } from "./expression_metadata.ts";
 import { type JsonValue, jsonValue } from "./json_value.ts";
+import { LazyJson, type LazyValue } from "./lazy_json.ts";
 import type { RecordReader } from "./record_reader.ts";
 import { timestampDate } from "./timestamp_date.ts";
 
@@ -61,6 +62,9 @@ export class ExpressionRecord {
   readonly #metadata: ExpressionMetadata;
   #payloadTurn = -1;
   #payload: ReturnType<typeof jsonValue>;
+  readonly #json: LazyJson = new LazyJson();
+  #lazyTurn = -1;
+  #lazyPayload: LazyValue | undefined;
 
   constructor(reader: RecordReader) {
     this.#reader = reader;
@@ -120,6 +124,19 @@ export class ExpressionRecord {
     return this.payload;
   }
 
+  /** The payload for a step that reads only a field of it. */
+  get lazyPayload(): LazyValue | undefined {
+    const { view, index, turn } = this.#reader;
+    const isOpen = this.#lazyTurn === turn;
+    if (this.#payloadTurn === turn) return this.payload;
+    const bytes = isOpen ? this.#json.bytes : view.payload(index);
+    // A value and its comma take two bytes. So only a longer payload must be parsed to count its values.
+    if (bytes.length > 2 * this.valuesMax) return this.payload;
+    if (!isOpen) this.#lazyPayload = this.#json.open(bytes);
+    this.#lazyTurn = turn;
+    return this.#lazyPayload;
+  }
+
   /** Counts a failure. `isMismatch` is true if a text had the place of another value. */
   failed(failure: ExpressionFailure, isMismatch: boolean): void {
     if (this.readsValues) return;
@@ -130,9 +147,10 @@ export class ExpressionRecord {
 
   /** Releases the decoded values. */
   forget(): void {
-    this.#payloadTurn = -1;
+    this.#payloadTurn = this.#lazyTurn = -1;
     this.#metadata.forget();
-    this.#payload = undefined;
+    this.#json.close();
+    this.#payload = this.#lazyPayload = undefined;
     this.failure = this.mismatch = undefined;
   }
 

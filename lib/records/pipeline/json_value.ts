@@ -58,9 +58,9 @@ function valuesIn(bytes: Uint8Array): number {
 const integer = /^-?\d{16,20}$/;
 
 /** Returns a bigint for an integer that a double cannot represent. */
-function comparable(text: string): number | bigint {
+export function comparable(text: string): number | bigint {
   const value = Number(text);
-  if (!integer.test(text)) return value;
+  if (text.length < 16 || !integer.test(text)) return value;
   const exact = BigInt(text);
   return BigInt(value) === exact ? value : exact;
 }

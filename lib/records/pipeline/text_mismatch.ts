@@ -4,13 +4,10 @@
  */
 import { quote } from "../../base/errors.ts";
 import { type ExpressionNode, loopNames } from "./expression_environment.ts";
+import { wrap } from "./expression_library.ts";
 import { childrenOf } from "./expression_tree.ts";
 
 type Kind = "number" | "boolean" | "time";
-
-/** The library calls `handle` with the values of a node's operands. */
-// deno-lint-ignore no-explicit-any -- the arguments depend on the operator
-type Handle = (a: any, b: any, c: any, d: any) => unknown;
 
 const orders = new Set(["<", "<=", ">", ">=", "+"]);
 const arithmetic = new Set(["-", "*", "/", "%"]);
@@ -183,11 +180,6 @@ export class TextMismatches {
     if (value === undefined) throw mismatched;
     return value;
   }
-}
-
-function wrap(node: ExpressionNode, around: (handle: Handle) => Handle): void {
-  const checked = node as { handle?: Handle };
-  if (checked.handle) checked.handle = around(checked.handle);
 }
 
 /** True for a field of the payload. Its type is not known before. */
