@@ -165,6 +165,20 @@ export class RecordView {
     return ids;
   }
 
+  /** The FNV-1a hash of the key of record `i`, as a signed number. Undefined if it has no key. */
+  keyHash(i: number): number | undefined {
+    const record = this.#open(i), { bytes } = this;
+    let pos = 0, end = 0;
+    while (record.next(0x1a)) {
+      pos = record.pos;
+      end = record.pos = record.valueEnd;
+    }
+    if (pos === end) return undefined;
+    let hash = 0x811c9dc5 | 0;
+    for (; pos < end; pos++) hash = Math.imul(hash ^ bytes[pos]!, 0x01000193);
+    return hash;
+  }
+
   /** The key of record `i`. This and the next fields are views of the buffer. */
   key(i: number): Uint8Array {
     return lastField(this.#open(i), 0x1a) ?? empty;

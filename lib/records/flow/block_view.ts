@@ -74,6 +74,11 @@ export class BlockView extends RecordView {
     return this.#rows.block.shape.key ? this.serialized().key(i) : none;
   }
 
+  override keyHash(i: number): number | undefined {
+    if (!this.#rows.block.shape.key) return undefined;
+    return this.serialized().keyHash(i);
+  }
+
   override payload(i: number): Uint8Array {
     return this.serialized().payload(i);
   }

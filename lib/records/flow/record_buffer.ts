@@ -92,21 +92,21 @@ export class RecordBuffer {
    * keep their order.
    */
   orderHash(index: number): number {
-    const { view } = this;
-    const key = view.key(index);
-    let hash = 0x811c9dc5;
-    if (key.length > 0) {
-      for (let n = 0; n < key.length; n++) {
-        hash = Math.imul(hash ^ key[n]!, 0x01000193);
-      }
-    } else {
-      const source = view.ids.sourceIds[index]!;
-      for (let n = 0; n < source.length; n++) {
-        hash = Math.imul(hash ^ source.charCodeAt(n), 0x01000193);
-      }
-      hash = Math.imul(hash ^ view.ids.partitions[index]!, 0x01000193);
+    return this.orderHashWith(index, this.view.keyHash(index));
+  }
+
+  /** The same, for a caller that has asked the view for `keyHash` already. */
+  orderHashWith(index: number, keyHash: number | undefined): number {
+    const hash = keyHash ?? this.#partitionHash(index);
+    return Math.imul(hash ^ hash >>> 16, 0x85ebca6b) >>> 0;
+  }
+
+  #partitionHash(index: number): number {
+    const source = this.view.ids.sourceIds[index]!;
+    let hash = 0x811c9dc5 | 0;
+    for (let n = 0; n < source.length; n++) {
+      hash = Math.imul(hash ^ source.charCodeAt(n), 0x01000193);
     }
-    hash ^= hash >>> 16;
-    return Math.imul(hash, 0x85ebca6b) >>> 0;
+    return Math.imul(hash ^ this.partition(index), 0x01000193);
   }
 }
