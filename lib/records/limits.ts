@@ -137,6 +137,10 @@ export const autoLanesMax = 64;
 export const laneBuckets = 1_024;
 /** Lanes for each call of a slow stage that has a backlog of keys. */
 export const lanesForCall = 4;
+/** These lanes join again after so many rounds in which each batch has emptied its lane. The end of a backlog is one. */
+export const roundsWithoutBacklog = 2;
+/** Turns of the event loop for which the small batches of several lanes wait while more records arrive. */
+export const gatherTurnsMax = 8;
 /** Batches in flight of a lane whose order allows it. Further ones wait in its queue. */
 export const overlapBatchesMax = 4;
 /** Time after a failure in which such a lane has one batch in flight. */

@@ -124,6 +124,15 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "one slow period leaves small calls behind",
+  job: lanes,
+  filter: "joins its lanes again",
+  edits: [{
+    file: "lib/records/flow/stages/dispatcher.ts",
+    from: "this.lanes.began(lane);",
+    to: "",
+  }],
+}, {
   name: "a lane leaves the replica that has its pending records",
   job: lanes,
   edits: [{

@@ -4,8 +4,10 @@
  * the lanes take turns to begin new batches, each of the size that its replica should get.
  */
 import { lanesForCall } from "../../limits.ts";
+import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { ChosenCall } from "../scheduling/scheduler.ts";
 import type { BatchRun, Callee } from "./batch_run.ts";
+import { Gathering } from "./gathering.ts";
 import { Lane } from "./lane.ts";
 import {
   isAutomatic,
@@ -25,6 +27,7 @@ export class Dispatcher {
   readonly working: BatchRun[] = [];
   readonly #stage: LaneStage;
   readonly #service: StageService;
+  readonly #gathering: Gathering;
   /** The lane whose turn is next. */
   #turn = 0;
   /** The size of the latest batch for which the next stages had no room. */
@@ -43,6 +46,17 @@ export class Dispatcher {
       stage.settings,
       (isShared) => new Lane(stage, callee, isShared),
     );
+    this.#gathering = new Gathering(
+      stage.run.context.ports.scheduler,
+      () => this.#endWait(),
+    );
+  }
+
+  add(buffer: RecordBuffer, records: Records): void {
+    const { hold, ports: { clock } } = this.#stage.run.context;
+    const pieces = this.lanes.add(buffer, records, clock.monotonicMs());
+    if (pieces > 1) this.#gathering.notePieces();
+    hold.pump(this);
   }
 
   pump(): void {
@@ -129,6 +143,7 @@ export class Dispatcher {
     for (let idle = 0; idle < all.length && this.#mayCall; idle++) {
       const lane = all[this.#turn++ % all.length]!;
       this.#turn %= all.length;
+      if (this.#gathering.isOn && !lane.queue.hasEnough) continue;
       if (this.#isReady(lane, nowMs) && this.#begin(lane, nowMs)) idle = -1;
     }
   }
@@ -182,6 +197,7 @@ export class Dispatcher {
     if (count === 0) return false;
     if (chosen && this.#isFarBehind(lane, chosen)) this.lanes.divide();
     const run = lane.begin(count);
+    this.lanes.began(lane);
     if (!this.working.includes(run)) this.working.push(run);
     this.#wait(run.send(nowMs, chosen));
     if (chosen && lane.isShared) warnOfSplit(stage, lane, run, chosen.instance);
@@ -243,6 +259,12 @@ export class Dispatcher {
     this.#waitMs = Math.min(this.#waitMs, ms);
   }
 
+  #endWait(): void {
+    if (this.#closed) return;
+    this.pump();
+    this.#stage.run.context.flushAcks();
+  }
+
   #setTimer(nowMs: number): void {
     const dueMs = this.#closed ? Infinity : nowMs + this.#waitMs;
     if (dueMs < Infinity && this.#timer && this.#timer.dueMs < dueMs + 1) {
@@ -256,8 +278,7 @@ export class Dispatcher {
       Math.ceil(this.#waitMs),
       () => {
         this.#timer = undefined;
-        this.pump();
-        context.flushAcks();
+        this.#endWait();
       },
     );
     this.#timer = { dueMs, cancel };

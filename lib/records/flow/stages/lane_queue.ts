@@ -44,6 +44,12 @@ export class LaneQueue {
     return this.#bytes;
   }
 
+  /** True if a batch need not wait for more records. */
+  get hasEnough(): boolean {
+    const { recordsDue, bytesMax } = this.#bounds;
+    return this.#count >= recordsDue || this.#bytes >= bytesMax;
+  }
+
   /** When the first record was queued. Infinity if there is none. */
   get sinceMs(): number {
     return this.#pieces[this.#first]?.sinceMs ?? Infinity;
@@ -81,8 +87,8 @@ export class LaneQueue {
   /** Time until a batch is due, in ms. 0 or less if it is due now, Infinity if the queue is empty. */
   dueInMs(nowMs: number, lingerMsMax = Infinity): number {
     if (this.#count === 0) return Infinity;
-    const { recordsDue, bytesMax, lingerMs } = this.#bounds;
-    if (this.#count >= recordsDue || this.#bytes >= bytesMax) return 0;
+    if (this.hasEnough) return 0;
+    const { lingerMs } = this.#bounds;
     return this.sinceMs + Math.min(lingerMs, lingerMsMax) - nowMs;
   }
 
@@ -247,7 +253,7 @@ export function byLane(
   records: Records,
   lanes: number,
   laneFor: (index: number) => number,
-  each: (lane: number, records: Uint32Array) => void,
+  each: (lane: number, records: Records) => void,
 ): void {
   const count = buffer.countOf(records);
   const laneOf = new Uint16Array(count);
@@ -256,6 +262,10 @@ export function byLane(
     const lane = laneFor(records === "all" ? n : records[n]!);
     laneOf[n] = lane;
     counts[lane]!++;
+  }
+  // The outputs of one lane stay together if the next stage has as many lanes.
+  if (count > 0 && counts[laneOf[0]!] === count) {
+    return each(laneOf[0]!, records);
   }
   // Each lane gets a part of one array.
   const dealt = new Uint32Array(count);

@@ -7,9 +7,15 @@
  * only between two of its batches, together with their queued records.
  *
  * With one lane for each call, a lane always gets the replica that it has just left, however slow that is. So a slow
- * stage with a backlog divides its keys among more lanes, of which the oldest goes next.
+ * stage with a backlog divides its keys among more lanes, of which the oldest goes next. Without a backlog, that only
+ * makes its calls smaller, so the stage then joins the lanes again.
  */
-import { autoLanesMax, laneBuckets, lanesForCall } from "../../limits.ts";
+import {
+  autoLanesMax,
+  laneBuckets,
+  lanesForCall,
+  roundsWithoutBacklog,
+} from "../../limits.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { Lane } from "./lane.ts";
@@ -24,6 +30,9 @@ export class Lanes {
   /** The number of lanes that should get keys. */
   #wanted: number;
   #isDivided = false;
+  #wasDivided = false;
+  /** The batches in a row that have left their divided lane empty. */
+  #emptied = 0;
   readonly #settings: CompiledStage;
   readonly #makeLane: (isShared: boolean) => Lane;
   readonly #numbered: Lane[] = [];
@@ -41,7 +50,7 @@ export class Lanes {
 
   /** True if the lanes could have more calls open than the stage allows. */
   get compete(): boolean {
-    return this.#shared !== undefined || this.#isDivided;
+    return this.#shared !== undefined || this.#wasDivided;
   }
 
   get isDivided(): boolean {
@@ -67,10 +76,14 @@ export class Lanes {
       .map(({ lane }) => lane);
   }
 
-  add(buffer: RecordBuffer, records: Records, sinceMs: number): void {
+  /** Returns the number of lanes that have got records. */
+  add(buffer: RecordBuffer, records: Records, sinceMs: number): number {
+    let pieces = 0;
     this.#deal(buffer, records, (queue, part) => {
       queue.add(buffer, part, sinceMs);
+      pieces++;
     });
+    return pieces;
   }
 
   /** Queues records before all others. */
@@ -81,7 +94,14 @@ export class Lanes {
   }
 
   divide(): void {
-    this.#isDivided = !isByPartition(this.#settings);
+    this.#isDivided = this.#wasDivided = !isByPartition(this.#settings);
+  }
+
+  /** Notes that a lane has begun a batch. */
+  began({ isShared, queue }: Lane): void {
+    if (!this.#isDivided || isShared) return;
+    this.#emptied = queue.count === 0 ? this.#emptied + 1 : 0;
+    this.#isDivided = this.#emptied < roundsWithoutBacklog * this.#wanted;
   }
 
   /** Hands keys over as far as the lanes can now. An automatic stage passes the number of its healthy replicas. */
@@ -140,8 +160,11 @@ export class Lanes {
     if (lanes.length === 1) return each(lanes[0]!.queue, records);
     const byPartition = isByPartition(this.#settings);
     const laneOf = (i: number): number => {
-      if (shared && buffer.view.key(i).length === 0) return lanes.length;
-      const hash = byPartition ? buffer.partition(i) : buffer.orderHash(i);
+      const keyHash = byPartition ? undefined : buffer.view.keyHash(i);
+      if (shared && keyHash === undefined) return lanes.length;
+      const hash = byPartition
+        ? buffer.partition(i)
+        : buffer.orderHashWith(i, keyHash);
       return owners ? owners[hash % owners.length]! : hash % lanes.length;
     };
     byLane(buffer, records, lanes.length + 1, laneOf, (at, part) => {

@@ -190,9 +190,7 @@ export class StageRun implements LaneStage, FlushedStage {
   add(buffer: RecordBuffer, records: Records): void {
     if (this.#dedupe) return this.#dedupe.add(buffer, records);
     this.#waiting += buffer.countOf(records);
-    const { hold, ports } = this.run.context, dispatcher = this.#dispatcher!;
-    dispatcher.lanes.add(buffer, records, ports.clock.monotonicMs());
-    hold.pump(dispatcher);
+    this.#dispatcher!.add(buffer, records);
   }
 
   putBack(buffer: RecordBuffer, indexes: Uint32Array): void {

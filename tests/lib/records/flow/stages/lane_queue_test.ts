@@ -131,6 +131,7 @@ Deno.test("byLane() gives each record to one lane, in order, and equal keys to t
   const lanes = new Set<number>();
   byLane(buffer, "all", 8, (i) => buffer.orderHash(i) % 8, (lane, records) => {
     lanes.add(lane);
+    assert(records !== "all");
     assert(records.every((i, n) => n === 0 || i > records[n - 1]!));
     for (const i of records) {
       seen.push(i);
@@ -143,7 +144,7 @@ Deno.test("byLane() gives each record to one lane, in order, and equal keys to t
 });
 
 Deno.test("byLane() distributes only the given records", () => {
-  const seen: number[] = [];
+  const seen: unknown[] = [];
   byLane(
     bufferOf(recordsOf(1, 2, 3, 4)),
     Uint32Array.of(1, 3),
@@ -152,4 +153,13 @@ Deno.test("byLane() distributes only the given records", () => {
     (_, records) => seen.push(...records),
   );
   assertEquals(seen.sort(), [1, 3]);
+});
+
+Deno.test("byLane() leaves records whole if one lane gets them all", () => {
+  const buffer = bufferOf(recordsOf(1, 2, 3));
+  for (const records of ["all", Uint32Array.of(0, 2)] as const) {
+    const seen: unknown[] = [];
+    byLane(buffer, records, 4, () => 2, (...piece) => seen.push(piece));
+    assertEquals(seen, [[2, records]]);
+  }
 });

@@ -20,7 +20,7 @@ import {
   writesAll,
 } from "../../../../fixtures/flow/world_services.ts";
 import { order, orders } from "../../../../fixtures/flow/world_source.ts";
-import { testSeed } from "../../../../fixtures/test_seed.ts";
+import { testSeed, testSeeds } from "../../../../fixtures/test_seed.ts";
 
 const numberOf = ({ id }: SeenRecord): number => Number(id.sequenceNumber);
 const auto = { autoParallelism: true, ...batches(10, 0) };
@@ -343,6 +343,55 @@ Deno.test("slow stages keep each key in order while they divide their lanes, flu
       [count, 0],
       `SEED=${seed}`,
     );
+    for (const same of Map.groupBy(stored, ({ key }) => key[0]).values()) {
+      const numbers = same.map(numberOf);
+      assertEquals(numbers, numbers.toSorted((a, b) => a - b), `SEED=${seed}`);
+    }
+  }
+});
+
+Deno.test("a stage joins its lanes again after each slow period, and keeps each key in order", () => {
+  for (const seed of testSeeds(3)) {
+    const world = new FlowWorld({}, seed), stored: SeenRecord[] = [];
+    const keys = 60, parallelism = 2 + seed % 2;
+    let recordMs = 0, count = 0, open = 0;
+    world.serve("archive", (all) => {
+      const afterMs = 1 + Math.floor(world.random() * 9) +
+        all.length * recordMs;
+      assert(++open <= parallelism, `SEED=${seed}`);
+      world.time.after(afterMs, () => {
+        open--;
+        stored.push(...all);
+      });
+      return { ...writesAll(all), afterMs };
+    }, { firstRecords: 1 });
+    world.flow.setPipeline(straight({ parallelism }));
+    const source = world.source();
+    const callsFor = (pushes: number): number => {
+      const before = world.callsOf("archive").length;
+      for (let n = 0; n < pushes; n++) {
+        source.push(
+          Array.from(
+            { length: keys },
+            (_, at) => order(++count, { key: Uint8Array.of(at) }),
+          ),
+        );
+        world.time.pass(5);
+      }
+      assert(
+        world.time.runUntil(() => source.acks.length === count, 3_600_000),
+      );
+      return world.callsOf("archive").length - before;
+    };
+    for (let period = 0; period < 2; period++) {
+      recordMs = 200;
+      callsFor(15);
+      recordMs = 0;
+      assert(callsFor(1) >= 3 * parallelism, `SEED=${seed}: not divided`);
+      callsFor(20);
+      assertEquals(callsFor(1), parallelism, `SEED=${seed}`);
+    }
+    assertEquals(stored.length, count);
     for (const same of Map.groupBy(stored, ({ key }) => key[0]).values()) {
       const numbers = same.map(numberOf);
       assertEquals(numbers, numbers.toSorted((a, b) => a - b), `SEED=${seed}`);
