@@ -20,7 +20,6 @@ import { failureAt } from "../../connector/sink/write_encoded.ts";
 import {
   joinNats,
   type Nats,
-  requireAck,
   unlessMissing,
   withNats,
 } from "../nats/connection.ts";
@@ -162,7 +161,7 @@ class BufferWriter implements Writer {
   }
 
   async #publish(
-    { client, payloadBytesMax }: Nats,
+    { publisher, payloadBytesMax }: Nats,
     subject: string,
     share: readonly number[],
     { batch, call, settled, refusals }: Writing,
@@ -189,7 +188,8 @@ class BufferWriter implements Writer {
           );
       if (!refusal) {
         const before = this.#lastSequence;
-        const { seq } = requireAck(await client.publish(subject, bytes));
+        const [seq] = await publisher.publish([{ subject, payload: bytes }]);
+        if (typeof seq !== "number") throw seq;
         this.#noteSequence(seq, before);
       }
       for (const i of indexes) {

@@ -5,7 +5,6 @@ import {
   type JetStreamClient,
   type JetStreamManager,
   jetstreamManager,
-  type PubAck,
 } from "@nats-io/jetstream";
 import {
   credsAuthenticator,
@@ -29,11 +28,13 @@ import { Redialer } from "../../connector/connection/redialer.ts";
 import { Shared } from "../../connector/connection/shared.ts";
 import { connectionFields, type ConnectionOptions } from "./definition.ts";
 import { natsConnectMs, natsRequestMs } from "./limits.ts";
+import { foreignAnswer, noStreamAnswers, Publisher } from "./publisher.ts";
 
 export interface Nats {
   readonly core: NatsConnection;
   readonly client: JetStreamClient;
   readonly manager: JetStreamManager;
+  readonly publisher: Publisher;
   /** The setting `max_payload` of the server. */
   readonly payloadBytesMax: number;
 }
@@ -43,9 +44,6 @@ export const noStorage = [10002, 10023, 10047];
 
 /** The words of the library for a socket that the server has closed. */
 const closedWithoutWords = "node provided an undefined error";
-
-const foreignAnswer =
-  "another program answers in place of JetStream: stop its replies on these subjects";
 
 export function natsConnection(options: ConnectionOptions): Redialer<Nats> {
   return new Redialer({
@@ -163,7 +161,14 @@ async function dial(
     checkAPI: false,
     timeout: natsRequestMs,
   });
-  return { core, manager, client: manager.jetstream(), payloadBytesMax };
+  const publisher = new Publisher(core);
+  return {
+    core,
+    manager,
+    client: manager.jetstream(),
+    publisher,
+    payloadBytesMax,
+  };
 }
 
 function explain(
@@ -181,7 +186,7 @@ function explain(
 
 function reasonOf(error: unknown): string {
   if (error instanceof Error && error.name === "JetStreamNotEnabled") {
-    return "no stream answers: JetStream is off or has no leader, or no stream has the subject";
+    return noStreamAnswers;
   }
   if (error instanceof errors.TimeoutError) {
     return "the server did not answer in time";
@@ -248,12 +253,6 @@ export async function unlessMissing<T>(
     if (hasNatsCode(error, JetStreamApiCodes.StreamNotFound)) return undefined;
     throw error;
   }
-}
-
-/** Any subscriber of a subject can answer before the stream does, and the library takes any JSON. */
-export function requireAck(ack: PubAck): PubAck {
-  if (ack.stream && ack.seq > 0) return ack;
-  throw new Error(foreignAnswer);
 }
 
 /** Throws FailedPrecondition if the server runs without JetStream. */

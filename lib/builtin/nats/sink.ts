@@ -1,6 +1,6 @@
 /** Publishes each record to JetStream. Its message id lets the stream drop repeats. */
 import { JetStreamApiError } from "@nats-io/jetstream";
-import { headers, type MsgHdrs } from "@nats-io/transport-node";
+import { headers } from "@nats-io/transport-node";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import type { BatchView } from "../../data/batch_view.ts";
@@ -19,7 +19,6 @@ import {
   missingRight,
   type Nats,
   noStorage,
-  requireAck,
   requireJetStream,
   withNats,
 } from "./connection.ts";
@@ -29,6 +28,7 @@ import {
   type NatsSinkOptions,
   subjectRule,
 } from "./definition.ts";
+import type { Outgoing } from "./publisher.ts";
 import { checkPublishRights } from "./rights.ts";
 
 /** The error codes of JetStream for a message, and for headers, that are too large. */
@@ -44,13 +44,9 @@ const spaceWarning =
 
 type Warn = (text: string, header: string) => void;
 
-interface Message {
+interface Message extends Outgoing {
   /** The index of its record in the batch. */
   readonly i: number;
-  readonly subject: string;
-  readonly payload: Uint8Array;
-  readonly msgID: string;
-  readonly headers: MsgHdrs;
 }
 
 export const driver: SinkDriver<NatsSinkOptions> = {
@@ -137,22 +133,17 @@ async function publishAll(
   const failures: Failure[] = [];
   const outages: unknown[] = [];
   let lastStored = -1;
-  await Promise.all(
-    messages.map(async ({ i, subject, payload, msgID, headers }) => {
-      try {
-        requireAck(
-          await nats.client.publish(subject, payload, { msgID, headers }),
-        );
-        if (i > lastStored) lastStored = i;
-      } catch (error) {
-        const refused = isRecordFault(error)
-          ? refusal(messageOf(error))
-          : undefined;
-        if (!refused) outages.push(error);
-        failures.push(failureAt(i, refused));
-      }
-    }),
-  );
+  const outcomes = await nats.publisher.publish(messages);
+  for (const [at, outcome] of outcomes.entries()) {
+    const { i } = messages[at]!;
+    if (typeof outcome === "number") lastStored = i;
+    else if (isRecordFault(outcome)) {
+      failures.push(failureAt(i, refusal(messageOf(outcome))));
+    } else {
+      outages.push(outcome);
+      failures.push(failureAt(i));
+    }
+  }
   if (failures.some(({ from, error }) => !error && from < lastStored)) {
     log.warn(
       "Records out of order: NATS stored records that follow a failed record",
@@ -223,8 +214,9 @@ function messageFor(
     if (value !== value.trim()) warn(spaceWarning, name);
   }
   // A stream compares the ids of all its subjects, and two sinks can get the same record.
-  const msgID = `${subject}:${batch.idempotencyKey(i).toBase64()}`;
-  return { i, subject, payload: batch.payload(i), msgID, headers: sent };
+  const id = `${subject}:${batch.idempotencyKey(i).toBase64()}`;
+  sent.append("Nats-Msg-Id", id);
+  return { i, subject, payload: batch.payload(i), headers: sent };
 }
 
 function isRecordFault(error: unknown): boolean {
