@@ -637,6 +637,8 @@ export type PipelineConnector = {
     keep_headers?: ReadonlyArray<string> | undefined;
     /** Fields of the query to copy into the metadata. Default: all that do not look secret. */
     keep_query?: ReadonlyArray<string> | undefined;
+    /** Lets requests that keep coming collect for 30 to 200 ms. That saves CPU time, but slows senders that wait for each answer. @default false */
+    collect?: boolean | undefined;
     /** With `raw`, the body is one record. With `json`, each value or element of an array is one. Default: by `Content-Type`. */
     format?: "raw" | "json" | "form" | "jsonl" | "csv" | "tsv" | "text" | undefined;
     /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
@@ -1355,6 +1357,8 @@ export type PipelineConnector = {
     record_type?: string | undefined;
     /** Reads only these subjects. `*` and `>` are wildcards. @default ">" */
     subject?: string | undefined;
+    /** Lets messages that keep coming collect for a moment. `false` costs CPU time. @default true */
+    collect?: boolean | undefined;
     /** Values have Confluent's framing, with the id of their schema. */
     registry?: {
       /** The URL of a registry with Confluent's interface. */
@@ -1487,6 +1491,8 @@ export type PipelineConnector = {
     protocol?: "grpc" | "http" | undefined;
     /** Makes one JSON record of each span, log record and data point. @default false */
     split?: boolean | undefined;
+    /** Lets requests that keep coming collect for 30 to 200 ms. That saves CPU time, but slows senders that wait for each answer. @default false */
+    collect?: boolean | undefined;
   } | {
     /** The server. Over HTTP, the sink adds a path such as `/v1/logs`. */
     url: string;
@@ -1727,6 +1733,8 @@ export type PipelineConnector = {
     repeated_names?: "warn" | "last" | undefined;
     /** The type of a record whose entry sets none. Default: empty. */
     record_type?: string | undefined;
+    /** Lets messages that keep coming collect for a moment. `false` costs CPU time. @default true */
+    collect?: boolean | undefined;
     /** Values have Confluent's framing, with the id of their schema. */
     registry?: {
       /** The URL of a registry with Confluent's interface. */

@@ -5,6 +5,8 @@ import type { Backlog } from "./backlog.ts";
 
 /** A source that receives records on a port. It runs on every router. */
 export interface Listener {
+  /** Lets requests that keep coming collect, which delays their answers. */
+  readonly collects?: boolean;
   /** Binds the port and resolves. The port stays open until `close`. */
   listen(deliver: Deliver, backlog: Backlog): void | Promise<void>;
   /** The file of a secret has changed. Takes the credentials and the certificate of `options`. Throws if it keeps any old ones. */

@@ -46,6 +46,7 @@ import {
   type SchemaOptions,
   withSchemaUses,
 } from "../../connector/schemas/options.ts";
+import { collectRequests } from "../../connector/source/collect_option.ts";
 import { sinkSignature, sourceSignature } from "./signature_options.ts";
 
 /** A body is never a workbook, a zip or an Avro file. Stored pipelines can still have the options for these. */
@@ -104,6 +105,7 @@ const sourceOptions = group({
     "Fields of the query to copy into the metadata.",
     { unset: "all that do not look secret", since: 3 },
   ),
+  collect: collectRequests,
   ...readFields,
   sheet: unused(readFields.sheet),
   members: unused(readFields.members),

@@ -109,6 +109,7 @@ function webhook(options: HttpSourceOptions, stage: StageContext): Listener {
     }
   };
   return {
+    collects: options.collect,
     listen: (deliver, backlog) =>
       port.listen((request) => answer(request, deliver), backlog),
     renew(renewed: HttpSourceOptions) {

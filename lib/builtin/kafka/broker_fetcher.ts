@@ -10,6 +10,7 @@ import { returnBytes } from "../../base/byte_pool.ts";
 import { systemClock } from "../../base/clock.ts";
 import { pause } from "../../base/pause.ts";
 import { threadCrowd } from "../../connector/source/crowd.ts";
+import { collectMs } from "../../connector/source/limits.ts";
 import { Pace } from "../../connector/source/pace.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import type { SourceOptions } from "./definition.ts";
@@ -27,7 +28,6 @@ import {
   kafkaEmptyFetchesMax,
   kafkaIdleMs,
   kafkaLongPollMs,
-  kafkaPaceMs,
   kafkaPollMsPerPartition,
   kafkaShortPollMs,
   kafkaUnwatchedMs,
@@ -101,7 +101,7 @@ export class BrokerFetcher {
       startMs: -Infinity,
     });
     this.#parts = parts;
-    this.#pace = new Pace(kafkaPaceMs, threadCrowd, parts.options);
+    this.#pace = new Pace(collectMs, threadCrowd, parts.options);
     this.#long = poll(kafkaLongPollMs);
     this.#short = poll(kafkaShortPollMs);
   }

@@ -59,6 +59,7 @@ import { deleteRule, messageTime } from "./message_options.ts";
 import type { Throttle } from "./throttle.ts";
 import { isTopic, readsTopic, topicNaming, topicRule } from "./topic_names.ts";
 import type { Input } from "../../connector/input.ts";
+import { collectMessages } from "../../connector/source/collect_option.ts";
 
 const pattern = text(
   'must be a topic, or a pattern such as "orders.*"',
@@ -158,11 +159,7 @@ const sourceOptions = group({
     "`skip` drops messages without a value.",
     { default: "keep" },
   ),
-  collect: optional(
-    flag,
-    "Lets messages that keep coming collect for a moment. `false` costs CPU time.",
-    { default: true, since: 4 },
-  ),
+  collect: collectMessages(4),
   repeated_names: optional(
     choice("warn", "last"),
     "Only the last value of a repeated header arrives. `last` accepts that, and opens no problem.",

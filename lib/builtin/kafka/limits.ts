@@ -13,8 +13,6 @@ export const kafkaShortPollMs = 20;
 export const kafkaBacklogPollMs = 5_000;
 /** Fetches in a row that bring nothing of a backlog. Then the read fails, and starts again. */
 export const kafkaEmptyFetchesMax = 4;
-/** Time between the fetches from a broker whose messages keep coming. A partition that is behind does not wait. */
-export const kafkaPaceMs = 30;
 /** Bytes of messages at which the broker ends that time early. */
 export const kafkaCollectedBytes = 512 * 1024;
 /** Partitions of a fetch that waits for that time at the broker, which checks all at each write. With more, the source waits. */

@@ -41,6 +41,7 @@ import {
 } from "../../connector/schemas/options.ts";
 import { natsSubjectCharsMax } from "./limits.ts";
 import { serverAt } from "../../connector/place.ts";
+import { collectMessages } from "../../connector/source/collect_option.ts";
 
 /** The options that `nats` shares with the durable buffer. */
 export const connectionFields = {
@@ -101,6 +102,7 @@ const sourceOptions = group({
     "Reads only these subjects. `*` and `>` are wildcards.",
     { default: ">" },
   ),
+  collect: collectMessages(10),
   ...schemaFields,
 }, (options) => connectionConflict(options) ?? schemaConflict(options));
 

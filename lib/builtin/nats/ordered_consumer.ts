@@ -12,6 +12,7 @@ import {
 import { createInbox, type Msg, nanos } from "@nats-io/transport-node";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Redialer } from "../../connector/connection/redialer.ts";
+import { Rest } from "../../connector/source/rest.ts";
 import { hasNatsCode, type Nats } from "./connection.ts";
 import {
   natsConsumerIdleMs,
@@ -20,10 +21,13 @@ import {
   natsPullMs,
 } from "./limits.ts";
 import { nanosOf, type Position } from "./position.ts";
+import { noResponders } from "./publisher.ts";
 import { requirePullRight } from "./rights.ts";
 
 export interface StreamMessage extends Position {
   readonly message: Msg;
+  /** True if no later message waited at the server. */
+  readonly isLatest: boolean;
 }
 
 export interface Selection {
@@ -32,6 +36,8 @@ export interface Selection {
   readonly firstSequence: number;
   /** Also reports the two ends of the stream, which costs a request for each pull. */
   readonly watches?: boolean;
+  /** Lets messages that keep coming collect. */
+  readonly collects?: boolean;
 }
 
 export interface Pulled {
@@ -44,10 +50,8 @@ export interface Pulled {
 
 /** The error code of JetStream for an idle time above the `consumer_limits` of the stream. */
 const idleTimeTooLong = 10153;
-/** The status of a request that has reached no subscriber. */
-const noResponders = 503;
 
-/** Yields messages as soon as they arrive, and no messages while the stream is idle. */
+/** Yields the messages that have arrived, and no messages while the stream is idle. */
 export async function* orderedMessages(
   connection: Redialer<Nats>,
   selection: Selection,
@@ -95,6 +99,8 @@ class OrderedConsumer {
   /** The server can have a lower limit than ours. */
   readonly #pullMessages: number;
   readonly #arrived: Msg[] = [];
+  /** It lasts only while a pull is open. So messages collect here, where no limit of the stream deletes them. */
+  readonly #rest: Rest | undefined;
   #delivered = 0;
   #wasPullEmpty = false;
   /** True if the server has ended the latest pull with a status message. */
@@ -118,13 +124,14 @@ class OrderedConsumer {
 
   private constructor(
     nats: Nats,
-    { stream, watches = false }: Selection,
+    { stream, watches = false, collects }: Selection,
     { name, config }: ConsumerInfo,
   ) {
     this.#nats = nats;
     this.#stream = stream;
     this.#name = name;
     this.#watches = watches;
+    this.#rest = collects ? new Rest() : undefined;
     this.#pullMessages = Math.min(
       natsPullMessages,
       config.max_batch || Infinity,
@@ -134,6 +141,7 @@ class OrderedConsumer {
   /** The next messages. None if a pull has ended without further messages. */
   async next(signal: AbortSignal): Promise<Pulled> {
     let firstKept: number | undefined, end: Position | undefined;
+    await this.#rest?.over();
     if (this.#arrived.length === 0) {
       if (this.#failure) throw this.#failure;
       if (this.#wasPullEmpty) await this.#verify();
@@ -148,12 +156,16 @@ class OrderedConsumer {
       if (this.#watches && isIdle && !this.#failure) end = await this.#end();
     }
     const messages = this.#arrived.splice(0).map((each) => this.#located(each));
+    if (this.#cancelPull && messages.at(-1)?.isLatest) {
+      this.#rest?.begin(messages.length);
+    }
     return { messages, firstKept, end };
   }
 
   endPull(): void {
     this.#cancelPull?.();
     this.#cancelPull = undefined;
+    this.#rest?.end();
     this.#wake();
   }
 
@@ -237,11 +249,16 @@ class OrderedConsumer {
   #located(message: Msg): StreamMessage {
     // The long form of the reply subject also has a domain and an account before the numbers.
     const tokens = message.reply!.split(".");
-    const [sequence, delivery, timeNs] = tokens.slice(
+    const [sequence, delivery, timeNs, pending] = tokens.slice(
       tokens.length > 9 ? 7 : 5,
     );
     if (Number(delivery) !== ++this.#delivered) throw this.#missed();
-    return { message, sequence: Number(sequence), timeNs: BigInt(timeNs!) };
+    return {
+      message,
+      sequence: Number(sequence),
+      timeNs: BigInt(timeNs!),
+      isLatest: pending === "0",
+    };
   }
 
   #missed(): ConveyorError {

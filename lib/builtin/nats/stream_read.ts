@@ -72,7 +72,8 @@ export class StreamRead {
     }
     const isFiltered = subject !== ">";
     const watches = isFiltered || until !== undefined;
-    const selection = { stream, subject, firstSequence, watches };
+    const collects = this.#options.collect && !until;
+    const selection = { stream, subject, firstSequence, watches, collects };
     for await (
       const pulled of orderedMessages(this.#connection, selection, signal)
     ) {

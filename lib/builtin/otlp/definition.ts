@@ -25,6 +25,7 @@ import {
   type ValueOf,
 } from "../../connector/option.ts";
 import { hasReference } from "../../connector/references/secret_references.ts";
+import { collectRequests } from "../../connector/source/collect_option.ts";
 import { otlpRequestBytes } from "./limits.ts";
 
 export const signals = ["traces", "metrics", "logs"] as const;
@@ -52,6 +53,7 @@ const sourceOptions = group({
     "Makes one JSON record of each span, log record and data point.",
     { default: false, since: 3 },
   ),
+  collect: collectRequests,
 });
 
 export type OtlpSourceOptions = ValueOf<typeof sourceOptions>;

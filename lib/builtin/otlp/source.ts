@@ -38,6 +38,7 @@ export const driver: SourceDriver<OtlpSourceOptions> = {
       ? grpcReceiver(options, log, tally)
       : httpReceiver(options, brokenTextWarning(log), tally, log);
     return {
+      collects: options.collect,
       listen: (deliver, backlog) =>
         receiver.listen(acceptor(deliver, options.split, tally), backlog),
       renew: (renewed: OtlpSourceOptions) => receiver.renew(renewed),

@@ -35,6 +35,7 @@ import {
   type SchemaOptions,
   withSchemaUses,
 } from "../../connector/schemas/options.ts";
+import { collectMessages } from "../../connector/source/collect_option.ts";
 import { redisRememberedKeys } from "./limits.ts";
 
 export const redisPort = 6379;
@@ -77,6 +78,7 @@ const sourceOptions = group({
     unset: "empty",
     readAs: "",
   }),
+  collect: collectMessages(10),
   ...schemaFields,
 }, schemaConflict);
 

@@ -18,6 +18,7 @@ import type {
 } from "../../connector/contract.ts";
 import { digest } from "../../connector/digest.ts";
 import type { LagMeter } from "../../connector/lag.ts";
+import { Rest } from "../../connector/source/rest.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
 import { checkSource, requireNoLoop } from "./checks.ts";
 import { hasStream } from "./connection.ts";
@@ -36,6 +37,7 @@ import {
   countsOf,
   entriesAfter,
   type Entry,
+  keepsEnough,
   nextCount,
   orderOf,
   passedBefore,
@@ -111,11 +113,15 @@ async function* read(
   stage: StageContext,
   readStart: ReadStart,
 ): AsyncGenerator<ReadEvent> {
-  const { cursor, signal } = readStart;
+  const { cursor, signal, until } = readStart;
   const { stream } = options;
   await using connection = route.connect();
-  // Only the end of its connection ends a blocked read.
-  const stop = (): void => void connection.close();
+  const rest = options.collect && !until ? new Rest() : undefined;
+  const stop = (): void => {
+    rest?.end();
+    // Only the end of its connection ends a blocked read.
+    void connection.close();
+  };
   signal.addEventListener("abort", stop);
   try {
     const saved = parseCursor(cursor);
@@ -137,7 +143,7 @@ async function* read(
       throw new ConveyorError(Code.FailedPrecondition, missing(stream));
     }
     const start = continues ? saved : { mark: marks[0]!, after: beginning };
-    yield* follow(connection, options, stage, start, readStart);
+    yield* follow(connection, options, stage, start, readStart, rest);
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
@@ -152,6 +158,7 @@ async function* follow(
   stage: StageContext,
   { mark, after, passed }: Cursor,
   { signal, until }: ReadStart,
+  rest: Rest | undefined,
 ): AsyncGenerator<ReadEvent> {
   // Unlike the cursor, the key stays the same if earlier entries are deleted.
   const keyStart = sourceKey(stage, `0/redis ${mark} `);
@@ -198,6 +205,7 @@ async function* follow(
       stage.log.warn(cannotCount, { stream });
     }
     const entries: readonly Entry[] = answer?.[0]?.[1] ?? [];
+    const mayRest = entries.length < count && keepsEnough(counts);
     if (entries.length > 0) count = nextCount(entries);
     const ids = entries.map(([id]) => id.toString());
     // A server that has lost entries was restarted or replaced, so only a new connection can show that.
@@ -239,11 +247,13 @@ async function* follow(
       batch.idempotencyKey.raw(keyStart).text(ids[i]!);
       batch.add(recordOf(ids[i]!, entries[i]![1], recordType, onRepeatedName));
     }
+    if (mayRest) rest?.begin(entries.length);
     yield { kind: "records", batch, cursorAfter: cursorsOf(mark, ids, passed) };
     after = ids.at(-1)!;
     if (passed !== undefined) passed += ids.length;
     endId ??= until && counts?.lastId;
     if (endId && orderOf(after) >= orderOf(endId)) return yield { kind: "end" };
+    await rest?.over();
   }
 }
 

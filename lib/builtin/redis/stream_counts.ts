@@ -5,7 +5,11 @@
 import type { Buffer } from "node:buffer";
 import type { Redis } from "ioredis";
 import { messageOf } from "../../base/errors.ts";
-import { redisReadBytes, redisReadEntries } from "./limits.ts";
+import {
+  redisCollectEntriesMin,
+  redisReadBytes,
+  redisReadEntries,
+} from "./limits.ts";
 
 export type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
 
@@ -109,4 +113,11 @@ export function nextCount(entries: readonly Entry[]): number {
     redisReadEntries,
     Math.ceil(entries.length * redisReadBytes / bytes),
   );
+}
+
+/** False if entries could be trimmed away while the source rests. */
+export function keepsEnough(counts: StreamCounts | undefined): boolean {
+  if (counts === undefined) return false;
+  return counts.length >= redisCollectEntriesMin ||
+    counts.added === counts.length;
 }

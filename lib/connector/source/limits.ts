@@ -2,6 +2,8 @@
 
 /** Ends of its server's data that a lagging source remembers with their times. With more, it forgets half. */
 export const lagSamplesMax = 1_000;
+/** Time between the batches of a source whose messages keep coming. A source that is behind does not wait. */
+export const collectMs = 30;
 /** Batches that a source sends at once after a quiet time. Then it keeps its pace. */
 export const paceBurstBatches = 8;
 /** Rests in a row that collect no second record. Then the source does not rest for this time. */

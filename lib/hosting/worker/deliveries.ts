@@ -9,6 +9,7 @@ import { BatchBuilder } from "../../data/batch_builder.ts";
 import { pullBatchBytes } from "../../records/limits.ts";
 import { Backlog, payloadBytes } from "../../connector/backlog.ts";
 import type { Deliver } from "../../connector/listener_contract.ts";
+import type { Rest } from "../../connector/source/rest.ts";
 import {
   busyDeliveryMs,
   busyDeliveryRecords,
@@ -38,6 +39,9 @@ export class Deliveries {
   /** The bytes of those batches, and of the one on its way to the flow. */
   #waitingBytes = 0;
   #onItsWay = { bytes: 0, records: 0 };
+  readonly #rest: Rest | undefined;
+  /** The requests since the last batch left. A rest that collects only one has just delayed its sender. */
+  #requests = 0;
   #isOpen: boolean;
   #wake: () => void = () => {};
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -47,7 +51,9 @@ export class Deliveries {
     position: bigint,
     signal: AbortSignal,
     backlog: Backlog = new Backlog(),
+    rest?: Rest,
   ) {
+    this.#rest = rest;
     this.#backlog = backlog;
     // With the time in µs, a restarted router does not use a number again.
     const time = BigInt(systemClock.nowMs()) * 1_000n;
@@ -66,7 +72,7 @@ export class Deliveries {
     ) return Promise.reject(tooMany());
     const last = this.#batches.at(-1);
     if (last === undefined) this.#wakeSoon();
-    if (!last || last.byteLength() >= pullBatchBytes / 2) {
+    if (!last || isFull(last)) {
       this.#batches.push(new BatchBuilder());
     }
     const batch = this.#batches.at(-1)!;
@@ -86,12 +92,15 @@ export class Deliveries {
     delivery.bytes = batch.byteLength(batch.count - records.length);
     this.#bytes += delivery.bytes;
     this.#wait(delivery.bytes, records.length);
+    this.#requests++;
+    if (isFull(batch)) this.#rest?.end();
     return delivery.answer.promise;
   };
 
   /** Waits for records, and returns them with the number of the first. The earlier ones must be in the flow. Undefined at the end of the read. */
   async next(): Promise<{ batch: BatchBuilder; first: bigint } | undefined> {
     this.#arrived();
+    if (this.#rest) await this.#rest.over();
     while (this.#isOpen && this.#batches.length === 0) {
       await new Promise<void>((resolve) => this.#wake = resolve);
     }
@@ -100,6 +109,8 @@ export class Deliveries {
     const first = this.#first + BigInt(this.#sent);
     this.#sent += batch.count;
     this.#onItsWay = { bytes: batch.byteLength(), records: batch.count };
+    if (!isFull(batch)) this.#rest?.begin(this.#requests);
+    this.#requests = 0;
     return { batch, first };
   }
 
@@ -150,8 +161,13 @@ export class Deliveries {
     }
     clearTimeout(this.#timer);
     this.#isOpen = false;
+    this.#rest?.end();
     this.#wake();
   }
+}
+
+function isFull(batch: BatchBuilder): boolean {
+  return batch.byteLength() >= pullBatchBytes / 2;
 }
 
 export function notTaken(): ConveyorError {

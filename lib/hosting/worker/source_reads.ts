@@ -25,6 +25,7 @@ import type {
 import type { Listener } from "../../connector/listener_contract.ts";
 import { CursorRead } from "../../connector/cursor/cursor_read.ts";
 import type { CursorStore } from "../../connector/cursor/cursor_store.ts";
+import { Rest } from "../../connector/source/rest.ts";
 import { type Admission, BatchQueue } from "./batch_queue.ts";
 import { Deliveries, notTaken } from "./deliveries.ts";
 import { gatedEvents, type SourceGaps } from "./gap_gate.ts";
@@ -236,7 +237,8 @@ export class SourceReads {
         backlog,
       );
     }
-    const deliveries = new Deliveries(request.position, signal, backlog);
+    const rest = source.collects ? new Rest() : undefined;
+    const deliveries = new Deliveries(request.position, signal, backlog, rest);
     this.#deliveries = deliveries;
     if (signal.aborted) return;
     this.#reads.set(request.read, deliveries);

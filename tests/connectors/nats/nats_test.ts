@@ -1,8 +1,9 @@
 import type { StreamConfig } from "@nats-io/jetstream";
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertLessOrEqual, assertMatch } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { withNats } from "../../../lib/builtin/nats/connection.ts";
 import { natsSink, natsSource } from "../../../lib/builtin/nats/definition.ts";
+import { noStreamAnswers } from "../../../lib/builtin/nats/publisher.ts";
 import { driver as sinkDriver } from "../../../lib/builtin/nats/sink.ts";
 import { driver as sourceDriver } from "../../../lib/builtin/nats/source.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
@@ -13,6 +14,7 @@ import {
   Reading,
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
+import { fixedRests } from "../../fixtures/drivers/fixed_rests.ts";
 import {
   numbers,
   openReader,
@@ -422,3 +424,87 @@ test("nats sink takes no answer of another subscriber for an ack", async (server
     });
   }
 });
+
+test("nats source rests only at the end of its stream, and only while a pull is open", async (server) => {
+  await addStream(server);
+  const backlog = numbers(2_500);
+  await publish(server, backlog);
+  for (const collect of [false, true]) {
+    using rests = fixedRests(3_600_000);
+    await using reader = await openReader(
+      sourceDriver,
+      sourceOptions(server, { collect }),
+    );
+    await using reading = new Reading(reader);
+    assertEquals(payloadsOf(await reading.take(backlog.length)), backlog);
+    // The pull can expire together with its last messages.
+    assertLessOrEqual(rests.after.length, collect ? 1 : 0);
+    if (!collect) continue;
+    await publish(server, backlog);
+    assertEquals(payloadsOf(await reading.take(backlog.length)), backlog);
+  }
+});
+
+test("nats publisher gives each of several open batches its own outcomes", async (server) => {
+  await addStream(server);
+  const batches = [["orders.a", "other", "orders.b"], ["other", "orders.c"]];
+  await server.use(async ({ publisher, manager }) => {
+    const outcomes = await Promise.all(
+      batches.map((subjects) =>
+        publisher.publish(
+          subjects.map((subject) => ({ subject, payload: bytesOf(subject) })),
+        )
+      ),
+    );
+    const refused = `Error: ${noStreamAnswers}`;
+    assertEquals(outcomes.map((each) => each.map(String)), [
+      ["1", refused, "2"],
+      [refused, "3"],
+    ]);
+    const last = await manager.streams.getMessage("orders", { seq: 3 });
+    assertEquals(last?.string(), "orders.c");
+  });
+});
+
+test("nats sink notices at once that its connection ends during a batch", async (server) => {
+  await using proxy = new TcpProxy(server.port);
+  const servers = [`127.0.0.1:${proxy.port}`];
+  await using sink = await openSink(
+    sinkDriver,
+    sinkOptions(server, { servers }),
+  );
+  await server.use(async ({ core }) => {
+    core.subscribe("orders.>", { callback: () => proxy.cut() });
+    await core.flush();
+    const { message } = await rejection(
+      sink.write(["a", "b"]),
+      Code.Unavailable,
+    );
+    assertMatch(message, /connection closed/);
+  });
+});
+
+testOrSkip(
+  natsMissing,
+  "nats sink names the missing right to receive answers, at each batch",
+  async () => {
+    await using server = await NatsServer.start(
+      `no_auth_user: guest
+    authorization { users: [
+      { user: guest }
+      { user: ada, password: x, permissions: { subscribe: { deny: ">" } } }
+    ] }`,
+      "2m",
+    );
+    await addStream(server);
+    const options = sinkOptions(server, { username: "ada", password: "x" });
+    await using sink = await openSink(sinkDriver, options);
+    for (const text of ["a", "b"]) {
+      const { message } = await rejection(
+        sink.write([text]),
+        Code.FailedPrecondition,
+      );
+      assertMatch(message, /may not receive answers/);
+    }
+  },
+);

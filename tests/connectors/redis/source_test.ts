@@ -7,8 +7,10 @@ import {
 } from "@std/assert";
 import { driver as sourceDriver } from "../../../lib/builtin/redis/source.ts";
 import { Reading, stageOf } from "../../fixtures/drivers/direct_stage.ts";
+import { fixedRests } from "../../fixtures/drivers/fixed_rests.ts";
 import {
   assertRead,
+  numbers,
   openReader,
   payloadsOf,
   placeAt,
@@ -182,4 +184,25 @@ test("redis source reports only the entries that are deleted after a reset to a 
   await assertRead(reader, place, "no gap", ["2", "3", "5"]);
   await server.use((redis) => redis.xtrim("orders", "MAXLEN", 1));
   await assertRead(reader, place, /deleted 2 entries/, ["5"]);
+});
+
+test("redis source rests only at the end of its stream, and not if the stream keeps few entries", async (server) => {
+  const texts = numbers(1_200);
+  await server.use((redis) =>
+    Promise.all(texts.map((text) => redis.xadd("orders", "*", "payload", text)))
+  );
+  const restsOf = async (options: object, expected: string[]) => {
+    using rests = fixedRests(1);
+    await using reader = await openReader(
+      sourceDriver,
+      sourceOptions(server, options),
+    );
+    const records = await readAfter(reader, undefined, expected.length);
+    assertEquals(payloadsOf(records), expected);
+    return rests.after.length;
+  };
+  assertEquals(await restsOf({}, texts), 1);
+  assertEquals(await restsOf({ collect: false }, texts), 0);
+  await server.use((redis) => redis.xtrim("orders", "MAXLEN", 10));
+  assertEquals(await restsOf({}, texts.slice(-10)), 0);
 });

@@ -1,11 +1,15 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { ConveyorError } from "../../../../lib/base/errors.ts";
+import { nextTurn } from "../../../../lib/base/pause.ts";
 import { Backlog } from "../../../../lib/connector/backlog.ts";
+import { Rest } from "../../../../lib/connector/source/rest.ts";
 import { Deliveries } from "../../../../lib/hosting/worker/deliveries.ts";
 import {
   busyDeliveryRecords,
   deliveredBytesMax,
 } from "../../../../lib/hosting/worker/limits.ts";
+import { pullBatchBytes } from "../../../../lib/records/limits.ts";
+import { fixedRests } from "../../../fixtures/drivers/fixed_rests.ts";
 
 const listening = () => new Deliveries(0n, new AbortController().signal);
 
@@ -82,4 +86,24 @@ Deno.test("Deliveries counts requests until the flow has them, and refuses more 
   deliveries.close();
   await answers;
   assertEquals(backlog.bytes, 0);
+});
+
+Deno.test("Deliveries rests until a batch is full, or the read stops", async () => {
+  using rests = fixedRests(3_600_000);
+  const stop = new AbortController();
+  const deliveries = new Deliveries(0n, stop.signal, new Backlog(), new Rest());
+  void deliveries.deliver([{}, {}]);
+  await deliveries.next();
+  const collected = deliveries.next();
+  void deliveries.deliver([{}]);
+  await nextTurn();
+  await nextTurn();
+  void deliveries.deliver([{ payload: new Uint8Array(pullBatchBytes / 2) }]);
+  assertEquals((await collected)!.batch.count, 2);
+  void deliveries.deliver([{}]);
+  await deliveries.next();
+  assertEquals(rests.after, [1, 1]);
+  const last = deliveries.next();
+  stop.abort();
+  assertEquals(await last, undefined);
 });
