@@ -51,6 +51,7 @@ class KeptFields {
 
 // Shared by all rewriters. Nothing waits while it uses them.
 const reader = new FieldReader(none);
+const tailReader = new FieldReader(none);
 const keptInId = new KeptFields();
 const keptOutside = new KeptFields();
 
@@ -90,20 +91,20 @@ export class RecordRewriter implements RecordRanges {
     this.#open(end - start + records.tail.length + metadata.length);
     if (reader.buf !== records.bytes) reader.reset(records.bytes);
     this.#out.range(reader.view, start, end);
-    this.#write(records.tail);
-    this.#write(metadata);
+    this.#writeTail(records);
+    this.#out.raw(metadata);
   }
 
   /** Adds record `i` of `from` with this idempotency key. */
-  addWithKey(from: RecordRanges, i: number, key: Uint8Array): void {
+  addWithKey(from: RecordRanges, i: number, key: ByteWriter): void {
     const records = withBytes(from);
     const keyBytes = 1 + varintSize(key.length) + key.length;
     this.#openId(records, i, "key", keyBytes);
     keptInId.copy(reader.view, this.#out);
     this.#writeHead(keyTag, key.length);
-    this.#write(key);
+    this.#out.range(key.view, 0, key.length);
     keptOutside.copy(reader.view, this.#out);
-    this.#write(records.tail);
+    this.#writeTail(records);
   }
 
   /** Adds record `i` of `from` with another source, partition and number, as serialized fields of RecordId. */
@@ -114,10 +115,10 @@ export class RecordRewriter implements RecordRanges {
   ): void {
     const records = withBytes(from);
     this.#openId(records, i, "identity", identity.length);
-    this.#write(identity);
+    this.#out.raw(identity);
     keptInId.copy(reader.view, this.#out);
     keptOutside.copy(reader.view, this.#out);
-    this.#write(records.tail);
+    this.#writeTail(records);
   }
 
   /** Adds record `i` of `from` with this tag in its id, or with none for 0. */
@@ -127,7 +128,7 @@ export class RecordRewriter implements RecordRanges {
     keptInId.copy(reader.view, this.#out);
     if (tag !== 0) this.#out.varint(tagTag).varint(tag);
     keptOutside.copy(reader.view, this.#out);
-    this.#write(records.tail);
+    this.#writeTail(records);
   }
 
   /** The records as a serialized conveyor.common.RecordBatch, in a buffer of their own. */
@@ -164,8 +165,9 @@ export class RecordRewriter implements RecordRanges {
     this.#out.byte(tag).varint(size);
   }
 
-  #write(bytes: Uint8Array): void {
-    if (bytes.length > 0) this.#out.raw(bytes);
+  #writeTail({ tail }: RecordRanges): void {
+    if (tailReader.buf !== tail) tailReader.reset(tail);
+    this.#out.range(tailReader.view, 0, tailReader.end);
   }
 
   #grow(): void {

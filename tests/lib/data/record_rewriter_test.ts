@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { RecordRewriter } from "../../../lib/data/record_rewriter.ts";
 import { RecordView } from "../../../proto/record_view.ts";
 import { recordsOf, viewOf } from "../../fixtures/flow/record_buffers.ts";
@@ -51,9 +52,10 @@ Deno.test("RecordRewriter writes one id, also for a record that had none or two"
   );
   const view = new RecordView().reset(twice).addRecord();
   const rewriter = new RecordRewriter();
-  rewriter.addWithKey(view, 0, idempotencyKey);
+  const key = new ByteWriter().raw(idempotencyKey);
+  rewriter.addWithKey(view, 0, key);
   rewriter.addWithIdentity(view, 0, Uint8Array.of(0x0a, 1, 0x78));
-  rewriter.addWithKey(viewOf([{ payload }]), 0, idempotencyKey);
+  rewriter.addWithKey(viewOf([{ payload }]), 0, key);
   assertEquals(
     rewriter.batch(),
     recordBatchMessage.encode({

@@ -16,23 +16,31 @@ const slash = 0x2f;
 const twoTo32 = 0x1_0000_0000;
 
 const out = new ByteWriter();
+/** The latest source id, and its bytes. Most records have the source of the one before. */
+let sourceId = "";
+const source = new ByteWriter();
 
 /** The key for record `i` of `view`. Undefined if the record has the right key. The next call overwrites it. */
 export function newIdempotencyKey(
   view: RecordView,
   i: number,
   lineage: number,
-): Uint8Array | undefined {
+): ByteWriter | undefined {
   const own = view.idempotencyKey(i);
   out.length = 0;
   if (own.length === 0) writeIdentity(view.ids, i, lineage);
   else if (sharesKey(lineage)) writeExtended(own, lineage);
   else return undefined;
-  return out.written;
+  return out;
 }
 
 function writeIdentity(ids: RecordIds, i: number, lineage: number): void {
-  out.text(ids.sourceIds[i]!).reserve(tailBytes);
+  if (ids.sourceIds[i] !== sourceId) {
+    sourceId = ids.sourceIds[i]!;
+    source.length = 0;
+    source.text(sourceId);
+  }
+  out.range(source.view, 0, source.length).reserve(tailBytes);
   const { view, length: at } = out;
   view.setUint8(at, 0);
   view.setUint32(at + 1, ids.partitions[i]!);

@@ -9,7 +9,8 @@ import { viewOf } from "../../../../fixtures/flow/record_buffers.ts";
 
 /** The key that a sink gets. */
 function keyOf(view: RecordView, i: number, lineage: number): string {
-  return (newIdempotencyKey(view, i, lineage) ?? view.idempotencyKey(i))
+  return (newIdempotencyKey(view, i, lineage)?.written ??
+    view.idempotencyKey(i))
     .toHex();
 }
 
