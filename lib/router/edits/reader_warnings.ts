@@ -8,17 +8,19 @@ import { othersIn } from "../../plan/shared_uses.ts";
 import { Ids } from "../../plan/shown_ids.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 
-/** `switchedIds` has the stored ids of the pipelines that one command has enabled or disabled. */
+/** `switchedIds` has the stored ids of the pipelines that one command has enabled or disabled. It deletes the retired ones. */
 export function warnOfPausedReaders(
   state: State,
   switchedIds: readonly string[],
+  retiredIds: readonly string[] = [],
 ): string[] {
   const switched = switchedIds.flatMap((id) => state.pipelines.get(id) ?? []);
   const paused = switched.filter(({ enabled }) => !enabled);
   const resumed = switched.filter(({ enabled }) => enabled);
+  const retired = retiredIds.flatMap((id) => state.pipelines.get(id) ?? []);
   const warnings = [
     ...pauseWarnings(state, paused),
-    ...resumeWarnings(state, resumed, paused),
+    ...resumeWarnings(state, resumed, [...paused, ...retired]),
   ];
   for (const warning of warnings) {
     log.warn("Paused pipeline misses records", { warning });

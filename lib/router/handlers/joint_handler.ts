@@ -76,6 +76,7 @@ interface Stored {
   readonly verdicts: readonly Verdict[];
   readonly enabled: readonly Switch[];
   readonly disabled: readonly Switch[];
+  readonly retired: readonly Switch[];
 }
 
 const stepCodec = codecNamed<PipelineStep>("conveyor.state.PipelineStep");
@@ -93,14 +94,15 @@ export class JointHandler {
   ): Promise<MessageInit<ChangePipelinesResponse>> => {
     requireDistinct(request);
     const { replicated: { state }, hosted, recordsLeft } = this.#parts;
-    const { draft, verdicts, enabled, disabled } = await this.#store(
+    const { draft, verdicts, enabled, disabled, retired } = await this.#store(
       request,
       call,
     );
     const edited = verdicts.filter(isEdit).filter((it) => it.switches);
     const switchedIds = [...edited, ...enabled, ...disabled]
       .map(({ pipelineId }) => pipelineId);
-    const missed = warnOfPausedReaders(state, switchedIds);
+    const retiredIds = retired.map(({ pipelineId }) => pipelineId);
+    const missed = warnOfPausedReaders(state, switchedIds, retiredIds);
     const [applied, kept, left] = await Promise.all([
       Promise.all(verdicts.map((verdict) => resultOf(verdict, draft))),
       Promise.all(
@@ -166,7 +168,7 @@ export class JointHandler {
     for (const { id, enabled } of switches) {
       audit(call, enabled ? "enable" : "disable", { pipeline: id });
     }
-    return { draft, verdicts, enabled, disabled };
+    return { draft, verdicts, enabled, disabled, retired };
   }
 
   async #checkAll(
