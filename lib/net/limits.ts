@@ -83,6 +83,8 @@ export const connectionWindowBytes = 4 * 1024 * 1024;
 
 /** Largest read from a plain socket. The rest comes with the next read. */
 export const readBufferBytes = 256 * 1024;
+/** Largest read with TLS. Deno keeps memory of this size for each connection. */
+export const tlsReadBytes = 64 * 1024;
 /** Initial buffer for a message that has barely arrived. */
 export const initialArrivingBytes = 4 * 1024;
 /** A larger message goes to its reader in pieces, because the reader knows its limit. */
@@ -134,6 +136,8 @@ export const copiedBytesMax = 2 * 1024;
  */
 export const joinedBytesMax = 64 * 1024;
 export const joinBuffersKept = 16;
+/** Largest write with TLS. Deno encrypts so much at a time, but first copies a whole write into new memory. */
+export const tlsWriteBytes = 48 * 1024;
 /** Time for a peer to read the last frames of a connection that ends. */
 export const socketEndTimeoutMs = 1_000;
 /**

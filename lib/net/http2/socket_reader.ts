@@ -1,14 +1,16 @@
 /**
- * Reads all plain sockets into one buffer. Otherwise the runtime allocates a buffer for each read,
+ * Reads all sockets into one buffer. Otherwise the runtime allocates a buffer for each read,
  * reads at most 64 KiB, and passes them through a stream.
  *
  * node:net has the option `onread` for this, but only for a socket that the caller creates. These
  * sockets come from grpc-js or from a server, so this file sets the fields of that option. If a
  * socket lacks them, its `data` events are used.
+ *
+ * With TLS, the runtime would allocate twice. So the encrypted bytes have a shared buffer too.
  */
 import type { Socket } from "node:net";
 import process from "node:process";
-import { readBufferBytes } from "../limits.ts";
+import { readBufferBytes, tlsReadBytes } from "../limits.ts";
 import { releaseWarning } from "../runtime/deno_release.ts";
 import { bytesOf } from "../runtime/message_stream.ts";
 import { releaseBytes } from "../runtime/release_bytes.ts";
@@ -18,12 +20,22 @@ type Read = (chunk: Uint8Array) => void;
 
 /** The internal fields of a socket. */
 interface SocketFields {
-  readonly encrypted?: boolean;
-  readonly _handle?: { useUserBuffer?(buffer: Uint8Array): void };
+  readonly _handle?: Handle;
   [field: symbol]: unknown;
 }
 
+interface Handle {
+  readStart(): void;
+  readStop(): void;
+  useUserBuffer?(buffer: Uint8Array): void;
+  /** Gets no bytes if they are in the buffer of `useUserBuffer`. */
+  onread?(bytes: ArrayBuffer | Uint8Array | undefined): void;
+  /** The connection under a handle of TLS. */
+  readonly _nativeTcpHandle?: Handle;
+}
+
 const shared = new Uint8Array(readBufferBytes);
+const sharedEncrypted = new Uint8Array(tlsReadBytes);
 
 /** Calls `read` with all bytes that `socket` receives, in order. */
 export function readSocket(socket: Socket, read: Read): void {
@@ -51,10 +63,21 @@ function shareBuffer(socket: SocketFields, read: Read): void {
     fields.find(({ description }) => description === name)
   );
   const handle = socket._handle;
-  if (socket.encrypted || !buffer || !callback || !handle?.useUserBuffer) {
-    return;
-  }
+  if (!buffer || !callback || !handle?.useUserBuffer) return;
   socket[buffer] = shared;
-  socket[callback] = (size: number): void => read(shared.subarray(0, size));
+  // The result `false` would stop the socket.
+  socket[callback] = (size: number) => void read(shared.subarray(0, size));
   handle.useUserBuffer(shared);
+  if (handle._nativeTcpHandle) shareEncrypted(handle._nativeTcpHandle);
+}
+
+/** The runtime's own `onread` still passes the bytes to TLS, which copies them at once. */
+function shareEncrypted(tcp: Handle): void {
+  const { onread } = tcp;
+  if (!onread || !tcp.useUserBuffer) return;
+  // The runtime looks `onread` up only when reading starts.
+  tcp.readStop();
+  tcp.onread = (bytes) => onread.call(tcp, bytes ?? sharedEncrypted);
+  tcp.useUserBuffer(sharedEncrypted);
+  tcp.readStart();
 }

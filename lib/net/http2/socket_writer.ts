@@ -3,21 +3,22 @@
  * mean fewer system calls, and the peer wakes up less often.
  */
 import type { Socket } from "node:net";
-import { joinBuffersKept, joinedBytesMax } from "../limits.ts";
+import type { TLSSocket } from "node:tls";
+import { joinedBytesMax, tlsWriteBytes } from "../limits.ts";
 import { atTurnEnd } from "../../base/scheduler.ts";
+import { JoinedWrites } from "./joined_writes.ts";
 import type { Connection, ConnectionOutput } from "./protocol/connection.ts";
 
 /** Called with a large message when the socket no longer reads its memory. */
 export type OnWritten = (message: Uint8Array) => void;
-
-/** Free buffers for joined pieces, shared by all connections. */
-const free: Uint8Array[] = [];
 
 /** Writes to one socket. */
 export class SocketWriter {
   readonly #socket: Socket;
   readonly #connection: Connection;
   readonly #onWritten: OnWritten;
+  readonly #isEncrypted: boolean;
+  readonly #joined: JoinedWrites;
   #isScheduled = false;
 
   constructor(
@@ -28,24 +29,38 @@ export class SocketWriter {
     this.#socket = socket;
     this.#connection = connection;
     this.#onWritten = onWritten;
+    this.#isEncrypted = (socket as Partial<TLSSocket>).encrypted === true;
+    this.#joined = new JoinedWrites(
+      socket,
+      this.#isEncrypted ? tlsWriteBytes : joinedBytesMax,
+    );
   }
 
   /** Writes at the end of this turn. */
   schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    atTurnEnd(this.#flush);
+    atTurnEnd(this.#onTurnEnd);
   }
 
-  /** Writes all waiting frames now. */
+  /** Gives the socket all waiting frames now. */
   flush(): void {
+    this.#write();
+    this.#joined.flush();
+  }
+
+  #write(): void {
     const output = this.#connection.take();
     const { pieces, size } = output;
     if (size === 0 || this.#socket.destroyed) return;
     const written = (): void => this.#written(output);
-    if (pieces.length === 1) this.#socket.write(pieces[0]!, written);
-    else if (size <= joinedBytesMax) this.#writeJoined(output);
-    else {
+    if (this.#isEncrypted) this.#joined.add(pieces, written);
+    else if (pieces.length === 1) this.#socket.write(pieces[0]!, written);
+    else if (size <= joinedBytesMax) {
+      // Copying small pieces costs less than writing them separately.
+      this.#joined.add(pieces, written);
+      this.#joined.flush();
+    } else {
       this.#socket.cork();
       const last = pieces.length - 1;
       for (let i = 0; i < last; i++) this.#socket.write(pieces[i]!);
@@ -54,26 +69,9 @@ export class SocketWriter {
     }
   }
 
-  /**
-   * Joins small pieces in one buffer. Up to some size, copying them costs less than writing them
-   * separately.
-   */
-  #writeJoined(output: ConnectionOutput): void {
-    const buffer = free.pop() ?? new Uint8Array(joinedBytesMax);
-    let at = 0;
-    for (const piece of output.pieces) {
-      buffer.set(piece, at);
-      at += piece.length;
-    }
-    this.#socket.write(buffer.subarray(0, at), () => {
-      if (free.length < joinBuffersKept) free.push(buffer);
-      this.#written(output);
-    });
-  }
-
-  readonly #flush = (): void => {
+  readonly #onTurnEnd = (): void => {
     this.#isScheduled = false;
-    this.flush();
+    this.#write();
   };
 
   #written(output: ConnectionOutput): void {

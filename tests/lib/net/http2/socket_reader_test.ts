@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import net, { type AddressInfo, type Socket } from "node:net";
 import { PassThrough } from "node:stream";
+import tls from "node:tls";
 import { assert, assertEquals } from "@std/assert";
 import { readSocket } from "../../../../lib/net/http2/socket_reader.ts";
 
@@ -57,4 +58,43 @@ Deno.test("readSocket() uses the one buffer after bytes that arrived before it w
   await once(server.close(), "close");
   assertEquals(Buffer.concat(parts).toString(), `early${late}`);
   assertEquals(buffers.size, 2);
+});
+
+Deno.test("readSocket() reads both ends of many TLS connections into one buffer", async () => {
+  const pem = (name: string) =>
+    Deno.readTextFileSync(
+      new URL(`../../../fixtures/net/tls/${name}`, import.meta.url),
+    );
+  const buffers = new Set<ArrayBufferLike>();
+  const ca = pem("ca.pem");
+  const server = tls.createServer({
+    ca,
+    cert: pem("server.pem"),
+    key: pem("server.key"),
+  }, (socket) => readSocket(socket, (chunk) => socket.write(chunk.slice())));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  await Promise.all(Array.from({ length: 8 }, async (_, n) => {
+    const socket = tls.connect({
+      port,
+      host: "127.0.0.1",
+      servername: "localhost",
+      ca,
+    });
+    await once(socket, "secureConnect");
+    const sent = Buffer.alloc(600_000, `socket ${n};`);
+    const received = Buffer.alloc(sent.length);
+    let size = 0;
+    readSocket(socket, (chunk) => {
+      buffers.add(chunk.buffer);
+      received.set(chunk, size);
+      size += chunk.length;
+      if (size === sent.length) socket.end();
+    });
+    socket.write(sent);
+    await once(socket, "close");
+    assert(sent.equals(received));
+  }));
+  await once(server.close(), "close");
+  assertEquals(buffers.size, 1);
 });
