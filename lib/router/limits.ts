@@ -146,6 +146,8 @@ export const podReplicasMax = 256;
 export const pushedEventsMax = 10_000;
 /** Length of the source id of a Push call. Each of its records gets a copy. */
 export const pushedSourceCharsMax = 1_024;
+/** Metadata keys of a pushed event that are compared in place. With more, the codec looks for repeats. */
+export const comparedEntriesMax = 32;
 /** Push calls that wait for room or for a router, together. A memory limit can lower it. */
 export const waitingPushBytesMax = 128 * 1024 * 1024;
 /** What a waiting call counts besides its message. */

@@ -3,12 +3,18 @@
  * use up the streams of a shared one.
  */
 import type { RouterChannel } from "../../clients/router_channel.ts";
-import type { PushEventsResponse } from "../../proto/messages/source.ts";
+import type {
+  PushEventsRequest,
+  PushEventsResponse,
+} from "../../proto/messages/source.ts";
 import { pushService } from "../../proto/services.ts";
 import { Code, ConveyorError, hasCode } from "../base/errors.ts";
 import type { Access } from "../net/access/access.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
-import type { EventRequest } from "../router/events/event_request.ts";
+import {
+  type EventRequest,
+  keyedEvents,
+} from "../router/events/event_request.ts";
 import { WaitingRoom } from "../router/events/waiting_room.ts";
 import { RouterPass } from "./router_pass.ts";
 
@@ -40,7 +46,7 @@ export class PassedEvents {
 
   push(request: EventRequest, call: CallContext): Promise<PushEventsResponse> {
     const leave = this.#room.enter(request.sourceId, request.message.length);
-    return this.#tryEach(request, call).finally(leave);
+    return this.#tryEach(keyedEvents(request), call).finally(leave);
   }
 
   async close(): Promise<void> {
@@ -49,7 +55,7 @@ export class PassedEvents {
 
   /** The events have their keys already, so each attempt has the same ones. */
   async #tryEach(
-    { sourceId, events }: EventRequest,
+    request: PushEventsRequest,
     call: CallContext,
   ): Promise<PushEventsResponse> {
     const { push } = pushService.methods;
@@ -61,7 +67,7 @@ export class PassedEvents {
       at = (at + 1) % length
     ) {
       try {
-        return await this.#passes[at]!.unary(push, { sourceId, events }, call);
+        return await this.#passes[at]!.unary(push, request, call);
       } catch (error) {
         // If the caller has given up, the router may hang.
         if (!call.signal.aborted && !hasCode(error, ...codesOfOneRouter)) {

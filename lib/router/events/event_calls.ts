@@ -17,7 +17,7 @@ import {
 } from "../../records/flow/acks/rejection.ts";
 import type { SourceSession } from "../../records/flow/admission/source_session.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
-import type { EventBatch } from "./event_request.ts";
+import type { EventBatch } from "./event_batch.ts";
 import type { WaitingRoom } from "./waiting_room.ts";
 
 export interface EventCallsParts {

@@ -9,8 +9,9 @@ import { Rejection } from "../../records/flow/acks/rejection.ts";
 import { stopping } from "../../records/flow/failure.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
 import { freshPartitionMin } from "../../records/limits.ts";
+import { batchOfEvents } from "./event_batch.ts";
 import { EventCalls, rejectedEvents } from "./event_calls.ts";
-import { batchOfEvents, type EventRequest } from "./event_request.ts";
+import type { EventRequest } from "./event_request.ts";
 import { WaitingRoom } from "./waiting_room.ts";
 
 export type EventFlow = Pick<
@@ -28,7 +29,7 @@ export class EventIntake {
   readonly #partition = freshPartitionMin +
     crypto.getRandomValues(new Uint32Array(1))[0]! % freshPartitionMin;
   /** Begins at the time in µs, so ids differ even if an earlier process has drawn the same partition. */
-  #next = BigInt(Math.floor(systemClock.nowMs())) * 1000n;
+  #next = Math.floor(systemClock.nowMs()) * 1000;
   #hasCaughtUp = false;
 
   /** `caughtUp` resolves when this process knows every pipeline that was confirmed. */
@@ -42,16 +43,17 @@ export class EventIntake {
     request: EventRequest,
     signal: AbortSignal,
   ): Promise<PushEventsResponse> {
-    const { sourceId, events, message } = request;
+    const { sourceId, count, message, canonical } = request;
     if (!this.#hasCaughtUp || !this.#hasPipeline(sourceId)) {
       await this.#requirePipeline(request);
     }
     signal.throwIfAborted();
-    if (events.length === 0) return { settled: 0 };
+    if (count === 0) return { settled: 0 };
     const batch = batchOfEvents(request, this.#partition, this.#next);
-    this.#next += BigInt(batch.count);
+    this.#next += count;
     releaseBytes(message);
-    // An `await` would keep the decoded events in memory for the whole call.
+    if (canonical !== message) releaseBytes(canonical);
+    // An `await` would keep the request in memory for the whole call.
     return this.#callsOf(sourceId).push(batch, signal);
   }
 
@@ -61,14 +63,14 @@ export class EventIntake {
 
   /** The flow would refuse the events too, but it would remember each wrong name of a source. */
   async #requirePipeline(
-    { sourceId, events, message }: EventRequest,
+    { sourceId, count, message }: EventRequest,
   ): Promise<void> {
     const leave = this.#room.enter(sourceId, message.length);
     await this.#caughtUp().finally(leave);
     this.#hasCaughtUp = true;
     if (this.#flow.isDraining) throw stopping("accept records");
     if (this.#hasPipeline(sourceId)) return;
-    this.#flow.counters.rejected += events.length;
+    this.#flow.counters.rejected += count;
     throw rejectedEvents(sourceId, Rejection.NoPipeline);
   }
 

@@ -4,6 +4,8 @@ import {
   assertStringIncludes,
   assertThrows,
 } from "@std/assert";
+import { keepBuffer } from "../../../lib/base/byte_pool.ts";
+import { pooledBytesMin } from "../../../lib/base/limits.ts";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { nextTurn } from "../../../lib/base/pause.ts";
 import type { FlowOptions } from "../../../lib/records/flow/flow_options.ts";
@@ -14,8 +16,9 @@ import { WaitingRoom } from "../../../lib/router/events/waiting_room.ts";
 import { waitingPushBytesMax } from "../../../lib/router/limits.ts";
 import { pushService } from "../../../proto/services.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
-import { straight } from "../../fixtures/flow/flow_pipelines.ts";
+import { retries, straight } from "../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../fixtures/flow/flow_world.ts";
+import { edge, stage } from "../../fixtures/flow/pipelines.ts";
 import { writesAll } from "../../fixtures/flow/world_services.ts";
 
 const { request } = pushService.methods.push;
@@ -134,4 +137,45 @@ Deno.test("readEvents() names what is wrong with a request", () => {
     assert(error.code === Code.InvalidArgument, error.message);
     assertStringIncludes(error.message, said);
   }
+});
+
+Deno.test("events in reused buffers keep their texts and own keys, through retries at two sinks", async () => {
+  await using test = start();
+  const { world } = test, decoder = new TextDecoder();
+  const sinks = ["fast", "slow"];
+  const stored = sinks.map((sink, n) => {
+    const byKey = new Map<string, string>();
+    let calls = 0;
+    world.serve(sink, (records) => {
+      if (calls++ % 2 === 0) return { error: Code.Unavailable };
+      for (const { id, payload } of records) {
+        byKey.set(decoder.decode(id.idempotencyKey), decoder.decode(payload));
+      }
+      return { ...writesAll(records), afterMs: 1 + 40 * n };
+    });
+    return byKey;
+  });
+  world.flow.setPipeline(straight({}, {
+    stages: [
+      stage("orders", "source"),
+      ...sinks.map((sink) => stage(sink, "sink", retries(9, 10))),
+    ],
+    edges: sinks.map((sink) => edge("orders", sink)),
+  }));
+  const all = texts(1_500).map((text) => text.padEnd(400, "."));
+  const calls = [];
+  let returned = 0;
+  for (let at = 0; at < all.length; at += 50) {
+    calls.push(test.push(all.slice(at, at + 50)));
+    await nextTurn();
+    world.time.pass(20);
+    for (const buffer of world.released.keys()) {
+      if (buffer.byteLength < pooledBytesMin) continue;
+      keepBuffer(buffer as ArrayBuffer);
+      returned++;
+    }
+  }
+  await test.finish(Promise.all(calls));
+  assert(returned > 10, `${returned} buffers`);
+  for (const byKey of stored) assertEquals([...byKey.values()], all);
 });
