@@ -127,6 +127,6 @@ testOrSkip(
     await compare([
       "record.json.id % 5 == 0 || record.json.a.b == 1",
       "record.json.z[0].b == 2",
-    ], recordsOf(payloads));
+    ], recordsOf([...payloads, ""]));
   },
 );

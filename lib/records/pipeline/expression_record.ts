@@ -64,6 +64,7 @@ export class ExpressionRecord {
   #payload: ReturnType<typeof jsonValue>;
   readonly #json: LazyJson = new LazyJson();
   #lazyTurn = -1;
+  #lazyBytes = 0;
   #lazyPayload: LazyValue | undefined;
 
   constructor(reader: RecordReader) {
@@ -126,15 +127,18 @@ export class ExpressionRecord {
 
   /** The payload for a step that reads only a field of it. */
   get lazyPayload(): LazyValue | undefined {
-    const { view, index, turn } = this.#reader;
-    const isOpen = this.#lazyTurn === turn;
+    const { turn } = this.#reader;
     if (this.#payloadTurn === turn) return this.payload;
-    const bytes = isOpen ? this.#json.bytes : view.payload(index);
     // A value and its comma take two bytes. So only a longer payload must be parsed to count its values.
-    if (bytes.length > 2 * this.valuesMax) return this.payload;
-    if (!isOpen) this.#lazyPayload = this.#json.open(bytes);
-    this.#lazyTurn = turn;
-    return this.#lazyPayload;
+    const bytesMax = 2 * this.valuesMax;
+    if (this.#lazyTurn !== turn) {
+      const { buf, view, pos, end } = this.#reader.payloadRange();
+      if (end - pos > bytesMax) return this.payload;
+      this.#lazyPayload = this.#json.open({ bytes: buf, view }, pos, end);
+      this.#lazyBytes = end - pos;
+      this.#lazyTurn = turn;
+    }
+    return this.#lazyBytes > bytesMax ? this.payload : this.#lazyPayload;
   }
 
   /** Counts a failure. `isMismatch` is true if a text had the place of another value. */

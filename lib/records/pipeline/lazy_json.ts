@@ -8,7 +8,12 @@
  */
 import { textIn } from "../../../proto/text_cache.ts";
 import { viewOf } from "../../data/byte_writer.ts";
-import { JsonFlag, JsonParts, scanJson } from "../../data/json_scan.ts";
+import {
+  JsonFlag,
+  JsonParts,
+  type JsonSource,
+  scanJson,
+} from "../../data/json_scan.ts";
 import { lazyHoldersMax, lazyReadsMax, spareMembersMax } from "../limits.ts";
 import { comparable, type JsonValue, jsonValue } from "./json_value.ts";
 
@@ -25,12 +30,16 @@ export class LazyJson {
   readonly #holders: LazyHolder[] = [];
   #used = 0;
 
-  /** Undefined if `bytes` is not JSON. */
-  open(bytes: Uint8Array): LazyValue | undefined {
+  /** Undefined if the range is not JSON. */
+  open(
+    { bytes, view }: JsonSource,
+    start: number,
+    end: number,
+  ): LazyValue | undefined {
     this.bytes = bytes;
-    this.view = viewOf(bytes);
+    this.view = view;
     this.#used = 0;
-    const root = this.#holderOf(0, bytes.length);
+    const root = this.#holderOf(start, end);
     if (root.flags & (JsonFlag.Object | JsonFlag.Array)) return root;
     return root.flags === 0 ? undefined : root.whole;
   }
@@ -159,8 +168,8 @@ export class LazyHolder {
   #hasName(at: number, name: string): boolean {
     const { bytes } = this.#json;
     const start = this.#parts.nameStarts[at]!, end = this.#parts.nameEnds[at]!;
+    if (end - start < name.length) return false;
     for (let n = 0; n < name.length; n++) {
-      if (start + n === end) return false;
       const byte = bytes[start + n]!, unit = name.charCodeAt(n);
       if (byte === backslash || byte > 0x7f && unit > 0x7f) {
         return this.#json.stringIn(start, end) === name;

@@ -8,6 +8,7 @@ import type { RecordView } from "../../../proto/record_view.ts";
 import { ExpressionRecord } from "./expression_record.ts";
 
 const nothing = new Uint8Array(0);
+const payloadTag = 0x22;
 
 /** A cursor over the records of a view. */
 export class RecordReader {
@@ -78,13 +79,31 @@ export class RecordReader {
   metadataValue(key: number): string | undefined {
     if (this.#valueTurns[key] !== this.turn) {
       this.#valueTurns[key] = this.turn;
-      const fields = this.#fields;
-      const { bytes, starts, ends } = this.#view!.serialized();
-      if (fields.buf !== bytes) fields.reset(bytes);
-      fields.pos = starts[this.#index]!;
-      fields.end = ends[this.#index]!;
+      const fields = this.#recordFields();
       this.#values[key] = this.#readers[key]!.value(fields, this.#keys[key]!);
     }
     return this.#values[key];
+  }
+
+  /** The payload in place, from `pos` to `end`. The next read moves the result. */
+  payloadRange(): FieldReader {
+    const fields = this.#recordFields();
+    let start = 0, end = 0;
+    while (fields.next(payloadTag)) {
+      start = fields.pos;
+      end = fields.pos = fields.valueEnd;
+    }
+    fields.pos = start;
+    fields.end = end;
+    return fields;
+  }
+
+  #recordFields(): FieldReader {
+    const fields = this.#fields;
+    const { bytes, starts, ends } = this.#view!.serialized();
+    if (fields.buf !== bytes) fields.reset(bytes);
+    fields.pos = starts[this.#index]!;
+    fields.end = ends[this.#index]!;
+    return fields;
   }
 }

@@ -59,9 +59,10 @@ export class TextMismatches {
 
   #watchEquality(node: ExpressionNode, sides: ExpressionNode[]): void {
     wrap(node, (handle) => (a, b, c, d) => {
-      if ((typeof a === "string") === (typeof b === "string")) {
+      if (typeof a !== "string" && typeof b !== "string") {
         return handle(a, b, c, d);
       }
+      if (typeof a === typeof b) return (a === b) === (node.op === "==");
       const at = typeof a === "string" ? 0 : 1;
       const [text, other] = at === 0 ? [a, b] : [b, a];
       const isEqual = this.#equals(text, other, sides[at]!, sides[1 - at]!);

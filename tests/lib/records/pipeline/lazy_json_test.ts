@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
+import { viewOf } from "../../../../lib/data/byte_writer.ts";
 import {
   lazyHoldersMax,
   lazyReadsMax,
@@ -10,7 +11,12 @@ import {
 } from "../../../../lib/records/pipeline/lazy_json.ts";
 
 function opened(text: string, json = new LazyJson()): LazyHolder {
-  return json.open(new TextEncoder().encode(text)) as LazyHolder;
+  const bytes = new TextEncoder().encode(`x${text}x`);
+  return json.open(
+    { bytes, view: viewOf(bytes) },
+    1,
+    bytes.length - 1,
+  ) as LazyHolder;
 }
 
 Deno.test("LazyJson finds the last member of a name, in any spelling", () => {
