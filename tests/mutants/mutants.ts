@@ -3,6 +3,7 @@
  * `.ci/run all` must catch each of them.
  */
 import { alertMutants } from "./alerts.ts";
+import { conditionMutants } from "./conditions.ts";
 import { connectorMutants } from "./connectors.ts";
 import { cornerMutants } from "./corners.ts";
 import { diskMutants } from "./disks.ts";
@@ -52,6 +53,7 @@ export const mutants: readonly Mutant[] = [
   ...leftoverMutants,
   ...alertMutants,
   ...problemMutants,
+  ...conditionMutants,
   ...connectorMutants,
   ...mirrorMutants,
   ...cornerMutants,
