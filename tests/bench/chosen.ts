@@ -11,3 +11,9 @@ export function chosen<T>(
     return [name, all[name]!];
   });
 }
+
+/** The value of a flag that takes a whole number above 0. */
+export function countOf(flag: string, text: string): number {
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw new Error(`--${flag} must be a whole number above 0, found "${text}"`);
+}

@@ -7,13 +7,14 @@
  * `deno task bench memory [--records 20000000] [--stall 30]`
  */
 import { parseArgs } from "@std/cli";
-import type { SourceReport } from "./flow/source_peer.ts";
-import { sourceOf, startRouter } from "./flow/subjects.ts";
 import { median } from "./load.ts";
 import { rssOf } from "./process_usage.ts";
+import { installCommand, installPeer } from "./shapes/install.ts";
+import { startRig } from "./shapes/rig.ts";
+import { routerOf } from "./shapes/router.ts";
+import { plain } from "./shapes/shapes.ts";
 
-const batch = 500;
-const turnMs = 5_000;
+const turnSeconds = 5;
 /** Records until the heap has its working size. It grows with the work, not with the time. */
 const warmUpRecords = 25_000_000;
 const growthMax = 1.1;
@@ -29,18 +30,17 @@ function flat(what: string, samples: readonly number[]): boolean {
 }
 
 async function run(records: number, stallMs: number): Promise<boolean> {
-  await using router = await startRouter();
-  await using source = sourceOf(router, batch);
-  await source.line();
+  const subject = routerOf(await installCommand());
+  await using router = await startRig(await installPeer(), subject, plain);
   const passing: number[] = [];
   for (let passed = -warmUpRecords; passed < records;) {
-    const report = JSON.parse(await source.ask(`${turnMs}`)) as SourceReport;
+    const report = await router.push(turnSeconds);
     passed += report.records;
     if (passed > 0) passing.push(rssOf(router.pid));
   }
   const passes = flat(`${records} records`, passing);
   await router.stall(true);
-  const pushing = source.ask(`${stallMs}`);
+  const pushing = router.push(stallMs / 1_000);
   const stalled: number[] = [];
   for (let n = 0; n < 20; n++) {
     await new Promise((resolve) => setTimeout(resolve, stallMs / 20));

@@ -7,6 +7,7 @@
 import { parseArgs } from "node:util";
 import { KafkaServer } from "../connectors/servers/kafka.ts";
 import { PostgresServer } from "../connectors/servers/postgres.ts";
+import { countOf } from "./chosen.ts";
 import { fileJob, idleJob, webhookJob } from "./jobs/local_jobs.ts";
 import { baselineUs } from "./jobs/orders.ts";
 import { changesJob, kafkaJob, type Servers } from "./jobs/server_jobs.ts";
@@ -30,17 +31,10 @@ if (!(total > 0 && total % 10_000 === 0)) {
   );
 }
 const trickle = {
-  perSecond: countOf("rate"),
-  pipelines: countOf("pipelines"),
-  seconds: countOf("seconds"),
+  perSecond: countOf("rate", values.rate),
+  pipelines: countOf("pipelines", values.pipelines),
+  seconds: countOf("seconds", values.seconds),
 };
-
-function countOf(name: keyof typeof values): number {
-  if (/^[1-9]\d*$/.test(values[name])) return Number(values[name]);
-  throw new Error(
-    `--${name} must be a whole number above 0, found "${values[name]}"`,
-  );
-}
 
 await using started = new AsyncDisposableStack();
 let running: Servers | undefined;
