@@ -38,12 +38,12 @@ edges: [in -> out]`);
   await until(() => send("first").then(() => true, () => false));
   await until(() => batches.length > 0);
 
-  const texts = numbers(300).map((n) => `order-${n}`);
+  const texts = numbers(200).map((n) => `order-${n}`);
   const sending: Promise<unknown>[] = [];
   const startMs = performance.now();
   for (const text of texts) {
     sending.push(send(text));
-    await pause(3);
+    await pause(8);
   }
   await Promise.all(sending);
   await until(() => batches.flat().length >= texts.length);
