@@ -8,6 +8,8 @@ export const redisReadBytes = 1024 * 1024;
 export const redisBlockMs = 1_000;
 /** A source does not collect if its stream is trimmed to fewer entries. They could be gone before the next read. */
 export const redisCollectEntriesMin = 5_000;
+/** The same for a stream that was never trimmed. A new stream can have a small cap that it has not reached yet. */
+export const redisCollectNewEntriesMin = 1_000;
 /** Nodes of a Redis Cluster that one command tries, and the pause after the second. Then it fails. */
 export const redisHopsMax = 16;
 export const redisHopPauseMs = 50;

@@ -7,6 +7,7 @@ import type { Redis } from "ioredis";
 import { messageOf } from "../../base/errors.ts";
 import {
   redisCollectEntriesMin,
+  redisCollectNewEntriesMin,
   redisReadBytes,
   redisReadEntries,
 } from "./limits.ts";
@@ -118,6 +119,7 @@ export function nextCount(entries: readonly Entry[]): number {
 /** False if entries could be trimmed away while the source rests. */
 export function keepsEnough(counts: StreamCounts | undefined): boolean {
   if (counts === undefined) return false;
-  return counts.length >= redisCollectEntriesMin ||
-    counts.added === counts.length;
+  const isNew = counts.added === counts.length;
+  return counts.length >=
+    (isNew ? redisCollectNewEntriesMin : redisCollectEntriesMin);
 }

@@ -10,6 +10,7 @@ import { otlpRequest } from "../../fixtures/formats/otlp_samples.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { redisCollectNewEntriesMin } from "../../../lib/builtin/redis/limits.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { redisMissing, RedisServer } from "../servers/redis.ts";
@@ -79,7 +80,8 @@ testOrSkip(
   async () => {
     await using server = await RedisServer.start();
     await server.use(async (redis) => {
-      await redis.xgroup("CREATE", "orders", "other", "$", "MKSTREAM");
+      const add = () => redis.xadd("orders", "*", "text", "earlier");
+      await Promise.all(Array.from({ length: redisCollectNewEntriesMin }, add));
       await assertCollects(
         { redis: { url: server.url, stream: "orders" } },
         (text) => redis.xadd("orders", "*", "text", text),
