@@ -65,6 +65,11 @@ export class EventCalls {
     });
   }
 
+  /** False before the first call has entered the flow. */
+  get hasPipeline(): boolean {
+    return this.#session.hasPipeline;
+  }
+
   async push(
     batch: EventBatch,
     signal: AbortSignal,
@@ -92,6 +97,7 @@ export class EventCalls {
   }
 
   #admit({ batch, answer }: Call): void {
+    this.#session.holdCalls();
     try {
       this.#session.accept(batch.bytes);
     } catch (error) {
@@ -134,7 +140,6 @@ export class EventCalls {
     const session = this.#session;
     for (const call of this.#waiting.keys()) {
       if (!this.#hasRoom()) break;
-      session.holdCalls();
       this.#endWait(call);
       this.#admit(call);
     }

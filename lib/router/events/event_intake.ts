@@ -57,8 +57,10 @@ export class EventIntake {
     return this.#callsOf(sourceId).push(batch, signal);
   }
 
+  /** Open calls know the answer without a search. */
   #hasPipeline(sourceId: string): boolean {
-    return this.#flow.entriesOfSource(sourceId).length > 0;
+    return this.#sources.get(sourceId)?.hasPipeline ||
+      this.#flow.entriesOfSource(sourceId).length > 0;
   }
 
   /** The flow would refuse the events too, but it would remember each wrong name of a source. */

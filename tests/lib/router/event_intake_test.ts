@@ -179,3 +179,11 @@ Deno.test("events in reused buffers keep their texts and own keys, through retri
   assert(returned > 10, `${returned} buffers`);
   for (const byKey of stored) assertEquals([...byKey.values()], all);
 });
+
+Deno.test("calls that arrive together share a call to the sink", async () => {
+  await using test = start();
+  await test.finish(test.push(["first"]));
+  await test.finish(Promise.all(texts(3).map((text) => test.push([text]))));
+  const calls = test.world.callsOf("archive");
+  assertEquals(calls.map(({ records }) => records.length), [1, 3]);
+});

@@ -238,6 +238,12 @@ export class SourceSession implements BatchSender {
     this.update();
   }
 
+  /** True if a pipeline takes the source of the latest batch. */
+  get hasPipeline(): boolean {
+    return this.#source !== undefined &&
+      this.#host.pipelines.entriesFor(this.#source).length > 0;
+  }
+
   /** The batches that any session accepts before the running code returns share their calls. */
   holdCalls(): void {
     this.#host.context.hold.begin();
