@@ -148,6 +148,8 @@ export const pushedEventsMax = 10_000;
 export const pushedSourceCharsMax = 1_024;
 /** Metadata keys of a pushed event that are compared in place. With more, the codec looks for repeats. */
 export const comparedEntriesMax = 32;
+/** Buffer for the records of pushed events that is kept between calls. A larger one is freed. */
+export const eventBatchBytesKept = 1024 * 1024;
 /** Push calls that wait for room or for a router, together. A memory limit can lower it. */
 export const waitingPushBytesMax = 128 * 1024 * 1024;
 /** What a waiting call counts besides its message. */

@@ -9,7 +9,9 @@ import { varintSize } from "../../../proto/field_reader.ts";
 import { WireReader } from "../../../proto/wire.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
 import { takeBytes } from "../../base/byte_pool.ts";
-import { append, ByteWriter, viewOf } from "../../data/byte_writer.ts";
+import { pooledBytesMin } from "../../base/limits.ts";
+import { ByteWriter, viewOf } from "../../data/byte_writer.ts";
+import { eventBatchBytesKept } from "../limits.ts";
 import { eventTags } from "./canonical_events.ts";
 import type { EventRequest } from "./event_request.ts";
 import { randomKeyBytes, writeRandomKey } from "./random_keys.ts";
@@ -22,6 +24,14 @@ const idTags = {
   sequenceNumber: 0x18,
   idempotencyKey: 0x22,
 } as const;
+
+/** What a record adds to its event and to `idHead`: a key, a number, tags and lengths. */
+const addedBytesMax = randomKeyBytes + 16;
+
+/** Each batch is written here, and leaves as a copy. */
+const records = new ByteWriter();
+/** What all ids of that batch have before their number. */
+const idHead = new ByteWriter();
 
 /** The events of one call, as a serialized RecordBatch. */
 export interface EventBatch {
@@ -37,27 +47,38 @@ export function batchOfEvents(
   first: number,
 ): EventBatch {
   const batchId = `${first}`;
-  const head = new WireWriter().uint32(batchTags.batchId).string(batchId)
-    .finish();
-  const idHead = new WireWriter().uint32(idTags.sourceId).string(sourceId)
-    .uint32(idTags.partition).uint32(partition)
-    .uint32(idTags.sequenceNumber).finish();
-  const events = new EventCursor(canonical, idHead);
-  let size = head.length;
-  for (events.rewind(first); events.next();) size += events.bytesInBatch;
-  const out = new ByteWriter(takeBytes(size)).raw(head);
-  for (events.rewind(first); events.next();) events.writeRecord(out);
-  return { batchId, count, bytes: out.written };
+  records.length = idHead.length = 0;
+  writeText(idHead, idTags.sourceId, sourceId);
+  idHead.byte(idTags.partition).varint(partition).byte(idTags.sequenceNumber);
+  writeText(records, batchTags.batchId, batchId);
+  records.reserve(canonical.length + count * (idHead.length + addedBytesMax));
+  const events = new EventCursor(canonical, first);
+  while (events.next()) events.writeRecord(records);
+  const bytes = copyOf(records.written);
+  if (records.bytes.length > eventBatchBytesKept) records.free();
+  return { batchId, count, bytes };
+}
+
+function writeText(out: ByteWriter, tag: number, text: string): void {
+  const start = out.open(tag);
+  out.text(text).close(start);
+}
+
+/** Small copies share a block, and large ones come from the pool. */
+function copyOf(bytes: Uint8Array): Uint8Array {
+  if (bytes.length < pooledBytesMin) {
+    return WireWriter.borrow().raw(bytes).release();
+  }
+  const copy = takeBytes(bytes.length);
+  copy.set(bytes);
+  return copy;
 }
 
 /** Stands at one event of a canonical request. */
 class EventCursor {
   readonly #reader: WireReader;
   readonly #view: DataView;
-  /** What all ids have before their number. */
-  readonly #idHead: DataView;
-  readonly #idHeadBytes: number;
-  #sequence = 0;
+  #sequence: number;
   /** The event has four parts in a row, and each can be empty. The content is type, key and payload. */
   #start = 0;
   #idempotencyKeyEnd = 0;
@@ -67,21 +88,11 @@ class EventCursor {
   #idBytes = 0;
   #recordBytes = 0;
 
-  constructor(canonical: Uint8Array, idHead: Uint8Array) {
-    this.#reader = new WireReader(canonical);
-    this.#view = viewOf(canonical);
-    this.#idHead = viewOf(idHead);
-    this.#idHeadBytes = idHead.length;
-  }
-
-  get bytesInBatch(): number {
-    return fieldBytes(this.#recordBytes);
-  }
-
-  /** Moves behind the source id. The next event gets the number `first`. */
-  rewind(first: number): void {
-    this.#reader.pos = 1;
+  /** Begins behind the source id. The next event gets the number `first`. */
+  constructor(canonical: Uint8Array, first: number) {
+    this.#reader = new WireReader(canonical, 1);
     this.#reader.pos = this.#reader.delimited();
+    this.#view = viewOf(canonical);
     this.#sequence = first - 1;
   }
 
@@ -93,7 +104,7 @@ class EventCursor {
     const keyBytes = this.#idempotencyKeyEnd - this.#start ||
       fieldBytes(randomKeyBytes);
     this.#sequence++;
-    this.#idBytes = this.#idHeadBytes + varintBytes(this.#sequence) + keyBytes;
+    this.#idBytes = idHead.length + varintBytes(this.#sequence) + keyBytes;
     this.#recordBytes = fieldBytes(this.#idBytes) + this.#textEnd -
       this.#idempotencyKeyEnd;
     return true;
@@ -115,7 +126,7 @@ class EventCursor {
 
   #writeId(out: ByteWriter): void {
     out.byte(recordTags.id).varint(this.#idBytes);
-    append(out, this.#idHead).varint(this.#sequence)
+    out.range(idHead.view, 0, idHead.length).varint(this.#sequence)
       .byte(idTags.idempotencyKey);
     if (this.#idempotencyKeyEnd > this.#start) {
       out.range(this.#view, this.#start + 1, this.#idempotencyKeyEnd);
