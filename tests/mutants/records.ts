@@ -598,4 +598,21 @@ export const recordMutants: readonly Mutant[] = [{
     from: " && !storedIds.has(stage.id)",
     to: "",
   }],
+}, {
+  name: "reused buffers: a TLS connection ends before its last frames",
+  job: "lib/net/http2/joined_writes",
+  edits: [{
+    file: "lib/net/http2/socket_writer.ts",
+    from: "this.#write();\n    this.#joined.flush();",
+    to: "this.#write();",
+  }],
+}, {
+  name: "reused buffers: a Push call overwrites the events of another",
+  job: "lib/router/event_intake",
+  filter: "reused",
+  edits: [{
+    file: "lib/router/events/event_batch.ts",
+    from: "copyOf(records.written)",
+    to: "records.written",
+  }],
 }];
