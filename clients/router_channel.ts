@@ -41,7 +41,12 @@ import { requireCallOptions } from "../lib/net/call_options.ts";
 import { canceled } from "../lib/net/canceled.ts";
 import { Channel } from "../lib/net/channel.ts";
 import { type ConnectOptions, quickPings } from "../lib/net/channel_options.ts";
-import type { Answer, CallOptions, Transport } from "../lib/net/transport.ts";
+import type {
+  Answer,
+  CallOptions,
+  StreamOptions,
+  Transport,
+} from "../lib/net/transport.ts";
 
 export class RouterChannel implements Transport {
   /** The given addresses, in the order in which they are tried. */
@@ -175,7 +180,7 @@ export class RouterChannel implements Transport {
   async *stream<I, O>(
     method: Method<I, O>,
     requests: AsyncIterable<MessageInit<I>>,
-    options: CallOptions = {},
+    options: StreamOptions = {},
   ): AsyncGenerator<O, void, void> {
     requireCallOptions(options);
     const router = this.#router;

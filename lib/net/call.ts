@@ -122,6 +122,7 @@ export async function* callStream(
   client: grpc.Client,
   attempt: Attempt,
   requests: AsyncIterable<Uint8Array>,
+  onHeaders?: () => void,
 ): AsyncGenerator<Uint8Array, void, void> {
   const { path, metadata, options, signals } = attempt;
   const call = client.makeBidiStreamRequest(
@@ -133,6 +134,7 @@ export async function* callStream(
   );
   // The reader gets the final error. Without this listener, the 'error' event would be uncaught.
   call.on("error", () => {});
+  if (onHeaders) call.once("metadata", onHeaders);
   const letGo = cancelAt(signals, call);
   let unsendable: { readonly reason: unknown } | undefined;
   sendRequests(call, requests).catch((reason) => {

@@ -31,7 +31,12 @@ import {
   resolveConnectOptions,
   type ResolvedConnectOptions,
 } from "./resolved_options.ts";
-import type { Answer, CallOptions, Transport } from "./transport.ts";
+import type {
+  Answer,
+  CallOptions,
+  StreamOptions,
+  Transport,
+} from "./transport.ts";
 
 export class Channel implements Transport {
   readonly #address: Address;
@@ -125,7 +130,7 @@ export class Channel implements Transport {
   async *stream<I, O>(
     method: Method<I, O>,
     requests: AsyncIterable<MessageInit<I>>,
-    options: CallOptions = {},
+    options: StreamOptions = {},
   ): AsyncGenerator<O, void, void> {
     requireCallOptions(options);
     const deadlineMs = options.timeoutMs === undefined
@@ -139,7 +144,12 @@ export class Channel implements Transport {
       const attempt = this.#attempt(method.path, options, deadlineMs);
       const sent = this.#encodeAll(method, only ?? requests);
       try {
-        const answers = callStream(this.#connection.client, attempt, sent);
+        const answers = callStream(
+          this.#connection.client,
+          attempt,
+          sent,
+          options.onHeaders,
+        );
         for await (const answer of answers) yield decodeAnswer(method, answer);
         return;
       } catch (error) {

@@ -26,6 +26,12 @@ export interface CallOptions {
   readonly retry?: RetryPolicy;
 }
 
+/** Options of a stream that is passed on. */
+export interface StreamOptions extends CallOptions {
+  /** Called when the response headers arrive. */
+  readonly onHeaders?: (() => void) | undefined;
+}
+
 /** The answer of a call with its metadata. */
 export interface Answer<O> {
   /** The decoded answer. */

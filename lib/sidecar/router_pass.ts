@@ -66,7 +66,8 @@ export class RouterPass {
   ): AsyncGenerator<O, void, void> {
     try {
       const options = this.#optionsOf(method.path, call);
-      yield* this.#routers.stream(method, requests, options);
+      const onHeaders = call.holdHeaders?.();
+      yield* this.#routers.stream(method, requests, { ...options, onHeaders });
     } catch (error) {
       throw passedOn(error);
     }

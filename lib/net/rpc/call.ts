@@ -25,6 +25,7 @@ import {
   streamOf,
 } from "./served_stream.ts";
 import { asMalformed } from "./malformed.ts";
+import { StreamHeaders } from "./stream_headers.ts";
 
 /** Reports an error that is the fault of the server. */
 export type FaultReport = (path: string, error: unknown) => void;
@@ -82,7 +83,7 @@ function handleStream(
   report: FaultReport,
 ): grpc.handleBidiStreamingCall<Uint8Array, Uint8Array> {
   return async (call) => {
-    const context = new ServerCallContext(call, open);
+    const context = new StreamContext(call, open);
     try {
       const writer = new MessageWriter(call, [
         "cancelled",
@@ -106,7 +107,7 @@ function answersOf(
   method: Method,
   handler: AnyHandler,
   call: grpc.ServerDuplexStream<Uint8Array, Uint8Array>,
-  context: ServerCallContext,
+  context: StreamContext,
 ): AsyncIterable<unknown> {
   const requests = readMessages(
     call,
@@ -118,6 +119,8 @@ function answersOf(
       ),
     (message) => decodeRequest(method, message),
   );
+  // The handler of a single request can refuse the call only when it has that request.
+  if (method.kind !== "server_stream") context.headers.sendSoon();
   // The handler gets the stream directly, because ten thousand streams can have messages at a time.
   return method.kind === "bidi"
     ? handler(requests as never, context) as AsyncIterable<unknown>
@@ -128,7 +131,7 @@ async function* answersToOne(
   method: Method,
   handler: AnyHandler,
   requests: MessageReader<unknown>,
-  context: ServerCallContext,
+  context: StreamContext,
 ): AsyncGenerator<unknown, void, void> {
   if (method.kind === "client_stream") {
     yield await handler(requests as never, context);
@@ -141,6 +144,7 @@ async function* answersToOne(
       `Cannot answer "${method.path}": the call ended without a request`,
     );
   }
+  context.headers.sendSoon();
   yield* handler(request as never, context) as AsyncIterable<unknown>;
 }
 
@@ -288,5 +292,26 @@ class ServerCallContext implements CallContext {
     this.#controller?.abort(
       new ConveyorError(code, `Cannot continue: ${reason}`),
     );
+  }
+}
+
+class StreamContext extends ServerCallContext {
+  readonly headers: StreamHeaders;
+
+  constructor(
+    call: grpc.ServerDuplexStream<Uint8Array, Uint8Array>,
+    open: OpenCalls,
+  ) {
+    super(call, open);
+    this.headers = new StreamHeaders(call);
+  }
+
+  holdHeaders(): () => void {
+    return this.headers.hold();
+  }
+
+  override end(): void {
+    this.headers.close();
+    super.end();
   }
 }

@@ -32,6 +32,11 @@ export interface CallContext {
   readonly answersPing?: (timeoutMs: number) => Promise<boolean>;
   /** True while the caller's connection is open, also after the call. Absent if that is not known. */
   readonly isConnected?: (() => boolean) | undefined;
+  /**
+   * Keeps the response headers of a stream back for up to 1 s, while another server can still refuse the call. The
+   * returned function sends them. Absent for a unary call, and without a connection.
+   */
+  holdHeaders?(): () => void;
 }
 
 /** The function that implements one method. */
