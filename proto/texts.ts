@@ -3703,6 +3703,8 @@ export const protoLines: Record<string, string[]> = {
   "  optional double retry_delay_ms = 5;",
   "  // The trailers that are text.",
   "  map<string, string> trailers = 6;",
+  "  // The HTTP/2 error code with which the stream to the service was reset.",
+  "  optional uint32 reset_code = 7;",
   "}",
   "",
   "// Role of a local service.",

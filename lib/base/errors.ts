@@ -123,6 +123,8 @@ export class UnansweredError extends ConveyorError {
   readonly reason: NoAnswer;
   /** The HTTP status with which a proxy answered, if it did. */
   readonly httpStatus: number | undefined;
+  /** The HTTP/2 error code with which the stream was reset while its connection lived on, if it was. */
+  readonly resetCode: number | undefined;
 
   constructor(
     reason: NoAnswer,
@@ -130,10 +132,12 @@ export class UnansweredError extends ConveyorError {
     message: string,
     options: ConveyorErrorOptions & {
       readonly httpStatus?: number | undefined;
+      readonly resetCode?: number | undefined;
     } = {},
   ) {
     super(code, message, options);
     this.httpStatus = options.httpStatus;
+    this.resetCode = options.resetCode;
     this.reason = reason;
   }
 }
@@ -141,6 +145,15 @@ export class UnansweredError extends ConveyorError {
 /** True if a proxy has refused a request for its size. */
 export function isTooLargeForProxy(error: unknown): error is UnansweredError {
   return error instanceof UnansweredError && error.httpStatus === 413;
+}
+
+/** CANCEL of HTTP/2. */
+const cancelResetCode = 8;
+
+/** True if the server has dropped this one call, as Rust's tonic does after a panic of its handler. */
+export function isDroppedByServer(error: unknown): boolean {
+  return error instanceof UnansweredError &&
+    error.resetCode === cancelResetCode;
 }
 
 /** The message of a failed call, without the name of its method. */

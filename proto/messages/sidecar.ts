@@ -170,6 +170,8 @@ export interface PassedError {
   retryDelayMs?: number | undefined;
   /** The trailers that are text. */
   trailers: { [key: string]: string };
+  /** The HTTP/2 error code with which the stream to the service was reset. */
+  resetCode?: number | undefined;
 }
 
 /** Role of a local service. */

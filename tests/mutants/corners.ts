@@ -26,6 +26,51 @@ export const cornerMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "corner: on the wire, headers wait for a message",
+  job: "integration/stream_headers",
+  filter: "is silent",
+  edits: [{
+    file: "lib/net/rpc/stream_headers.ts",
+    from: "this.#nextTurn = setImmediate(() => this.#send());",
+    to: "",
+  }],
+}, {
+  name: "corner: on the wire, a refusal has headers",
+  job: "integration/stream_headers",
+  filter: "refuses without",
+  edits: [{
+    file: "lib/net/rpc/stream_headers.ts",
+    from: "this.#nextTurn = setImmediate(() => this.#send());",
+    to: "this.#send();",
+  }],
+}, {
+  name: "corner: on the wire, a passed refusal has headers",
+  job: "integration/stream_headers",
+  filter: "refuses without",
+  edits: [{
+    file: "lib/sidecar/router_pass.ts",
+    from: "call.holdHeaders?.()",
+    to: "undefined",
+  }],
+}, {
+  name: "corner: on the wire, a panic looks like an outage",
+  job: "lib/sidecar/passed_calls",
+  filter: "with CANCEL",
+  edits: [{
+    file: "lib/records/flow/stages/error_policy.ts",
+    from: 'if (isDroppedByServer(error)) return "other";',
+    to: "",
+  }],
+}, {
+  name: "corner: on the wire, a passed reset loses its code",
+  job: "lib/sidecar/passed_calls",
+  filter: "with CANCEL",
+  edits: [{
+    file: "lib/router/replicas/passed_call.ts",
+    from: "text, { resetCode })",
+    to: "text)",
+  }],
+}, {
   name: "corner: a released body keeps its room",
   job: "lib/connector/http/request_bodies",
   filter: "both limits",

@@ -15,6 +15,7 @@ import {
   UnansweredError,
 } from "../../base/errors.ts";
 import type { Problem } from "../../base/problem.ts";
+import { errorCodes } from "../http2/protocol/codes.ts";
 import { grpc } from "./grpc.ts";
 import { bytesOf } from "./message_stream.ts";
 import { boundedStatus } from "./status_bounds.ts";
@@ -105,6 +106,18 @@ const reset: readonly RegExp[] = [
   /^stream timeout$/,
 ];
 
+/** grpc-js turns these codes of RST_STREAM into a status of their own. */
+const resetCodes: Readonly<Record<number, number>> = {
+  [Code.Canceled]: errorCodes.cancel,
+  [Code.ResourceExhausted]: errorCodes.enhanceYourCalm,
+};
+
+/** The code of a reset, as far as grpc-js shows it. */
+function resetCodeOf({ code, details }: FailedCall): number | undefined {
+  const number = /^Received RST_STREAM with code (\d+)/.exec(details)?.[1];
+  return number === undefined ? resetCodes[code] : Number(number);
+}
+
 const tooLargeForProxy =
   "the request is larger than a proxy allows; in nginx, set client_max_body_size 0";
 
@@ -188,6 +201,7 @@ export function errorFromStatus(
     return new UnansweredError(reason, code, message, {
       metadata,
       httpStatus,
+      resetCode: isReset ? resetCodeOf(status) : undefined,
       problem,
       cause: unreachable,
     });

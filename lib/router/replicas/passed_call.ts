@@ -67,6 +67,7 @@ export function passedError(error: ConveyorError): PassedError {
     message,
     reason: reasonIn(error),
     noAnswer: error instanceof UnansweredError ? error.reason : "",
+    resetCode: error instanceof UnansweredError ? error.resetCode : undefined,
     retryDelayMs,
     trailers: Object.fromEntries(trailers),
   };
@@ -76,7 +77,8 @@ function errorOf(sidecarId: string, error: PassedError): ConveyorError {
   const { code, message, reason, noAnswer, retryDelayMs, trailers } = error;
   if (noAnswer) {
     const text = `In the pod of sidecar ${quote(sidecarId)}: ${reason}`;
-    return new UnansweredError(noAnswer as NoAnswer, code, text);
+    const { resetCode } = error;
+    return new UnansweredError(noAnswer as NoAnswer, code, text, { resetCode });
   }
   return new ConveyorError(code, message, {
     retryDelayMs,

@@ -1,10 +1,17 @@
 /** Goal: a passed call ends as a direct one would. Method: both ends in memory, and a scripted service. */
 import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
+import { once } from "node:events";
+import type { ServerHttp2Stream } from "node:http2";
+import type { AddressInfo } from "node:net";
 import {
   Code,
   ConveyorError,
   UnansweredError,
 } from "../../../lib/base/errors.ts";
+import { Channel } from "../../../lib/net/channel.ts";
+import { errorCodes } from "../../../lib/net/http2/protocol/codes.ts";
+import { createServer } from "../../../lib/net/http2/server.ts";
+import { causeOf } from "../../../lib/records/flow/stages/error_policy.ts";
 import { throughSidecar } from "../../../lib/router/replicas/passed_call.ts";
 import { PassedCalls } from "../../../lib/sidecar/passed_calls.ts";
 import { rawMethod } from "../../../proto/service.ts";
@@ -92,4 +99,44 @@ Deno.test("a sidecar that stops passes a flush, but no records", async () => {
   await send(getCapacity.path);
   await send(flush.path);
   assertEquals(service.calls, 2);
+});
+
+/** The error of a real call that its server ends in this way. */
+async function errorAfter(
+  end: (call: ServerHttp2Stream) => void,
+): Promise<ConveyorError> {
+  const server = createServer({}).on("stream", (call) => end(call));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  const channel = await Channel.connect(`http://127.0.0.1:${port}`);
+  const error = await assertRejects(
+    () => channel.unary(writeBatch, {}, { retry: { maxAttempts: 1 } }),
+    ConveyorError,
+  );
+  await channel.close();
+  await once(server.close(), "close");
+  return error;
+}
+
+Deno.test("a reset with CANCEL is an ordinary failure, also of a passed call, and an outage is none", async () => {
+  const reset = (code: number) => (call: ServerHttp2Stream) => call.close(code);
+  const page = (status: number) => (call: ServerHttp2Stream) =>
+    call.respond({ ":status": status }, { endStream: true });
+  const ends = [
+    ["CANCEL", reset(errorCodes.cancel), "other"],
+    ["REFUSED_STREAM", reset(errorCodes.refusedStream), "away"],
+    ["INTERNAL_ERROR", reset(errorCodes.internalError), "away"],
+    ["502", page(502), "away"],
+    ["503", page(503), "away"],
+    ["504", page(504), "away"],
+  ] as const;
+  for (const [name, end, cause] of ends) {
+    const direct = await errorAfter(end);
+    const passed = await assertRejects(podWith(direct).send, ConveyorError);
+    assertEquals([direct.code, causeOf(direct), causeOf(passed)], [
+      Code.Unavailable,
+      cause,
+      cause,
+    ], name);
+  }
 });

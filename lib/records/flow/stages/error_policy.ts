@@ -4,6 +4,7 @@ import { type Blame, blame } from "../../../base/blame.ts";
 import {
   Code,
   type ConveyorError,
+  isDroppedByServer,
   isTooLargeForProxy,
   UnansweredError,
 } from "../../../base/errors.ts";
@@ -31,6 +32,7 @@ export function fateOf(
 export function causeOf(error: ConveyorError): FailureCause {
   const { code, retryDelayMs } = error;
   if (isTooLargeForProxy(error.cause)) return "other";
+  if (isDroppedByServer(error)) return "other";
   switch (blameByStatus(error)) {
     case "record":
       return "bad record";
