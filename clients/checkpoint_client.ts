@@ -86,6 +86,7 @@ export class CheckpointClient extends Client {
 
   /**
    * Commits an offset: every record of the partition up to it, itself included, is settled.
+   * So 10 reads back as 11, where the source resumes.
    * Resolves with false if a higher offset was committed before.
    */
   async commitOffset(
