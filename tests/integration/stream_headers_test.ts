@@ -18,7 +18,7 @@ import { served } from "../fixtures/net/served.ts";
 import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
 
 const streams = [...Object.values(services), ...reflectionServices]
-  .flatMap(({ methods }) => Object.values<Method>(methods))
+  .flatMap(({ methods }) => Object.values<Method<object, object>>(methods))
   .filter(({ kind }) => kind !== "unary");
 const { heartbeat, watchServices } = services.registryService.methods;
 
@@ -44,7 +44,7 @@ async function opening(url: string, { path, kind }: Method): Promise<string> {
 
 /** Serves `method` with a handler that has no answer before `work` ends. Opens it directly, and as a passed stream. */
 async function openings(
-  method: Method,
+  method: Method<object, object>,
   work: (call: CallContext) => Promise<object>,
 ): Promise<string[]> {
   const service = { name: "test", methods: { method } };
