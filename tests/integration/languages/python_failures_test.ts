@@ -1,0 +1,17 @@
+/** Goal: `on_error` decides about an uncaught exception in Python. Method: a fault in the manual's sink. */
+import { python } from "../../connectors/servers/grpc_python.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { LanguageProject } from "../../fixtures/services/language_project.ts";
+import { failingHandlerSteps, plant, poison } from "./failing_handlers.ts";
+
+testOrSkip(python.missing, "a sink in Python raises", async (t) => {
+  using project = new LanguageProject(python);
+  plant(
+    project,
+    "sink.py",
+    "    return json.dumps",
+    `    if payload == "${poison}": raise KeyError("a bug")\n`,
+  );
+  await project.generateStubs(".");
+  await failingHandlerSteps(t, project);
+});
