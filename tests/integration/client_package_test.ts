@@ -62,7 +62,7 @@ testOrSkip(
       });
       await user.output(
         `npm install --prefer-offline esbuild@${esbuild} typescript@${typescript}
-      cp ${checkout}/tests/fixtures/package/{small_flow.ts,watch_builtins.mjs} .
+      cp ${checkout}/tests/fixtures/package/{small_flow.ts,opened_stream.mjs,watch_builtins.mjs} .
       cp small_flow.ts flow.mts; cp small_flow.ts flow.cts`,
       );
       await t.step(
@@ -113,6 +113,10 @@ testOrSkip(
           );
         },
       );
+      await t.step("a stream has its headers before any message", async () => {
+        const printed = await user.output(`${node} opened_stream.mjs`);
+        assertEquals(printed, "200 undefined\n");
+      });
       await t.step("it runs under Deno", async () => {
         assertEquals(await user.output("deno run -A flow.mts"), arrived);
       });
