@@ -159,7 +159,7 @@ Deno.test("ctl works with exactly the permissions that it names", () =>
 Deno.test("ctl applies a whole file although its output is closed", () =>
   withRouter({
     "orders.yaml": ["a", "b", "c", "d"].map((id) =>
-      orders.replace("orders", id)
+      orders.replace("orders", id).replace("name: shop", `name: shop-${id}`)
     )
       .join("---\n"),
   }, async (run, folder, router) => {
