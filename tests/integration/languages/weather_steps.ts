@@ -20,14 +20,16 @@ import type {
 import { until } from "../../fixtures/time/until.ts";
 
 /** In the order of their ports in the pipeline. */
-const roles: readonly Role[] = ["source", "transform", "lookup", "sink"];
+export const roles: readonly Role[] = ["source", "transform", "lookup", "sink"];
 const pipeline = Deno.readTextFileSync(`${root}docs/languages/weather.yaml`);
 const advice: Record<string, string> = {
   rain: "take an umbrella",
   snow: "wear boots",
 };
 
-const days = Deno.readTextFileSync(weatherCsv).trim().split("\n").slice(1)
+export const days = Deno.readTextFileSync(weatherCsv).trim().split("\n").slice(
+  1,
+)
   .map((line) => line.split(","))
   .map(([date, precipitation, celsius, , , weather]) => ({
     date: date!,
@@ -37,11 +39,11 @@ const days = Deno.readTextFileSync(weatherCsv).trim().split("\n").slice(1)
   }));
 type Day = typeof days[number];
 
-const linesOf = (all: readonly Day[]) =>
+export const linesOf = (all: readonly Day[]) =>
   all.map((day) => `${JSON.stringify(day)}\n`).join("");
 
 /** The services of a project that is built. */
-class Services implements AsyncDisposable {
+export class Services implements AsyncDisposable {
   readonly ports = new Map(roles.map((role) => [role, freePort()]));
   readonly #project: LanguageProject;
   readonly #jobs = new Map<Role, Job>();
@@ -88,7 +90,9 @@ export async function runPage(project: LanguageProject): Promise<void> {
   await project.shell.output(
     `trap 'kill $(jobs -p)' EXIT\n${moved(commands)}`,
   );
+  const dates = (all: Written[]) => all.map(({ day }) => day.date);
   assertEquals(written(project).length, 623);
+  assertEquals(dates(written(project)), dates(days.flatMap(expected)));
   project.write("wet.jsonl", "");
 }
 
@@ -253,14 +257,14 @@ interface Written {
   readonly advice: string | undefined;
 }
 
-function expected(day: Day): Written[] {
+export function expected(day: Day): Written[] {
   const fahrenheit = day.temp_max * 9 / 5 + 32;
   return day.precipitation > 0
     ? [{ day: { ...day, fahrenheit }, advice: advice[day.weather] }]
     : [];
 }
 
-function written(project: LanguageProject): Written[] {
+export function written(project: LanguageProject): Written[] {
   return project.read("wet.jsonl").split("\n").slice(0, -1).map((line) => {
     const { metadata, payload } = JSON.parse(line);
     return { day: JSON.parse(payload), advice: metadata.advice };

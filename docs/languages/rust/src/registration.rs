@@ -1,0 +1,68 @@
+//! Registers a service with a router, and renews its lease with heartbeats.
+
+use std::{net::SocketAddr, time::Duration};
+
+use anyhow::{Context, Result};
+use tokio::time::{interval, sleep, timeout};
+use tokio_stream::{StreamExt, wrappers::IntervalStream};
+use tonic::transport;
+
+use crate::conveyor::common::{Endpoint, ServiceIdentity};
+use crate::conveyor::registry::service_registry_client::ServiceRegistryClient;
+use crate::conveyor::registry::{HeartbeatRequest, RegisterRequest};
+
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Never returns. The router must be able to reach the service at `address`.
+pub async fn stay_registered(
+    router: transport::Endpoint,
+    identity: ServiceIdentity,
+    address: SocketAddr,
+) {
+    let router = router
+        .connect_timeout(ANSWER_TIMEOUT)
+        .timeout(ANSWER_TIMEOUT);
+    loop {
+        if let Err(error) = hold_lease(&router, &identity, address).await {
+            eprintln!("registering again: {error:#}");
+        }
+        sleep(HEARTBEAT_INTERVAL).await;
+    }
+}
+
+/// Returns when the router has ended the stream, or has forgotten the registration.
+async fn hold_lease(
+    router: &transport::Endpoint,
+    identity: &ServiceIdentity,
+    address: SocketAddr,
+) -> Result<()> {
+    let mut registry = ServiceRegistryClient::new(router.connect().await?);
+    let request = RegisterRequest {
+        identity: Some(identity.clone()),
+        endpoint: Some(Endpoint {
+            host: address.ip().to_string(),
+            port: address.port().into(),
+            use_tls: false,
+        }),
+        heartbeat_interval: Some(HEARTBEAT_INTERVAL.try_into()?),
+        ..Default::default()
+    };
+    let lease = registry.register(request).await?.into_inner();
+
+    let beat = HeartbeatRequest {
+        service_id: identity.service_id.clone(),
+        registration_id: lease.registration_id,
+        ..Default::default()
+    };
+    let beats = IntervalStream::new(interval(HEARTBEAT_INTERVAL)).map(move |_| beat.clone());
+    let mut answers = registry.heartbeat(beats).await?.into_inner();
+    loop {
+        let answer = timeout(ANSWER_TIMEOUT, answers.message())
+            .await
+            .context("the router is silent")??;
+        if !answer.is_some_and(|answer| answer.acknowledged) {
+            return Ok(());
+        }
+    }
+}
