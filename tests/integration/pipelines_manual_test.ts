@@ -7,11 +7,14 @@ import { assertEquals } from "@std/assert";
 import { readSource } from "../../lib/pack/package_files.ts";
 import { blockUnder, withCommand } from "../fixtures/manual/manual_blocks.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
-import { Recipe } from "../fixtures/manual/recipe.ts";
+import { Recipe, sectionsOf } from "../fixtures/manual/recipe.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
+import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
 
 const pipelines = "docs/tasks/pipelines.md";
 const firstYaml = (page: string) => blocksOf(page, "yaml")[0]!;
+/** This section needs a router, so it has its own test. */
+const sharedSources = sectionsOf(readSource(pipelines)).get("Shared sources")!;
 
 /** Each page, and the files that its commands need. */
 const pages: Record<string, Record<string, string>> = {
@@ -26,7 +29,8 @@ const pages: Record<string, Record<string, string>> = {
 for (const [page, files] of Object.entries(pages)) {
   Deno.test(`the commands of ${page} print what it shows`, () =>
     inFolder(async (folder) => {
-      await using reader = new Recipe(readSource(page), folder, withCommand);
+      const text = readSource(page).replace(sharedSources, "");
+      await using reader = new Recipe(text, folder, withCommand);
       for (const file of Object.entries(files)) reader.write(...file);
       await reader.run();
     }));
@@ -70,3 +74,23 @@ edges: [in -> new -> customer -> name -> out]`,
       '{"id":0,"customer":7}',
     );
   }));
+
+Deno.test("the commands for a shared source switch both readers without a warning", async () => {
+  await using router = await EmbeddedRouter.start();
+  for (const id of ["archive", "billing"]) {
+    await router.apply(`id: ${id}
+enabled: true
+stages: [{ id: in, source: orders }, { id: out, sink: ${id} }]
+edges: [in -> out]`);
+  }
+  await using reader = new Recipe(sharedSources, router.folder, {
+    ...withCommand,
+    CONVEYOR_ROUTER: router.url,
+  });
+  assertEquals((await reader.run()).trim().split("\n"), [
+    'pipeline "archive" disabled',
+    'pipeline "billing" disabled',
+    'pipeline "archive" enabled',
+    'pipeline "billing" enabled',
+  ]);
+});
