@@ -91,7 +91,9 @@ async function staysRegistered(project: LanguageProject): Promise<void> {
   await until(isListed);
 
   const stored: unknown[] = [];
-  await setup.sink("store", (record) => void stored.push(record.json));
+  await setup.sink("store", ({ payload }) => {
+    stored.push(JSON.parse(new TextDecoder().decode(payload)));
+  });
   await (await setup.admin()).createPipeline(line("wet", "store"));
   const week = days.slice(0, 7);
   project.write("week.jsonl", linesOf(week));
