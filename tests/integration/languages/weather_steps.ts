@@ -27,9 +27,9 @@ const advice: Record<string, string> = {
   snow: "wear boots",
 };
 
-export const days = Deno.readTextFileSync(weatherCsv).trim().split("\n").slice(
-  1,
-)
+const csvLines = Deno.readTextFileSync(weatherCsv).trim().split("\n");
+
+export const days = csvLines.slice(1)
   .map((line) => line.split(","))
   .map(([date, precipitation, celsius, , , weather]) => ({
     date: date!,
