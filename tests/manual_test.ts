@@ -136,6 +136,7 @@ Deno.test("the page of each language shows the method of its tested lookup", () 
       python: "lookup.py",
       go: "lookup/main.go",
       java: "src/main/java/Lookup.java",
+      rust: "src/bin/lookup.rs",
     })
   ) {
     const [, shown] = /method of the lookup.*?```\w+\n(.*?)```/s
