@@ -11,7 +11,7 @@ import {
 
 /** A digest for each seed, from 1 on. */
 const ofDays = `
-  eb6d2322 a0cf4ec3 4d0ea7e7 2c5793cc 8e5304f7 f0a7828a 99f4a35a c19ba501
+  eb6d2322 52cf5c14 4d0ea7e7 2c5793cc 8e5304f7 f0a7828a 99f4a35a c19ba501
   cd411c8a 0ec33197 841f9a42 b296d61e e54d25e5 3f5c65ab 381bd61d c922a250
   171322db 94ed632f 53b8c3b7 b5d0832d e40065ea 8d8404c6 fcbf6896 8b38f75d
 `;
