@@ -109,8 +109,6 @@ export const applyWaveStagesMax = 64;
 export const applyFirstWavePipelines = 4;
 /** After a wave that has taken longer, `apply` sends fewer pipelines at once. */
 export const applySlowWaveMs = 1_000;
-/** Pipelines in one call that changes the readers of several sources. The readers of one source are never split. */
-export const jointCallPipelines = 64;
 /** Attempts of `serve` to store a pipeline that another router changes at the same time. */
 export const serveAttempts = 3;
 /** Lines of the diff of one sink in a failed case. Further lines are only counted. */

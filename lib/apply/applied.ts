@@ -68,13 +68,15 @@ export async function appliedAll(
     applyOne: (file, onWarning) =>
       applied(admin, file, { ...options, onWarning }, plans),
   });
-  const { alone, calls } = applyOrder(files, [], await joint.cluster(options));
+  const steps = applyOrder(files, [], await joint.cluster(options));
   try {
-    for (const file of alone) {
-      await run.alone(file);
-      run.requireRouter([file]);
+    for (const { alone, call } of steps) {
+      for (const file of alone) {
+        await run.alone(file);
+        run.requireRouter([file]);
+      }
+      if (call) await run.jointly(call);
     }
-    for (const call of calls) await run.jointly(call);
   } finally {
     for (const { warnings } of run.results.values()) {
       for (const warning of warnings) options.onWarning?.(warning);

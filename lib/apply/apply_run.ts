@@ -1,8 +1,9 @@
 /** Applies the pipelines of one command, alone or together, and keeps the result of each. */
 import type { Applied } from "../../clients/pipeline_init.ts";
 import type { AppliedPipeline } from "../../proto/messages/joint_changes.ts";
-import type { PipelineConfig } from "../../proto/messages/router.ts";
+import { type PipelineConfig, StageType } from "../../proto/messages/router.ts";
 import { asConveyorError, Code, ConveyorError, quote } from "../base/errors.ts";
+import { shareStage } from "../plan/edits/edit.ts";
 import { filesOf, type JointCall } from "./joint_calls.ts";
 import { type JointPort, type JointRequest, tryJointly } from "./joint_port.ts";
 import { type FilePipeline, withLines } from "./pipeline_file.ts";
@@ -60,7 +61,7 @@ export class ApplyRun {
       if (answer) this.#keep(file, resultOf(file, answer.applied[at]!));
       else await this.alone(file);
     }
-    for (const group of call) this.#warnOfRefused(group);
+    for (const group of call.groups) this.#warnOfRefused(group);
   }
 
   /** Throws the first error that says that no router has answered. The other pipelines would fail in the same way. */
@@ -105,12 +106,14 @@ export class ApplyRun {
     return this.results.get(file)!.outcome instanceof ConveyorError;
   }
 
-  #warnOfRefused(group: JointCall[number]): void {
+  #warnOfRefused(group: JointCall["changes"]): void {
     const readers = group.filter(({ after }) => after.enabled);
-    const running = readers.find(({ file }) => !this.#isRefused(file!));
-    if (running === undefined) return;
+    const accepted = readers.filter(({ file }) => !this.#isRefused(file!));
     for (const { file, before, after } of readers) {
       if (before?.enabled || !this.#isRefused(file!)) continue;
+      const running = accepted
+        .find((other) => shareStage(other.after, after, StageType.Source));
+      if (running === undefined) continue;
       this.#port.warn(
         `Pipeline ${quote(after.id)} was refused. Until it runs, it misses ` +
           `the records that pipeline ${quote(running.after.id)} reads and acks`,

@@ -1,5 +1,7 @@
-/** Finds the pipelines of one command that must change together, and packs their groups into calls. */
-import { jointCallPipelines } from "../../clients/limits.ts";
+/**
+ * Splits the files of one command into steps. The result must be that of sending them one by one. So a joint call
+ * takes all changes from the first reader of a group to its last one. Pipelines without a file come last.
+ */
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import { jointGroups, type ReaderChange } from "../plan/edits/joint_groups.ts";
 import type { FindSources } from "../plan/shared_sources.ts";
@@ -11,14 +13,16 @@ export interface FileChange extends ReaderChange {
   readonly file?: FilePipeline;
 }
 
-/** The groups of one call. */
-export type JointCall = readonly (readonly FileChange[])[];
+export interface JointCall {
+  readonly changes: readonly FileChange[];
+  /** The changes among them that share a source. */
+  readonly groups: readonly (readonly FileChange[])[];
+}
 
-export interface ApplyOrder {
+export interface ApplyStep {
   /** These go first, one by one. */
   readonly alone: readonly FilePipeline[];
-  /** Only the last call stops pipelines without a file, because that can depend on all earlier results. */
-  readonly calls: readonly JointCall[];
+  readonly call?: JointCall;
 }
 
 /** The cluster before the command, with the ids that operators know. */
@@ -31,31 +35,47 @@ export function applyOrder(
   files: readonly FilePipeline[],
   stoppedIds: readonly string[],
   { stored, find }: KnownCluster,
-): ApplyOrder {
+): readonly ApplyStep[] {
   const stops = stoppedIds.flatMap((id) => stored(id) ?? [])
     .map((before) => ({ before, after: { ...before, enabled: false } }));
   const changes: FileChange[] = [...changesOf(files, stored), ...stops];
-  const groups = jointGroups(changes, find).map((group) =>
-    group.filter(({ before, after }) => !before || !isUnchanged(before, after))
-      .sort(pausesFirst)
-  ).filter(({ length }) => length > 0);
-  const joint = new Set(groups.flat().map(({ file }) => file));
-  const stopping = groups.filter(hasStop);
-  return {
-    alone: files.filter((file) => !joint.has(file)),
-    calls: [
-      ...packed(groups.filter((group) => !hasStop(group))),
-      ...stopping.length > 0 ? [stopping] : [],
-    ],
-  };
+  const groupOf = new Map(
+    jointGroups(changes, find).map((group) => group.filter(isChanged))
+      .flatMap((group) => group.map((change) => [change, group] as const)),
+  );
+  const steps: ApplyStep[] = [];
+  const alone: FilePipeline[] = [];
+  const joint: FileChange[] = [];
+  const groups: FileChange[][] = [];
+  let openGroups = 0;
+  for (const change of changes) {
+    const group = groupOf.get(change);
+    if (group?.[0] === change) {
+      groups.push(group);
+      openGroups++;
+    }
+    const isBetween = openGroups > 0 && change.file !== undefined;
+    if (group || isBetween && isChanged(change)) joint.push(change);
+    else if (change.file) alone.push(change.file);
+    if (group?.at(-1) === change) openGroups--;
+    if (!group || openGroups > 0) continue;
+    const ordered = joint.splice(0).sort(pausesFirst);
+    const call = { changes: ordered, groups: groups.splice(0) };
+    steps.push({ alone: alone.splice(0), call });
+  }
+  return [...steps, { alone }];
 }
 
-export function filesOf(call: JointCall): FilePipeline[] {
-  return call.flat().flatMap(({ file }) => file ?? []);
+export function filesOf({ changes }: JointCall): FilePipeline[] {
+  return changes.flatMap(({ file }) => file ?? []);
 }
 
-export function stoppedIdsOf(call: JointCall): string[] {
-  return call.flat().flatMap(({ file, after }) => file ? [] : after.id);
+export function stoppedIdsOf({ changes }: JointCall): string[] {
+  return changes.flatMap(({ file, after }) => file ? [] : after.id);
+}
+
+function isChanged({ before, after }: FileChange): boolean {
+  return !before || !isUnchanged(before, after);
 }
 
 function changesOf(
@@ -78,28 +98,4 @@ function pausesFirst(a: FileChange, b: FileChange): number {
   const rank = ({ before, after }: FileChange) =>
     before?.enabled && !after.enabled && before.id === after.id ? 0 : 1;
   return rank(a) - rank(b);
-}
-
-function hasStop(group: readonly FileChange[]): boolean {
-  return group.some(({ file }) => !file);
-}
-
-function packed(groups: readonly (readonly FileChange[])[]): JointCall[] {
-  const calls: (readonly FileChange[])[][] = [];
-  let size = Infinity;
-  for (const group of groups) {
-    // Code makes a pipeline large, and one entry of the log has a limit.
-    const weight = hasCode(group) ? jointCallPipelines : group.length;
-    size += weight;
-    if (size > jointCallPipelines) {
-      calls.push([]);
-      size = weight;
-    }
-    calls.at(-1)!.push(group);
-  }
-  return calls;
-}
-
-function hasCode(group: readonly FileChange[]): boolean {
-  return group.some(({ after }) => after.stages.some((it) => it.function));
 }

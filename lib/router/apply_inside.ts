@@ -32,13 +32,14 @@ export async function applyInside(
   const run = new ApplyRun(portOf(parts, context));
   if (files.length + stoppedIds.length === 0) return run;
   const state = await parts.replicated.upToDate(context.signal);
-  const { alone, calls } = applyOrder(files, stoppedIds, {
+  const steps = applyOrder(files, stoppedIds, {
     find: sourcesInState(state),
     stored(id) {
       const pipeline = state.pipelines.shownAs(id);
       return pipeline && shownConfig(configOf(pipeline));
     },
   });
+  const calls = steps.flatMap(({ call }) => call ?? []);
   async function stop(ids: Iterable<string>): Promise<void> {
     for (const pipelineId of ids) {
       await parts.admin.disablePipeline({ pipelineId, drain: false }, context);
@@ -49,8 +50,9 @@ export async function applyInside(
     new Set(stoppedIds).difference(new Set(calls.flatMap(stoppedIdsOf))),
   );
   try {
-    for (const file of alone) await run.alone(file);
-    for (const call of calls) {
+    for (const { alone, call } of steps) {
+      for (const file of alone) await run.alone(file);
+      if (call === undefined) continue;
       const disable = stoppedIdsOf(call);
       await run.jointly(call, { disable }, () => stop(disable));
     }

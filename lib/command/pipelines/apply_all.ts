@@ -1,5 +1,5 @@
 /**
- * Sends the pipelines of `apply` in waves, and then the readers that must change together. Reports each pipeline in
+ * Sends the pipelines of `apply` in waves, and the readers that must change together in one call. Reports each pipeline in
  * the order of the files.
  */
 import { applySlowWaveMs } from "../../../clients/limits.ts";
@@ -11,7 +11,12 @@ import {
   ApplyRun,
   isUnanswered,
 } from "../../apply/apply_run.ts";
-import { applyOrder, filesOf, stoppedIdsOf } from "../../apply/joint_calls.ts";
+import {
+  applyOrder,
+  type ApplyStep,
+  filesOf,
+  stoppedIdsOf,
+} from "../../apply/joint_calls.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
@@ -33,8 +38,8 @@ export async function applyAll(
   const stored = isSingle
     ? undefined
     : await admin.listPipelines(true).catch(unlessUnavailable);
-  const { alone, calls } = isSingle
-    ? { alone: pipelines, calls: [] }
+  const steps: readonly ApplyStep[] = isSingle
+    ? [{ alone: pipelines }]
     : applyOrder(pipelines, prunedIds, await joint.cluster({}, stored ?? []));
 
   const plans = plansOnce(admin);
@@ -50,17 +55,22 @@ export async function applyAll(
   });
   using report = new Report(call, pipelines, run.results);
 
-  const waves = await wavesOf(admin, alone, stored);
+  const allWaves = await wavesOf(admin, pipelines, stored);
+  const waveOf = new Map(
+    allWaves.flatMap((wave) => wave.map((file) => [file, wave] as const)),
+  );
   // A wave can take twice as long as the one before it, and must end well within --timeout-ms.
   const { timeoutMs = Infinity } = options;
   const slowMs = Math.min(applySlowWaveMs, timeoutMs / 4);
-  for (const wave of pacedWaves(waves, slowMs, systemClock)) {
-    sent = [];
-    for (const file of wave) sent.push(run.alone(file));
-    for (const each of sent) await report.after(each);
-    run.requireRouter(wave);
-  }
-  for (const each of calls) {
+  for (const { alone, call: each } of steps) {
+    const waves = [...Map.groupBy(alone, (it) => waveOf.get(it)).values()];
+    for (const wave of pacedWaves(waves, slowMs, systemClock)) {
+      sent = [];
+      for (const file of wave) sent.push(run.alone(file));
+      for (const each of sent) await report.after(each);
+      run.requireRouter(wave);
+    }
+    if (each === undefined) continue;
     await run.jointly(each, { retire: stoppedIdsOf(each) });
     report.catchUp();
     run.requireRouter(filesOf(each));

@@ -22,7 +22,7 @@ export interface ReaderChange {
   readonly after: PipelineConfig;
 }
 
-/** Each group has its changes in their order. The other changes can go one by one, before the groups. */
+/** Each group has its changes in their order. */
 export function jointGroups<Change extends ReaderChange>(
   changes: readonly Change[],
   find: FindSources,
