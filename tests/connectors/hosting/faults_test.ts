@@ -1,5 +1,5 @@
 /** The host of connectors if a connector or its router fails, or if a library is missing. */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { globSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import config from "../../../deno.json" with { type: "json" };
@@ -140,12 +140,23 @@ Deno.test("another router continues a hosted source when its router is killed", 
       )
     ),
   );
-  await routers[0]!.apply(ticks('rate: 1000, count: 4000, template: "{{n}}"'));
-  const owner = () => routers.find(({ logged }) => logged.includes("2000"));
-  await until(() => owner() !== undefined);
-  owner()!.process.signal("SIGKILL");
+  await routers[0]!.apply(ticks('rate: 200, template: "{{n}}"'));
+  // A sink that starts late logs many records before their first commit.
+  let cursor = 0;
+  await until(async () => {
+    const { stdout } = await routers[0]!.ctl("offsets", "ticks/clock");
+    cursor = Number(/after record (\d+)/.exec(stdout)?.[1] ?? 0);
+    return cursor > 0;
+  });
+  const lastAt = ({ logged }: HostedRouter) => Number(logged.at(-1) ?? 0);
+  await until(() => routers.some((router) => lastAt(router) >= cursor));
+  const owner = routers.toSorted((a, b) => lastAt(b) - lastAt(a))[0]!;
   const all = () => routers.flatMap(({ logged }) => logged);
-  await until(() => all().includes("4000"));
-  assertEquals(new Set(all()), new Set(upTo(4_000)));
-  assert(all().length < 6_000, "the next router must start at the cursor");
+  const committed = () => all().filter((text) => Number(text) <= cursor);
+  owner.process.signal("SIGKILL");
+  await owner.process.ended();
+  const before = committed();
+  await until(() => routers.some((router) => lastAt(router) > lastAt(owner)));
+  assertEquals(new Set(all()), new Set(upTo(Math.max(...routers.map(lastAt)))));
+  assertEquals(committed(), before, "the next router must start at the cursor");
 });
