@@ -1,5 +1,5 @@
 /** Manages the pipelines of a router, and reads the status of pipelines and cluster. */
-import { asConveyorError, Code, ConveyorError } from "../base/errors.ts";
+import { Code, ConveyorError } from "../base/errors.ts";
 import { requiredString } from "../base/options.ts";
 import type { ConnectOptions } from "../net/channel_options.ts";
 import { callTimeoutMs } from "../net/limits.ts";
@@ -29,6 +29,7 @@ import {
   pipelineMessage,
   requireSupport,
 } from "../../clients/pipeline_init.ts";
+import { putPipeline } from "../../clients/put_pipeline.ts";
 import type { JointClient } from "./joint_client.ts";
 
 const { methods } = adminService;
@@ -178,20 +179,8 @@ export class AdminClient extends Client {
     options?: ChangePipelineOptions,
   ): Promise<bigint> {
     const id = requiredString("config.id", config.id);
-    const exists = await this.getPipeline(id, options) ??
-      (config.was && await this.getPipeline(config.was, options));
-    if (!exists) {
-      try {
-        await this.createPipeline(config, options);
-        return 1n;
-      } catch (error) {
-        // Another client created it after the update failed.
-        const { code } = asConveyorError(error);
-        if (code !== Code.FailedPrecondition) throw error;
-        if (await this.getPipeline(id, options) === undefined) throw error;
-      }
-    }
-    return await this.updatePipeline(id, config, options);
+    const isStored = await this.getPipeline(id, options) !== undefined;
+    return await putPipeline(this, { id, isStored }, config, options);
   }
 
   /** Deletes a pipeline. With `force` it may be enabled or have records in flight. */

@@ -13,6 +13,7 @@ import { ApplyRun } from "./apply_run.ts";
 import { applyOrder } from "./joint_calls.ts";
 import type { JointClient } from "./joint_client.ts";
 import { type FilePipeline, withLines } from "./pipeline_file.ts";
+import { putPipeline } from "../../clients/put_pipeline.ts";
 import { isUnchanged } from "./unchanged.ts";
 
 type StoredPlans = () => Promise<readonly Plan[]>;
@@ -49,9 +50,11 @@ export async function applied(
     for (const warning of warnings) options.onWarning?.(warning);
     return "unchanged";
   }
-  const version = await admin.putPipeline(config, options).catch((thrown) => {
-    throw withLines({ refusal }, thrown);
-  });
+  const found = { id: config.id, isStored: stored !== undefined };
+  const version = await putPipeline(admin, found, config, options)
+    .catch((thrown) => {
+      throw withLines({ refusal }, thrown);
+    });
   return version === 1n ? "created" : "updated";
 }
 

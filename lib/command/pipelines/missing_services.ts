@@ -16,6 +16,8 @@ import type { Call } from "../command.ts";
 
 /** Largest number of places that a warning lists. */
 const placesNamedMax = 3;
+/** For more pipelines, a list of all is faster than a call for each. */
+const singleLookupsMax = 32;
 
 /**
  * Warns of each missing service of the pipelines. They are applied anyway, as services may start
@@ -122,9 +124,13 @@ async function outsideOfPods(
   if (selected.length === 0) return selected;
   await using admin = await session.admin();
   const inPods = new Set<string>();
-  for (const id of new Set(selected.map(({ pipelineId }) => pipelineId))) {
-    const found = await admin.getPipeline(id, { includeSidecars: true });
-    const stages = Object.entries(found?.status.sidecarStatuses ?? {});
+  const ids = [...new Set(selected.map(({ pipelineId }) => pipelineId))];
+  const options = { includeSidecars: true };
+  const found = ids.length > singleLookupsMax
+    ? await admin.describePipelines(options)
+    : await Promise.all(ids.map((id) => admin.getPipeline(id, options)));
+  for (const { config: { id }, status } of found.flatMap((it) => it ?? [])) {
+    const stages = Object.entries(status.sidecarStatuses);
     for (const [stageId, { trouble }] of stages) {
       if (trouble === "") inPods.add(JSON.stringify([id, stageId]));
     }

@@ -11,16 +11,16 @@ import { lineText } from "../../../fixtures/state/stored_plans.ts";
 /** Applies a, b and c, and then d, which has the sink of a. The test answers each call. */
 async function started({ isWatched = false, isOld = false } = {}) {
   const lines: string[] = [];
-  const sent = new Map<string, PromiseWithResolvers<bigint>>();
+  const sent = new Map<string, PromiseWithResolvers<void>>();
   const admin: Partial<AdminClient> = {
     hostedBounds: () => Promise.resolve(isOld ? undefined : defaultBounds),
     listPipelines: () => Promise.resolve([]),
     getPipeline: () => Promise.resolve(undefined),
-    async putPipeline({ id }, options) {
+    async createPipeline({ id }, options) {
       sent.set(id!, Promise.withResolvers());
-      const version = await sent.get(id!)!.promise;
+      await sent.get(id!)!.promise;
       options!.onWarning!(id!);
-      return version;
+      return id!;
     },
   };
   const say = (line: string) => lines.push(line);
@@ -45,7 +45,7 @@ async function started({ isWatched = false, isOld = false } = {}) {
   await nextTurn();
   function answer(id: string, code?: Code): Promise<void> {
     if (code) sent.get(id)!.reject(new ConveyorError(code, `${id} failed`));
-    else sent.get(id)!.resolve(1n);
+    else sent.get(id)!.resolve();
     return nextTurn();
   }
   return { lines, ended, answer, sent: () => [...sent.keys()].join("") };

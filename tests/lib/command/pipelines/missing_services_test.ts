@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import type { Call } from "../../../../lib/command/command.ts";
 import { noteMissingServices } from "../../../../lib/command/pipelines/missing_services.ts";
 import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
@@ -29,8 +29,14 @@ async function notesOf(
 ): Promise<string[]> {
   const notes: string[] = [];
   const registry = { listServices, [Symbol.asyncDispose]: async () => {} };
+  const all = configs.map((config) => ({
+    config,
+    status: { sidecarStatuses },
+  }));
   const admin = {
-    getPipeline: () => Promise.resolve({ status: { sidecarStatuses } }),
+    getPipeline: (id: string) =>
+      Promise.resolve(all.find(({ config }) => config.id === id)),
+    describePipelines: () => Promise.resolve(all),
     [Symbol.asyncDispose]: async () => {},
   };
   const call = {
@@ -69,6 +75,17 @@ Deno.test("noteMissingServices does not warn about a service in a pod with a sid
   assertEquals(await notesOf(() => Promise.resolve([]), statuses), [
     'Warning: no sink "archive" is registered. Records wait at stage "archive" of pipeline "orders" until one is, or a sidecar has it',
   ]);
+});
+
+Deno.test("noteMissingServices finds the services in pods for many pipelines", async () => {
+  const statuses = { enrich: { trouble: "" }, archive: { trouble: "none" } };
+  const many = Array.from(
+    { length: 40 },
+    (_, at) => ({ ...config, id: `p${at}` }),
+  );
+  const notes = await notesOf(() => Promise.resolve([]), statuses, many);
+  assertEquals(notes.length, 1);
+  assertMatch(notes[0]!, /no sink "archive" .* and 37 more /);
 });
 
 Deno.test("noteMissingServices names every stage that waits for the same service", async () => {
