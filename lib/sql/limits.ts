@@ -41,3 +41,6 @@ export const closeAfterMsMax = 36_500 * 86_400_000;
 export const aggregateSetupMs = 20_000;
 /** Time for which a router may be silent while it has the turn at a table of totals. Then the server rolls back. */
 export const aggregateIdleMs = 5_000;
+
+/** Records of each write in which totals look for another spelling of an empty column's field. Each costs a parse. */
+export const otherCaseRecordsMax = 100;

@@ -106,7 +106,7 @@ export class EventReader {
     const parts = id.map((field) => {
       const text = this.#texts.text(field);
       if (text && text.isWellFormed()) return text;
-      throw refusal("id", field, "must be a number or a text", text);
+      throw this.#refusal("id", field, "must be a number or a text", text);
     });
     // The lengths keep the parts apart, and the last digits stay at the end.
     return this.#pages.ofId(parts.reduce((a, b) => `${a.length}:${a}:${b}`));
@@ -132,7 +132,12 @@ export class EventReader {
       if (text && (text.length > groupCharsMax || !text.isWellFormed())) {
         const rule =
           `must have at most ${groupCharsMax} characters, and no half of a surrogate pair`;
-        throw refusal("group", this.#definition.by[at]!.field, rule, text);
+        throw this.#refusal(
+          "group",
+          this.#definition.by[at]!.field,
+          rule,
+          text,
+        );
       }
     }
     const digest = hash("sha256", JSON.stringify(by), "hex").slice(0, 32);
@@ -146,7 +151,7 @@ export class EventReader {
       if (usual !== undefined) return windowAt(usual);
       const text = this.#texts.text(options.time), time = timeIn(text ?? "");
       if (time !== undefined) return windowAt(time);
-      throw refusal("time", options.time, timeRule(options), text);
+      throw this.#refusal("time", options.time, timeRule(options), text);
     };
   }
 
@@ -161,21 +166,23 @@ export class EventReader {
     if (number) return number;
     const rule =
       `must be a number such as 12.5, with at most ${totalDigitsMax} digits on each side of the point`;
-    throw refusal("value", field, rule, text);
+    throw this.#refusal("value", field, rule, text);
   }
-}
 
-function refusal(
-  role: string,
-  { part }: RecordField,
-  rule: string,
-  text: string | undefined,
-): ConveyorError {
-  const found = text === undefined ? "none" : quote(text);
-  return new ConveyorError(
-    Code.InvalidArgument,
-    `The ${role} ${part} ${rule}, found ${found}`,
-  );
+  #refusal(
+    role: string,
+    field: RecordField,
+    rule: string,
+    text: string | undefined,
+  ): ConveyorError {
+    const found = text === undefined ? "none" : quote(text);
+    const fault = `The ${role} ${field.part} ${rule}, found ${found}`;
+    const note = text === undefined && this.#texts.otherCaseNote(field);
+    return new ConveyorError(
+      Code.InvalidArgument,
+      note ? `${fault}. ${note}` : fault,
+    );
+  }
 }
 
 function changeRefusal(what: string, wayOut: string): ConveyorError {

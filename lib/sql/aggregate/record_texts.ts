@@ -14,6 +14,7 @@ import {
   JsonParts,
   scanJson,
 } from "../../data/json_scan.ts";
+import { otherCaseNote } from "./other_case.ts";
 
 const quoteMark = 0x22, nine = 0x39;
 
@@ -79,6 +80,11 @@ export class RecordTexts {
     return k === undefined
       ? k
       : this.#plainIn(valueStarts[k]!, valueEnds[k]!, read);
+  }
+
+  /** Undefined unless the record has this part only in another case. */
+  otherCaseNote(field: RecordField): string | undefined {
+    return otherCaseNote(field, this.#batch, this.#i);
   }
 
   #plainIn<T>(start: number, end: number, read: ByteReader<T>): T | undefined {

@@ -77,7 +77,7 @@ export class TotalsSession {
     const count = this.#counter(batch, call);
     const addInHalves = async (indexes: readonly number[]): Promise<void> => {
       try {
-        await this.#add(indexes, count, call);
+        await this.#add(batch, indexes, count, call);
       } catch (error) {
         const fault = await this.#store.writeFault(error);
         if (fault.code !== Code.InvalidArgument) throw fault;
@@ -109,6 +109,7 @@ export class TotalsSession {
   }
 
   async #add(
+    batch: BatchView,
     indexes: readonly number[],
     count: Count,
     call: SessionCall,
@@ -129,7 +130,7 @@ export class TotalsSession {
     const { late, repeats } = step.tally;
     for (const event of late) call.refuse(event.i, this.#lateness(event, step));
     call.written(indexes);
-    this.#empty.see(write.columns, step.rows, indexes.length);
+    this.#empty.see(write.columns, step.rows, batch, indexes);
     if (repeats > 0) this.#stage.countValues("repeat", repeats);
   }
 

@@ -31,6 +31,35 @@ Deno.test("a dead letter names the field, the rule and the value", async () => {
   assertEquals(await db.rows("select orders from t"), [`${faults.length}`]);
 });
 
+Deno.test("a dead letter names a field that differs only in case", async () => {
+  await using db = await startSqlite();
+  await using sink = await openTotals(db, "t", {
+    id: ["json.order.id", "metadata.x.till"],
+  });
+  const order = { id: 1 };
+  const cases = [
+    [{ Order: { ID: 1 } }, {}, "json.Order.ID"],
+    [{ order: {}, ORDER: order }, {}, "json.ORDER.id"],
+    [{ order }, { "X.Till": "1" }, "metadata.X.Till"],
+    [{ order, AT: "2026-03-01T10:00Z" }, { "x.till": "1" }, "json.AT"],
+    [{ order: { id: null, ID: 1 } }, {}, undefined],
+    [{ Order: null }, {}, undefined],
+  ] as const;
+  for (const [json, metadata, named] of cases) {
+    const payload = bytesOf(JSON.stringify(json));
+    const [error = ""] = await sink.write([{ payload, metadata }]);
+    assertStringIncludes(error, "found none");
+    assertEquals(/has "(.+)", which differs/.exec(error)?.[1], named);
+  }
+});
+
+Deno.test("a broken payload beside an empty column fails alone", async () => {
+  await using db = await startSqlite();
+  await using sink = await openTotals(db, "t", byKey);
+  assertMatch(`${await sink.write(["{", "{}"])}`, /must be JSON.*,ok$/);
+  assertEquals(await db.rows("select orders from t"), ["1"]);
+});
+
 Deno.test("numbers are exact in each spelling", async () => {
   await using db = await startSqlite();
   await db.run(`create table t (_conveyor_group primary key,
