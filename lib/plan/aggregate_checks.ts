@@ -28,13 +28,13 @@ export function aggregateFaults(plan: Plan): readonly FieldViolation[] {
 export function aggregateWarnings(plan: Plan): string[] {
   return totalsSinks(plan).flatMap((sink) => {
     const { hasId, hasWindow, forgets } = sink.facts.totals!;
-    const risks = hasId ? [] : sourcesOf(plan, sink).flatMap(riskOf);
+    const risks = hasId ? [] : sourcesOf(plan, sink).map(riskOf);
     const growth = "lists each counted event in a ledger, which grows for good";
     return [
       risks.length > 0 &&
       `counts an event twice after ${
         [...new Set(risks)].join(", or ")
-      }. ${idAdvice}`,
+      }. ${idAdvice}. If that cannot happen, set "id: idempotency_key"`,
       !forgets &&
       `${growth}. To bound it, set ${
         hasWindow ? '"window.close_after"' : 'a "window" with "close_after"'
@@ -85,10 +85,12 @@ function sourceFault(
 }
 
 /** What gives the events of a source new keys, though no pipeline shows it. */
-function riskOf({ facts }: PlannedStage): string[] {
-  if (facts.readsFiles) return ["an edit or a copy of its file"];
-  if (facts.listens) return ["a retry of a request that has no id"];
-  return facts.holdsLog ? ["a failover of its database"] : [];
+function riskOf({ facts }: PlannedStage): string {
+  if (facts.readsFiles) return "an edit or a copy of its file";
+  if (facts.listens) return "a retry of a request that has no id";
+  return facts.holdsLog
+    ? "a failover of its database"
+    : "its producer has sent it again under a new idempotency key";
 }
 
 function sourceName(

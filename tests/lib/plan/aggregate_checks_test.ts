@@ -77,15 +77,18 @@ Deno.test("the warnings end when their advice is taken", () => {
   const warnings = (read: string, aggregate: string) =>
     planFrom({ read, sum: totals(aggregate) }).warnings.join();
   assertStringIncludes(warnings(generated, ""), "grows for good");
-  assertEquals(warnings(generated, closing), "");
-  for (
-    const own of ["file: { path: a.jsonl }", 'http: { listen: "127.0.0.1:1" }']
-  ) {
-    const read = `connector: { ${own} }`;
+  const risks = [
+    ["connector: { file: { path: a.jsonl } }", "an edit"],
+    ['connector: { http: { listen: "127.0.0.1:1" } }', "a retry"],
+    ["source: shop", "its producer"],
+    [generated, "its producer"],
+  ] as const;
+  for (const [read, risk] of risks) {
     assertStringIncludes(
       warnings(read, closing),
-      "counts an event twice after",
+      `counts an event twice after ${risk}`,
     );
+    assertEquals(warnings(read, `${closing}, id: idempotency_key`), "");
     assertEquals(warnings(read, `${closing}, id: json.id`), "");
   }
 });
