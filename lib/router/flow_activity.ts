@@ -1,5 +1,6 @@
 /** The status of this node's pipelines, for operators, metrics, and services that want to leave. */
 import type { StageActivities } from "../../proto/messages/sidecar.ts";
+import type { ValueCounts } from "../hosting/stages/value_counts.ts";
 import type { Failure } from "../records/flow/failure.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
 import type { PipelineReport } from "../records/flow/front/flow_report.ts";
@@ -23,6 +24,7 @@ export interface PullTroubles {
 export interface OtherActivity {
   readonly sidecars: Pick<SidecarActivity, "statuses">;
   readonly letters: { readonly counts: readonly LetterCount[] };
+  readonly values: Pick<ValueCounts, "repeats">;
   readonly lags: PipelineActivity["lags"];
   readonly clusterLetters: Required<PipelineActivity>["clusterLetters"];
 }
@@ -55,7 +57,12 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
   ): ReturnType<PipelineActivity["stageStatuses"]> {
     const report = this.#report(pipelineId, this.#pulls.troubles());
     return Object.fromEntries(
-      Array.from(report?.stages ?? [], ([id, stage]) => [id, statusOf(stage)]),
+      Array.from(
+        report?.stages ?? [],
+        (
+          [id, stage],
+        ) => [id, statusOf(stage, this.#other.values.repeats(pipelineId, id))],
+      ),
     );
   }
 

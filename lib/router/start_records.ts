@@ -212,6 +212,7 @@ export async function startRecords(
     {
       sidecars,
       letters,
+      values: targets.host.values,
       lags: (signal) => clusterLags({ ...node, lags, dial }, signal),
       clusterLetters: (id) => lettersByStage({ ...node, letters, dial }, id),
     },
@@ -219,7 +220,7 @@ export async function startRecords(
       () => process.metrics(),
       () => pulls.metrics(),
       () => lags.metrics(),
-      () => targets.values.metrics(),
+      () => targets.host.values.metrics(),
       () => [targets.host.requests.metric()],
       () => spans?.metrics() ?? [],
       () => [gapMetric(state)],
@@ -409,7 +410,6 @@ async function openTargets(
     addresses,
     addressed,
     letters,
-    values,
     host,
     written,
   };

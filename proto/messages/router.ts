@@ -1240,6 +1240,11 @@ export interface StageStatus {
    * Present if the stage limits the speed of its pipeline. That is no trouble.
    */
   limit?: StageLimit | undefined;
+  /**
+   * How many of the finished records a sink with `aggregate` did not count,
+   * because it had counted their ids before. Absent if there are none.
+   */
+  recordsSkipped?: bigint | undefined;
 }
 
 /** Why a stage that limits its pipeline is no faster. */

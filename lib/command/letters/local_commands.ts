@@ -6,6 +6,7 @@ import { OnceRun } from "../../once/once_run.ts";
 import type { Call } from "../command.ts";
 import { endSignal, requireEnd, store, waitOf } from "../once/local_job.ts";
 import { findingsOf } from "../once/run_findings.ts";
+import { skippedRecords, skippedText } from "../once/skipped_records.ts";
 import { chosen, chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
 import { LocalLetters } from "./local_letters.ts";
 import { shownId } from "../../plan/shown_ids.ts";
@@ -40,6 +41,9 @@ export async function replayLocally(
   await Promise.all([work, ...runs.values().map((run) => run.watch(work))]);
   for (const [plan, { reports, counts }] of runs) {
     findingsOf(plan, reports, counts, false).warnings.forEach(warn);
+    for (const each of skippedRecords(plan, records.host.values)) {
+      note(skippedText(each));
+    }
   }
 }
 

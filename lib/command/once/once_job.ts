@@ -29,6 +29,7 @@ import { onDirectory } from "./next_steps.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 import type { OwnStages } from "./own_stages.ts";
 import { RunWarnings } from "./run_warnings.ts";
+import { skippedRecords } from "./skipped_records.ts";
 import { firstPlan } from "../../plan/edits/renames.ts";
 
 /** It brings all services of a router, which a plain run does not load. */
@@ -178,6 +179,7 @@ export async function runJob(
     readsAll: isBorrowing,
     counts: { ...run.counts, ...file && { read: file.loaded } },
     stages: run.reports,
+    skipped: skippedRecords(plan, router.records.host.values),
     elapsedMs: systemClock.monotonicMs() - startMs,
     gaps: await gaps(),
     tables: tables.results,

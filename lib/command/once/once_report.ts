@@ -11,6 +11,7 @@ import { rowsOf, tableOf } from "../output.ts";
 import { gapSteps, letterSteps, surroundings } from "./next_steps.ts";
 import type { Manner } from "./once_job.ts";
 import { type Outcome, tableText } from "./outcome.ts";
+import { skippedText } from "./skipped_records.ts";
 
 const rerunNote =
   "The run has stopped early. A new run reads all its input again, with these records, and then they need no replay";
@@ -39,6 +40,7 @@ export function reportRun(
   for (const each of tables) {
     if (each.outcome === "replaced") note(tableText(each));
   }
+  for (const each of result.skipped ?? []) note(skippedText(each));
   const run = { plan, path: path!, flags };
   if ((flags.text("output") ?? "table") === "table") {
     // Standard output belongs to a `stdout` sink.

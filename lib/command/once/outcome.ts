@@ -16,6 +16,7 @@ import type { LocalLetters } from "../letters/local_letters.ts";
 import { onDirectory } from "./next_steps.ts";
 import { findingsOf } from "./run_findings.ts";
 import type { RunWarnings } from "./run_warnings.ts";
+import type { SkippedRecords } from "./skipped_records.ts";
 import { Ids, shownConfig } from "../../plan/shown_ids.ts";
 
 interface EndedRun {
@@ -27,6 +28,7 @@ interface EndedRun {
   readonly counts: OnceCounts;
   /** By stage id. */
   readonly stages: ReadonlyMap<string, StageReport>;
+  readonly skipped: readonly SkippedRecords[];
   readonly elapsedMs: number;
   /** By stage id. */
   readonly gaps: Readonly<Record<string, StageGaps>>;
@@ -93,6 +95,7 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
     dead_letters: reasons.count,
     reasons: reasons.first,
     filters: found.filters,
+    ...run.skipped.length > 0 && { skipped: run.skipped },
     condition_failures: found.conditions,
     warnings: [...warnings.all.keys()],
     ...problems.length > 0 && { problems },

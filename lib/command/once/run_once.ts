@@ -92,6 +92,8 @@ export interface OnceResult extends Omit<OnceProgress, "waiting"> {
   readonly reasons: readonly { stage: string; count: number; reason: string }[];
   /** What has filtered records. */
   readonly filters: readonly { stage: string; count: number; by: string }[];
+  /** The written records that each sink with `aggregate` did not count, because it knew their ids. Absent if there are none. */
+  readonly skipped?: readonly { stage: string; count: number }[];
   /** The conditions that failed, and counted as false. */
   readonly condition_failures: readonly {
     stage: string;

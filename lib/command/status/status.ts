@@ -62,6 +62,12 @@ function latencyText(form: Form): string {
   return `${Math.round(Number(fieldAt(form, "avg_latency_ms")) * 100) / 100}`;
 }
 
+/** A form has these counts only if they are above 0. */
+const rareCounts = [["SKIPPED", "records_skipped"], [
+  "REPEATED",
+  "records_repeated",
+]] as const;
+
 /** The columns of records that ended here. Each is shown only if it tells something. */
 function endedColumns(forms: readonly Form[]): Column[] {
   const count = (form: Form, name: string) => Number(fieldAt(form, name));
@@ -74,11 +80,8 @@ function endedColumns(forms: readonly Form[]): Column[] {
   if (some("records_filtered")) shown.push(["FILTERED", "records_filtered"]);
   if (someAreGone) shown.push(["FAILED", "records_dead_lettered"]);
   if (some("dead_letters")) shown.push(["DEAD LETTERS", "dead_letters"]);
-  if (some("records_repeated")) {
-    shown.push([
-      "REPEATED",
-      (form) => `${count(form, "records_repeated") || 0}`,
-    ]);
+  for (const [head, name] of rareCounts) {
+    if (some(name)) shown.push([head, (form) => `${count(form, name) || 0}`]);
   }
   return shown;
 }

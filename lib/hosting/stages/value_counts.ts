@@ -19,6 +19,12 @@ export class ValueCounts {
     this.#pipelines.set(pipeline, samples);
   }
 
+  /** The records that a sink with `aggregate` has skipped. */
+  repeats(pipelineId: string, stageId: string): number {
+    return this.#pipelines.get(pipelineId)?.get(`repeat ${stageId}`)?.value ??
+      0;
+  }
+
   remove(pipelineId: string): void {
     this.#pipelines.delete(pipelineId);
   }

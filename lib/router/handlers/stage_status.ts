@@ -13,7 +13,7 @@ export function textOf(failure: Failure | undefined): string {
 }
 
 /** The status of a stage in one process. */
-export function statusOf(stage: StageReport): StageStatus {
+export function statusOf(stage: StageReport, skipped = 0): StageStatus {
   return {
     recordsProcessed: BigInt(stage.processed),
     recordsBuffered: BigInt(stage.buffered),
@@ -26,6 +26,7 @@ export function statusOf(stage: StageReport): StageStatus {
     recordsDeadLettered: BigInt(stage.deadLettered),
     oldestMs: BigInt(Math.round(stage.oldestMs)),
     recordsRepeated: BigInt(stage.repeated),
+    ...skipped > 0 && { recordsSkipped: BigInt(skipped) },
     ...stage.advice && { advice: stage.advice },
     ...stage.limit && { limit: stage.limit },
   };
@@ -91,7 +92,9 @@ export function sumOf(
       const other = b[name as keyof StageStatus];
       return [
         name,
-        typeof value === "bigint" ? value + (other as bigint) : value || other,
+        typeof value === "bigint" && typeof other === "bigint"
+          ? value + other
+          : value || other,
       ];
     }),
   ) as unknown as StageStatus;

@@ -21,15 +21,18 @@ async function tableOf(description: unknown): Promise<readonly string[][]> {
   return (await findingsOf(description)).table() as readonly string[][];
 }
 
-async function findingsOf(description: unknown): Promise<Findings> {
+/** Each description is the answer of one router. */
+async function findingsOf(...descriptions: unknown[]): Promise<Findings> {
+  const routers = descriptions.map((_, n) => `http://router:${n + 1}`);
   const shown: Findings[] = [];
   const call = {
     words: ["orders"],
     flags: { isSet: () => false },
     session: {
-      routers: ["http://router:1"],
-      admin: () => ({
-        getPipeline: () => Promise.resolve(description),
+      routers,
+      admin: ([router] = routers) => ({
+        getPipeline: () =>
+          Promise.resolve(descriptions[routers.indexOf(router!)]),
         clusterStatus: () => Promise.resolve({ nodes: [] }),
         [Symbol.asyncDispose]: () => Promise.resolve(),
       }),
@@ -216,4 +219,27 @@ Deno.test("status shows repeats and lost leases only if there are any", async ()
     "records_repeated,7 leases_lost,1 partitions_taken_over,2",
     ["Router http://router:1: leases lost: 1, partitions taken over after a lost lease: 2"],
   ]);
+});
+
+Deno.test("status shows the skipped records of each router, if any has some", async () => {
+  const skippedAt = async (...counts: (bigint | undefined)[]) => {
+    const { table } = await findingsOf(...counts.map((recordsSkipped) => ({
+      config: pipelineConfig({ id: "orders" }),
+      status: {
+        enabled: true,
+        stageStatuses: { out: { ...stage, recordsSkipped } },
+        sidecarStatuses: {},
+        mirrors: {},
+        gaps: {},
+        lags: {},
+        lagWarnings: [],
+        excludedRouters: [],
+        deadLetters: {},
+      },
+    })));
+    const [head, ...rows] = table();
+    return rows.map((row) => row[head!.indexOf("SKIPPED")]).join();
+  };
+  assertEquals(await skippedAt(undefined), ",");
+  assertEquals(await skippedAt(3n, undefined, 4n), "0,3,0,0,0,4");
 });

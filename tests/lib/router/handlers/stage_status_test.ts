@@ -29,3 +29,13 @@ Deno.test("sumOf() adds the counts of two processes, and keeps the troubles of b
   });
   assertEquals([sumOf(one, undefined), sumOf(undefined, one)], [one, one]);
 });
+
+Deno.test("sumOf() keeps a count that only one process reports", () => {
+  const one = { ...idleStatus, recordsSkipped: 2n };
+  const sums = [
+    sumOf(one, idleStatus),
+    sumOf(idleStatus, one),
+    sumOf(one, one),
+  ];
+  assertEquals(sums.map((it) => it?.recordsSkipped), [2n, 2n, 4n]);
+});
