@@ -53,6 +53,8 @@ export const uncommittedBytesMax = 16 * 1024 * 1024;
 export const watchQuietMs = 250;
 /** Time that a source client waits for a batch to fill. */
 export const pushLingerMs = 5;
+/** Time without an answer after which a source client tells the router that its caller waits for acks. */
+export const waitNoteMs = 5;
 /** Time without credit after which a source client requests some. */
 export const creditRequestMs = 1_000;
 
@@ -83,8 +85,9 @@ export const routerAttemptTimeoutMs = 10_000;
 /** Timeout of a client for creating or restoring a snapshot. */
 export const backupTimeoutMs = 10 * 60_000;
 
-/** Batches that `ctl push` has sent and that are not settled. It then stops reading. */
-export const pushChunksInFlightMax = 16;
+/** `push` and `pushAll` stop reading at these unsettled bytes, but only if so many batches are open. */
+export const pushWindowBytes = 32 * 1024 * 1024;
+export const pushWindowPushesMin = 20;
 /** Reasons of dead letters that `push` and `once` print. Further ones are only counted. */
 export const letterReasonsShown = 5;
 /** The size of a write to a file of dead letters, and the lines that a replay stores together. */

@@ -16,6 +16,7 @@ import {
 } from "../lib/records/flow/admission/offers.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
+import type { AckWaits } from "./ack_waits.ts";
 import { pushCloseMs } from "./limits.ts";
 import type { PushLedger, RecordOutcome } from "./push_ledger.ts";
 import { PushStream } from "./push_stream.ts";
@@ -30,6 +31,7 @@ export interface PushParts {
   readonly replays: boolean;
   readonly wire: PushWire;
   readonly ledger: PushLedger;
+  readonly waits: AckWaits;
   readonly notice: RouterNotice;
   /** Aborts when the client closes, with a `ConveyorError`. */
   readonly signal: AbortSignal;
@@ -49,6 +51,7 @@ export class PushConnection {
   constructor(parts: PushParts) {
     const { sourceId, ledger, signal } = parts;
     this.#parts = parts;
+    parts.waits.onWait = () => this.#stream?.wake();
     this.#stall = new StallNotice(() =>
       log.info("Waiting for acks", {
         source: sourceId,
@@ -128,6 +131,7 @@ export class PushConnection {
         ledger,
         quota,
         (answer) => this.#answered(answer),
+        this.#parts.waits,
       );
       this.#stream = stream;
       const error = await stream.run(signal).then(

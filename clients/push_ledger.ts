@@ -37,6 +37,8 @@ export interface PushBatch {
   readonly records: readonly MessageInit<Record>[];
   /** Refused records that are not sent again. A batch with such ranges has no records. */
   readonly givenUp?: readonly RecordRange[];
+  /** As in a RecordBatch. */
+  readonly awaitedAcks?: number;
 }
 
 /** Skipped records, until the router confirms that it knows. */

@@ -45,6 +45,8 @@ interface Call {
 }
 
 export class PushQueue {
+  /** The bytes of all calls so far. */
+  addedBytes = 0;
   readonly #send: (pushed: PushedRecords) => Promise<Outcomes>;
   /** Both are in the order of the calls. */
   readonly #released = new PassingMap<number, Call>();
@@ -65,6 +67,7 @@ export class PushQueue {
       if (!pushed.areFresh) this.#requireRoom();
       let bytes = 0;
       for (const record of pushed.records) bytes += pushedBytes(record);
+      this.addedBytes += bytes;
       const early = abortOf(options);
       const endWait = limitWait(options, (why) => this.#abandon(call, why));
       const call: Call = {

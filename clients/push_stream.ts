@@ -4,7 +4,13 @@
  * its requests when it has used up its quota of bytes.
  */
 import { systemClock } from "../lib/base/clock.ts";
-import { creditRequestMs, pushBatchBytes, pushBatchRecords } from "./limits.ts";
+import { AckWaits } from "./ack_waits.ts";
+import {
+  creditRequestMs,
+  pushBatchBytes,
+  pushBatchRecords,
+  waitNoteMs,
+} from "./limits.ts";
 import { creditTtlMs } from "../lib/records/limits.ts";
 import { timeoutMsMax } from "../lib/base/limits.ts";
 import { backoffMs } from "../lib/base/retry.ts";
@@ -21,6 +27,8 @@ import { nextTurn } from "../lib/base/pause.ts";
 const policy = resolveRetryPolicy();
 /** Begins the id of an empty batch. Its ack comes at once, and proves that all bytes before it arrived. */
 const receipt = "receipt-";
+/** The id of an empty batch that says that no records follow before an ack. */
+const waitNote = "wait";
 
 export class PushStream {
   readonly #transport: Transport;
@@ -54,6 +62,9 @@ export class PushStream {
   #probing = false;
   /** True if the credit has ended by use, and not by time. */
   #isCreditSpent = false;
+  readonly #waits: AckWaits;
+  /** True from a note of a wait until the next records or their acks. */
+  #hasNotedWait = false;
 
   /** `onAnswer` is called with each answer after it is applied. */
   constructor(
@@ -62,7 +73,9 @@ export class PushStream {
     ledger: PushLedger,
     quota: StreamQuota,
     onAnswer: (answer: PushAnswer) => void,
+    waits: AckWaits = new AckWaits(),
   ) {
+    this.#waits = waits;
     this.#transport = transport;
     this.#wire = wire;
     this.#ledger = ledger;
@@ -143,6 +156,7 @@ export class PushStream {
         for (const each of batch.records) this.#bytes += pushedBytes(each);
         this.#records += batch.records.length;
         this.#unanswered += batch.records.length;
+        this.#hasNotedWait = false;
         yield batch;
         continue;
       }
@@ -156,7 +170,13 @@ export class PushStream {
       }
       // The router ends the stream when it has answered every record.
       this.#isUsedUp = isFull;
+      if (isFull && this.#unanswered > 0) yield this.#noteWait();
       if (isFull) return;
+      if (this.#mustNoteWait) {
+        const isQuiet = !await this.#change(waitNoteMs);
+        if (isQuiet && this.#mustNoteWait) yield this.#noteWait();
+        continue;
+      }
       const woken = await this.#change(this.#patienceMs(nowMs));
       if (!this.#ledger.hasUnsent) continue;
       // The pushes of one turn share a batch. The socket would not write before the turn's end either.
@@ -172,6 +192,17 @@ export class PushStream {
     return next !== undefined && this.#bytes + pushedBytes(next) > bytes;
   }
 
+  /** The router cannot see the limit of a caller. It does see a lack of credit for unsent records. */
+  get #mustNoteWait(): boolean {
+    return this.#waits.isWaiting && !this.#hasNotedWait &&
+      this.#unanswered > 0 && !this.#ledger.hasUnsent;
+  }
+
+  #noteWait(): PushBatch {
+    this.#hasNotedWait = true;
+    return { batchId: waitNote, records: [], awaitedAcks: this.#unanswered };
+  }
+
   #askForReceipt(): PushBatch {
     this.#asked = this.#records;
     return { batchId: `${receipt}${this.#records}`, records: [] };
@@ -181,11 +212,13 @@ export class PushStream {
     this.#answered = true;
     switch (answer?.kind) {
       case "acks": {
+        if (answer.batchId === waitNote) return;
         if (answer.batchId.startsWith(receipt)) {
           this.#received = Number(answer.batchId.slice(receipt.length));
           return;
         }
         this.#unanswered -= answer.acks.length;
+        this.#hasNotedWait = false;
         const again = this.#ledger.ack(answer.batchId, answer.acks);
         this.#probing = false;
         this.#acked ||= again < answer.acks.length;

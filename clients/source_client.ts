@@ -9,11 +9,11 @@ import { warnOfUnknownOptions } from "../lib/base/unknown_options.ts";
 import type { ConnectOptions } from "../lib/net/channel_options.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import { doubts } from "../lib/records/flow/admission/offers.ts";
-import { recordsInFlightMax } from "../lib/records/limits.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { RecordId } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import { checkpointService } from "../proto/services.ts";
+import { ackWaitsOf } from "./ack_waits.ts";
 import { batched } from "./batched.ts";
 import { FreshEvents } from "./fresh_events.ts";
 import { pushBatchRecords, pushCloseMs, pushLingerMs } from "./limits.ts";
@@ -28,6 +28,7 @@ import {
   type PushOptions,
   requirePushOptions,
 } from "./push_wait.ts";
+import { PushWindow } from "./push_window.ts";
 import { type NumberedPush, RecordNumbers } from "./record_numbers.ts";
 import type { Records } from "./record_stream.ts";
 import { type RecordInput, withPayloads } from "./records.ts";
@@ -162,6 +163,7 @@ export class SourceClient implements AsyncDisposable {
       ...parts,
       replays,
       ledger: this.#ledger,
+      waits: ackWaitsOf(this),
       wire: sidecar
         ? new SidecarPush(sourceId, this.#pipelineId, producerId, traits)
         : new RouterPush(sourceId, producerId, traits),
@@ -298,7 +300,7 @@ export class SourceClient implements AsyncDisposable {
   }
 
   /**
-   * Pushes records as they come, with at most 10,000 unsettled at a time. Resolves when all are
+   * Pushes records as they come, with at most 20,000 unsettled at a time. Resolves when all are
    * settled or rejected. After an error, it pushes no further records.
    */
   pushAll(
@@ -313,9 +315,9 @@ export class SourceClient implements AsyncDisposable {
     records: Records<RecordInput<string>>,
     { onOutcome }: PushAllOptions,
   ): Promise<PushSummary> {
-    let hasFailed = false;
     const counts = { accepted: 0, duplicate: 0, rejected: 0 };
-    const inFlight = new Set<Promise<void>>();
+    const window = new PushWindow(ackWaitsOf(this));
+    let countedBytes = this.#queue.addedBytes;
     const count = (outcome: RecordOutcome): void => {
       counts[countOf(outcome.status)]++;
       onOutcome?.(outcome);
@@ -323,17 +325,15 @@ export class SourceClient implements AsyncDisposable {
     for await (
       const batch of batched(records, pushBatchRecords, pushLingerMs)
     ) {
-      if (hasFailed) break;
+      if (window.hasFailed) break;
       // A subclass sees each batch in `push`, but that refuses while the client drains.
       const pushing = this.#drained ? this.#push(batch, {}) : this.push(batch);
       const pushed = pushing.then((outcomes) => outcomes.forEach(count));
-      inFlight.add(pushed);
-      pushed.then(() => inFlight.delete(pushed), () => hasFailed = true);
-      if (inFlight.size >= recordsInFlightMax / pushBatchRecords) {
-        await Promise.race(inFlight);
-      }
+      const bytes = this.#queue.addedBytes - countedBytes;
+      countedBytes += bytes;
+      await window.add(pushed, batch.length, bytes);
     }
-    await Promise.all(inFlight);
+    await window.end();
     return counts;
   }
 

@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "0e72e281241dbd05a0157a0f0e0161e5fe67729d453eb98af2d8bd37eae703e3";
+  "53b56badb7b1c3ef7265287c4e0f95996700b0feeef2290ab3a6bce2450b6efa";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [
@@ -49,7 +49,7 @@ export const descriptorSetBase64: string = [
   "b2J1ZiI7CglUaW1lc3RhbXASGAoHc2Vjb25kcxgBIAEoA1IHc2Vjb25kcxIUCgVuYW5vcxgCIAEo",
   "BVIFbmFub3NChQEKE2NvbS5nb29nbGUucHJvdG9idWZCDlRpbWVzdGFtcFByb3RvUAFaMmdvb2ds",
   "ZS5nb2xhbmcub3JnL3Byb3RvYnVmL3R5cGVzL2tub3duL3RpbWVzdGFtcHBi+AEBogIDR1BCqgIe",
-  "R29vZ2xlLlByb3RvYnVmLldlbGxLbm93blR5cGVzYgZwcm90bzMKwg8KDGNvbW1vbi5wcm90bxIP",
+  "R29vZ2xlLlByb3RvYnVmLldlbGxLbm93blR5cGVzYgZwcm90bzMK+w8KDGNvbW1vbi5wcm90bxIP",
   "Y29udmV5b3IuY29tbW9uGh9nb29nbGUvcHJvdG9idWYvdGltZXN0YW1wLnByb3RvIrYBCghSZWNv",
   "cmRJZBIbCglzb3VyY2VfaWQYASABKAlSCHNvdXJjZUlkEhwKCXBhcnRpdGlvbhgCIAEoDVIJcGFy",
   "dGl0aW9uEicKD3NlcXVlbmNlX251bWJlchgDIAEoBFIOc2VxdWVuY2VOdW1iZXISJwoPaWRlbXBv",
@@ -61,10 +61,11 @@ export const descriptorSetBase64: string = [
   "b2dsZS5wcm90b2J1Zi5UaW1lc3RhbXBSCWV2ZW50VGltZRJBCg5pbmdlc3Rpb25fdGltZRgHIAEo",
   "CzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXBSDWluZ2VzdGlvblRpbWUSGQoFY2VsbHMYFCAB",
   "KAlIAFIFY2VsbHOIAQEaOwoNTWV0YWRhdGFFbnRyeRIQCgNrZXkYASABKAlSA2tleRIUCgV2YWx1",
-  "ZRgCIAEoCVIFdmFsdWU6AjgBQggKBl9jZWxscyKVAQoLUmVjb3JkQmF0Y2gSGQoIYmF0Y2hfaWQY",
+  "ZRgCIAEoCVIFdmFsdWU6AjgBQggKBl9jZWxscyLOAQoLUmVjb3JkQmF0Y2gSGQoIYmF0Y2hfaWQY",
   "ASABKAlSB2JhdGNoSWQSMQoHcmVjb3JkcxgCIAMoCzIXLmNvbnZleW9yLmNvbW1vbi5SZWNvcmRS",
   "B3JlY29yZHMSOAoJd2F0ZXJtYXJrGAMgASgLMhouY29udmV5b3IuY29tbW9uLldhdGVybWFya1IJ",
-  "d2F0ZXJtYXJrIsUBCg5Qcm9kdWNlclRyYWl0cxIYCgdyZXBsYXlzGAEgASgIUgdyZXBsYXlzEiwK",
+  "d2F0ZXJtYXJrEiYKDGF3YWl0ZWRfYWNrcxgUIAEoDUgAUgthd2FpdGVkQWNrc4gBAUIPCg1fYXdh",
+  "aXRlZF9hY2tzIsUBCg5Qcm9kdWNlclRyYWl0cxIYCgdyZXBsYXlzGAEgASgIUgdyZXBsYXlzEiwK",
   "D2ZyZXNoX3BhcnRpdGlvbhgCIAEoDUgAUg5mcmVzaFBhcnRpdGlvbogBARIYCgdyZXN1bWVkGAMg",
   "ASgIUgdyZXN1bWVkEhgKB3Jld2luZHMYBCABKA1SB3Jld2luZHMSIwoNZmluZHNfbnVtYmVycxgF",
   "IAEoCFIMZmluZHNOdW1iZXJzQhIKEF9mcmVzaF9wYXJ0aXRpb24icgoLUmVjb3JkUmFuZ2USGwoJ",

@@ -1047,6 +1047,9 @@ const commonRecordBatch: MessageCodec = {
             message.watermark,
           );
           break;
+        case 160:
+          message.awaitedAcks = reader.uint32();
+          break;
         default:
           readUnknown(reader, tag, start, message);
       }
@@ -1058,6 +1061,7 @@ const commonRecordBatch: MessageCodec = {
     writeString(writer, 10, message.batchId);
     writeMessages(writer, 18, message.records, commonRecord);
     writeMessage(writer, 26, message.watermark, commonWatermark);
+    writeOptional(writer, 160, message.awaitedAcks, "uint32");
     writeUnknown(writer, message[unknownFields]);
   },
 };

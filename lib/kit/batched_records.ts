@@ -5,10 +5,23 @@
 import { recordBytes } from "../../clients/record_bytes.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Record } from "../../proto/messages/common.ts";
+import { systemClock } from "../base/clock.ts";
 import { pullBatchBytes } from "../records/limits.ts";
+import { pullCollectMs } from "./limits.ts";
 
 /** One record, or several. An empty array shows the router that the source works. */
 export type Yielded<R = MessageInit<Record>> = R | R[];
+
+/** An empty batch that tells the router of a wait, as `awaited_acks` of a RecordBatch does. */
+export type WaitNote = never[] & { readonly awaitedAcks: number };
+
+export function waitNote(awaitedAcks: number): WaitNote {
+  return Object.assign([], { awaitedAcks });
+}
+
+export function isWaitNote(item: unknown): item is WaitNote {
+  return Array.isArray(item) && "awaitedAcks" in item;
+}
 
 /**
  * Yields batches of up to `recordsMax()` records. A record larger than a batch goes alone. Ends
@@ -28,8 +41,9 @@ export async function* batchedRecords(
     return batch;
   };
   for await (const item of inReach(source, signal)) {
-    if (item === pause) {
+    if (item === pause || isWaitNote(item)) {
       if (records.length > 0) yield take();
+      if (item !== pause) yield item;
       continue;
     }
     const ready = Array.isArray(item) ? item : [item];
@@ -71,9 +85,15 @@ async function* inReach<T>(
   let turn: ReturnType<typeof setImmediate> | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isWaiting = false;
+  let dueMs: number | undefined;
   const onTurnEnd = (): void => {
     turn = undefined;
-    if (isWaiting) timer = setTimeout(() => interrupt(), 0);
+    if (!isWaiting) return;
+    // A source with a record in each millisecond always beats the timer.
+    const nowMs = systemClock.monotonicMs();
+    dueMs ??= nowMs + pullCollectMs;
+    if (nowMs >= dueMs) interrupt();
+    else timer = setTimeout(() => interrupt(), 0);
   };
   try {
     while (!signal.aborted) {
@@ -85,6 +105,7 @@ async function* inReach<T>(
       clearTimeout(timer);
       timer = undefined;
       if (first === pause) {
+        dueMs = undefined;
         yield pause;
         first = await interruptible(next);
       }

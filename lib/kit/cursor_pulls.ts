@@ -3,7 +3,7 @@ import { AckStatus, type RecordAck } from "../../proto/messages/source.ts";
 import { invalidArgument } from "../base/errors.ts";
 import { requiredString } from "../base/options.ts";
 import type { RecordInput } from "../../clients/records.ts";
-import type { Yielded } from "./batched_records.ts";
+import { isWaitNote, waitNote, type Yielded } from "./batched_records.ts";
 import type { CallHeaders } from "./call_headers.ts";
 import type {
   CursorRecord,
@@ -67,8 +67,11 @@ export class CursorPulls implements NumberedSource {
       { read: (start) => source.read({ ...start, headers }) },
       (item) => recordsIn(item).length,
       signal,
+      waitNote,
     );
-    for await (const item of items) yield numbered(recordsIn(item));
+    for await (const item of items) {
+      yield isWaitNote(item) ? item : numbered(recordsIn(item));
+    }
   }
 
   async acknowledge(acks: readonly RecordAck[]): Promise<void> {

@@ -8,3 +8,5 @@ export const closeGraceMs = 500;
 export const finishGraceMs = 5_000;
 /** Broken rules of a schema that a dead letter names. It only counts the others. */
 export const schemaIssuesMax = 10;
+/** Time for which a batch collects the records of a source that waits only briefly between them. Then it is sent. */
+export const pullCollectMs = 10;

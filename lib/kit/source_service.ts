@@ -27,7 +27,7 @@ import {
   pullBatchRecords,
   recordsInFlightMax,
 } from "../records/limits.ts";
-import { batchedRecords, type Yielded } from "./batched_records.ts";
+import { batchedRecords, isWaitNote, type Yielded } from "./batched_records.ts";
 import { type CallHeaders, headersOf } from "./call_headers.ts";
 import type { RunningWork } from "./running_work.ts";
 import type { ResolvedConnectorOptions } from "./serve.ts";
@@ -87,11 +87,7 @@ async function* pullBatches(
   pulls: Map<string, Set<PullWindow>>,
   request: PullRequest,
   call: CallContext,
-): AsyncGenerator<
-  { readonly batchId: string; readonly records: MessageInit<Record>[] },
-  void,
-  void
-> {
+): AsyncGenerator<MessageInit<RecordBatch>, void, void> {
   const { sourceId, consumerId, start } = request;
   if (sourceId === "") {
     throw invalidArgument("sourceId", "must be a non-empty string", sourceId);
@@ -141,6 +137,10 @@ async function* pullBatches(
     );
     for await (const records of pulled) {
       const batch = { batchId: `${key}/${++batches}`, records };
+      if (isWaitNote(records)) {
+        yield { ...batch, awaitedAcks: records.awaitedAcks };
+        continue;
+      }
       const bytes = bytesAbove(batch, bytesMax);
       if (bytes === undefined) {
         if (!await window.take(records)) return;
@@ -190,7 +190,8 @@ async function* wanted(
 ): AsyncGenerator<Yielded, void, void> {
   for await (const item of source) {
     if (!Array.isArray(item)) requireSourceId(item);
-    if (Array.isArray(item)) yield item.map(withPayload);
+    if (isWaitNote(item)) yield item;
+    else if (Array.isArray(item)) yield item.map(withPayload);
     else if (isWanted(partitions, item)) yield withPayload(item);
   }
 }

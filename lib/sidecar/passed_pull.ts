@@ -1,4 +1,5 @@
 /** Pushes the records of a pulled source to a router, as a producer that reads a log. The source gets the router's acks. */
+import { ackWaitsOf } from "../../clients/ack_waits.ts";
 import { SourceClient } from "../../clients/source_client.ts";
 import { RecordView } from "../../proto/record_view.ts";
 import { recordCodec } from "../../proto/shared_codecs.ts";
@@ -11,6 +12,10 @@ import {
   Rejection,
   rejectionMessage,
 } from "../records/flow/acks/rejection.ts";
+import {
+  awaitedAcksIn,
+  SenderWindow,
+} from "../records/flow/admission/sender_window.ts";
 import { readBatch } from "../records/flow/admission/waiting_batches.ts";
 import type {
   PullListener,
@@ -27,6 +32,7 @@ export class PassedPull implements PullSession {
   readonly #client: SourceClient;
   readonly #listener: PullListener;
   readonly #counters: Rejections;
+  readonly #sender: SenderWindow;
   #bytes = 0;
 
   /** `routers` stays open. */
@@ -47,6 +53,7 @@ export class PassedPull implements PullSession {
     });
     this.#listener = listener;
     this.#counters = counters;
+    this.#sender = new SenderWindow(listener.inFlightMax);
   }
 
   get mayRead(): boolean {
@@ -64,6 +71,9 @@ export class PassedPull implements PullSession {
     });
     this.inFlight += view.count;
     this.#bytes += bytes.length;
+    if (view.count > 0) this.#sender.sent(view.count);
+    else this.#sender.awaits(awaitedAcksIn(bytes));
+    this.#noteWait();
     this.#push(view, reasons).catch((error) => this.#listener.failed(error));
   }
 
@@ -77,6 +87,11 @@ export class PassedPull implements PullSession {
   /** Resolves when the router has stored the offset. Idempotent. */
   close(): Promise<void> {
     return this.#client.close();
+  }
+
+  #noteWait(): void {
+    const waits = !this.mayRead || this.#sender.isFull(this.inFlight);
+    ackWaitsOf(this.#client).set(this, waits);
   }
 
   async #push(view: RecordView, reasons: Uint8Array): Promise<void> {
@@ -107,6 +122,7 @@ export class PassedPull implements PullSession {
     }
     this.inFlight -= count;
     this.#bytes -= view.bytes.length;
+    this.#noteWait();
     this.#listener.acked({
       ids,
       fresh,

@@ -91,6 +91,13 @@ export interface RecordBatch {
    * CheckpointService.ReportWatermark and SourceService.GetWatermark.
    */
   watermark?: Watermark | undefined;
+  /**
+   * Only in a source's batch without records: the source has reached a limit of
+   * its own, and sends no more until one of its unacknowledged records gets an
+   * ack. This is their number. The router then ends a linger that holds them.
+   * If the source still waits after an ack, it says so again.
+   */
+  awaitedAcks?: number | undefined;
 }
 
 /** What a producer says about its sequence numbers. */

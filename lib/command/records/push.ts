@@ -12,7 +12,9 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { sourceIdLabel } from "../../metadata/state/pull_shares.ts";
 import type { Stage } from "../../../proto/messages/router.ts";
 import { AckStatus } from "../../../proto/messages/source.ts";
-import { pushChunksInFlightMax } from "../../../clients/limits.ts";
+import { ackWaitsOf } from "../../../clients/ack_waits.ts";
+import { PushWindow } from "../../../clients/push_window.ts";
+import { recordBytes } from "../../../clients/record_bytes.ts";
 import type { Call } from "../command.ts";
 import { LetterReasons, lettersText } from "../letters/letter_reasons.ts";
 import type { Session } from "../session.ts";
@@ -71,19 +73,20 @@ export async function push(call: Call): Promise<void> {
       }
     }
   };
-  const inFlight: Promise<void>[] = [];
+  const window = new PushWindow(ackWaitsOf(source));
   try {
     for (;;) {
       const { done, value } = await abortable(input.next(), failed.signal);
       if (done) break;
       unreadable ??= value.find(({ error }) => error)?.error;
-      inFlight.push(send(value).catch(stop));
-      if (inFlight.length >= pushChunksInFlightMax) await inFlight.shift();
+      let bytes = 0;
+      for (const { record } of value) bytes += recordBytes(record);
+      await window.add(send(value).catch(stop), value.length, bytes);
     }
   } catch (error) {
     if (error !== failed.signal.reason) fail(error);
   }
-  await Promise.all(inFlight);
+  await window.end();
   await reportLetters(call, letters);
   if (failed.signal.aborted) fail(failed.signal.reason);
   else if (unreadable) {

@@ -24,6 +24,7 @@ export class CursorLedger {
   #settled: Map<number, number> = new Map();
   /** The ranges that have left this Map. */
   #passed = 0;
+  #settledCount = 0;
 
   constructor(cursor: string | undefined, first: bigint) {
     this.#reached = { from: 0, to: 0, cursorAfter: () => cursor };
@@ -44,6 +45,10 @@ export class CursorLedger {
   /** The number of records from the oldest unsettled one on. */
   get size(): number {
     return this.#next - this.#oldest;
+  }
+
+  get unsettled(): number {
+    return this.#next - this.#settledCount;
   }
 
   /** Adds one or more records, and returns the number of the first. */
@@ -81,6 +86,8 @@ export class CursorLedger {
     for (let at = 0; at < borders.length; at += 2) {
       const from = offset + borders[at]!;
       if (this.#isOpen(from)) {
+        const knownEnd = this.#settled.get(from) ?? from;
+        this.#settledCount += offset + borders[at + 1]! - knownEnd;
         this.#settled.set(from, offset + borders[at + 1]!);
       }
     }

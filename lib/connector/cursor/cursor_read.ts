@@ -122,12 +122,14 @@ export class CursorRead {
   /**
    * Yields the items of the source until it ends or `pulling` aborts. An item comes when numbers are
    * reserved for its cursors. The caller adds its records to the ledger.
+   * While the read is too far ahead of its oldest record, it yields what `waiting` makes, again after each ack.
    */
-  async *items<Item>(
+  async *items<Item, Wait = never>(
     source: { read(start: CursorStart): AsyncIterable<Item> },
     cursorsIn: (item: Item) => number,
     pulling: AbortSignal,
-  ): AsyncGenerator<Item> {
+    waiting?: (awaitedAcks: number) => Wait,
+  ): AsyncGenerator<Item | Wait> {
     const { partition } = this.#parts;
     const { signal } = this.#ending;
     const end = (): void => this.#ending.abort();
@@ -145,8 +147,11 @@ export class CursorRead {
         if (this.#slowSave) await abortable(this.#slowSave.promise, signal);
         if (signal.aborted) break;
         yield item;
-        if (this.ledger.size <= cursorLagRecordsMax) continue;
-        await this.#settledBut(cursorLagRecordsMax);
+        while (this.ledger.size > cursorLagRecordsMax && !signal.aborted) {
+          const acked = this.#nextAck();
+          if (waiting) yield waiting(this.ledger.unsettled);
+          await acked;
+        }
       }
     } catch (error) {
       if (signal.aborted) return;
@@ -214,10 +219,13 @@ export class CursorRead {
   /** Waits until at most `count` records follow the cursor, or the read ends. */
   async #settledBut(count: number): Promise<void> {
     const { signal } = this.#ending;
-    while (this.ledger.size > count && !signal.aborted) {
-      const acked = new Promise<void>((resolve) => this.#wake = resolve);
-      await abortable(acked, signal).catch(() => {});
-    }
+    while (this.ledger.size > count && !signal.aborted) await this.#nextAck();
+  }
+
+  /** Also resolves when the read ends. */
+  #nextAck(): Promise<void> {
+    const acked = new Promise<void>((resolve) => this.#wake = resolve);
+    return abortable(acked, this.#ending.signal).catch(() => {});
   }
 
   #saveSoon(): void {

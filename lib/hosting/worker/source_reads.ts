@@ -187,7 +187,12 @@ export class SourceReads {
     let isFirst = true;
     let admitted: Promise<unknown> | undefined;
     try {
-      for await (const event of read.items(gated, cursorsIn, signal)) {
+      for await (const event of read.items(gated, cursorsIn, signal, waitOf)) {
+        if (event.kind === "wait") {
+          await admitted;
+          await this.#showWait(request, event.awaitedAcks);
+          continue;
+        }
         noteForLag(
           event.kind === "idle" && event.ended
             ? { ...event, ended: this.#parts.hide(event.ended) }
@@ -323,10 +328,19 @@ export class SourceReads {
     }
   }
 
+  async #showWait({ read }: Request, awaitedAcks: number): Promise<void> {
+    const bytes = new Uint8Array(0);
+    await this.#parts.admit([{ read, bytes, count: 0, awaitedAcks }]);
+  }
+
   /** An empty batch clears the previous error from the status. */
   #showWorking({ read }: Request): void {
     void this.#parts.admit([{ read, bytes: new Uint8Array(0), count: 0 }]);
   }
+}
+
+function waitOf(awaitedAcks: number): { kind: "wait"; awaitedAcks: number } {
+  return { kind: "wait", awaitedAcks };
 }
 
 function cursorsIn(event: SourceEvent): number {

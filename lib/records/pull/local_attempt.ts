@@ -152,7 +152,7 @@ export class LocalAttempt implements Attempt, SourceListener {
     const { signal } = this.#reading;
     this.hasReceived = true;
     this.hasReachedEnd ||= isEnd && !signal.aborted;
-    if (count === 0) return;
+    if (count === 0) return this.#session.awaitsAcks(batch.awaitedAcks);
     const { blockBytes } = batch, length = blockBytes ?? bytes.length;
     this.#sendsBlocks = blockBytes !== undefined;
     this.#session.expect(count, length);

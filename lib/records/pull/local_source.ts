@@ -63,6 +63,8 @@ export interface SentBatch {
   readonly blockBytes?: number;
   /** True for the empty batch that follows all records of a read with `until`. */
   readonly isEnd?: boolean;
+  /** Set in an empty batch if the read waits, as in a RecordBatch. */
+  readonly awaitedAcks?: number;
   /** True if batches of other partitions follow at once. */
   readonly hasNext?: boolean;
 }

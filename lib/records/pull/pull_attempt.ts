@@ -50,7 +50,10 @@ export type PullSession =
   & Partial<Pick<SourceSession, "giveUp" | "isHeld">>;
 
 /** Gets the results of a session in another process. */
-export type PullListener = Pick<PullAttempt, "acked" | "failed">;
+export type PullListener = Pick<
+  PullAttempt,
+  "acked" | "failed" | "inFlightMax"
+>;
 
 type AckedBatch = KnownOutcomes & Pick<InboundBatch, "recordAt">;
 
@@ -92,9 +95,14 @@ export class PullAttempt implements Attempt, SourceListener {
         pulled: {
           sourceId,
           batchRecords: this.#batchRecords,
+          inFlightMax: target.inFlightMax,
           fence: target.tenure?.fence,
         },
       });
+  }
+
+  get inFlightMax(): number {
+    return this.#target.inFlightMax;
   }
 
   get hasLasted(): boolean {

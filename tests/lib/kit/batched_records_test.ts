@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertLess } from "@std/assert";
 import { batchedRecords } from "../../../lib/kit/batched_records.ts";
 import { pullBatchBytes } from "../../../lib/records/limits.ts";
 
@@ -56,4 +56,14 @@ Deno.test("batchedRecords() ends when it is aborted, whatever its source does", 
   const end = batches.next();
   leaving.abort();
   assertEquals((await end).done, true);
+});
+
+Deno.test("batchedRecords() does not wait for a full batch of a source that yields each millisecond", async () => {
+  async function* ticks() {
+    for (let n = 0; n < 100; n++) {
+      await new Promise((resolve) => setTimeout(resolve, 1));
+      yield* records(0);
+    }
+  }
+  assertLess(Math.max(...await sizes(ticks(), 500)), 30);
 });

@@ -148,6 +148,10 @@ export class AckTracker implements EntryOwner {
     this.#branches[slot]! += branches;
   }
 
+  isInFlight(slot: number): boolean {
+    return this.#branches[slot]! > 0;
+  }
+
   hasOneBranch(slot: number): boolean {
     return this.#branches[slot] === 1;
   }

@@ -95,7 +95,11 @@ export class Receiver {
     }
     this.#accounts.set(key, account);
     this.#entry.enter({
-      send: (buffer) => run.enterAt(stage.index, buffer, "all"),
+      send: (buffer) => {
+        run.enterAt(stage.index, buffer, "all");
+        // The batch has lingered at its sender, whose lane now waits for the answer.
+        run.stages[stage.index]!.endLinger();
+      },
       view,
       bytes: end - start,
       account,

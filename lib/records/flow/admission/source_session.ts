@@ -5,12 +5,11 @@
 import {
   type BatchSender,
   InboundBatch,
-  Outcome,
   type Repair,
 } from "../acks/inbound_batch.ts";
 import { pauses, pressureLevel } from "../acks/budget.ts";
 import type { Fence } from "../acks/fence.ts";
-import { isLasting, Rejection, rejectionMessage } from "../acks/rejection.ts";
+import { Rejection } from "../acks/rejection.ts";
 import {
   passedPullMs,
   refusedBatchesMax,
@@ -29,7 +28,8 @@ import { ResendOrder } from "./resend_order.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
 import type { Source, Sources } from "./sources.ts";
 import { stopping } from "../failure.ts";
-import { arrivalOf, measureSettled } from "./settlement_latency.ts";
+import { countOutcomes } from "./outcome_counts.ts";
+import { arrivalOf } from "./settlement_latency.ts";
 import { answerRefusedLate, type SourceListener } from "./source_listener.ts";
 import type { NotedTurns } from "./noted_turns.ts";
 import { StreamTurns } from "./stream_turns.ts";
@@ -41,6 +41,8 @@ import {
 } from "./waiting_batches.ts";
 import type { SourceHolds } from "./source_holds.ts";
 import { SessionLink } from "./session_link.ts";
+import { awaitedAcksIn, SenderWindow } from "./sender_window.ts";
+import { type Lack, SessionWait } from "./session_wait.ts";
 
 /** A source that the router pulls from. It needs no credit. */
 export interface PulledSource {
@@ -49,6 +51,8 @@ export interface PulledSource {
   readonly batchRecords: number;
   /** The limit for the records in flight of all streams of the source together. */
   readonly window?: { readonly records: number; readonly bytes: number };
+  /** The limit for the records in flight of this stream, which the source keeps itself. */
+  readonly inFlightMax?: number;
   /** Defined if another router can take the source over. */
   readonly fence?: Fence | undefined;
   readonly repair?: Repair | undefined;
@@ -105,6 +109,8 @@ export class SourceSession implements BatchSender {
   readonly #window: PulledSource["window"];
   readonly #credit: StreamCredit;
   readonly #batches: WaitingBatches;
+  readonly #sender: SenderWindow;
+  readonly #wait: SessionWait;
   /** The source of the latest batch. */
   #source: Source | undefined;
   #inFlight = 0;
@@ -140,6 +146,8 @@ export class SourceSession implements BatchSender {
     this.#listener = listener;
     this.#credit = new StreamCredit(host.context);
     this.#batches = new WaitingBatches(host, this, pulled !== undefined);
+    this.#sender = new SenderWindow(pulled?.inFlightMax);
+    this.#wait = new SessionWait(this, host.pipelines, host.context.tracker);
     this.turns = pulled ? undefined : new StreamTurns(host, this, listener);
     this.#pulledFrom = pulled?.sourceId;
     this.#window = pulled?.window;
@@ -159,6 +167,29 @@ export class SourceSession implements BatchSender {
   /** Records of the stream without an answer. */
   get inFlight(): number {
     return this.#inFlight;
+  }
+
+  get source(): Source | undefined {
+    return this.#source;
+  }
+
+  /** Why the source can send no more until records are settled. Undefined if it can. */
+  get lack(): Lack | undefined {
+    if (this.#batches.lacksRoom) return "room";
+    if (!this.#batches.isEmpty) return undefined;
+    const sender = this.#sender, inFlight = this.#inFlight;
+    if (sender.isFull(inFlight)) return "window";
+    if (this.#waitsToRead && !this.#fitsNext()) return "room";
+    if (!this.#needsCredit) return undefined;
+    if (pauses(this.#level) && pauses(this.#levelNow)) return "room";
+    const account = this.#source?.account;
+    return this.#credit.lackFor(sender.batchRecords, inFlight, account);
+  }
+
+  /** Notes that the source sends no more while so many of its records have no ack. */
+  awaitsAcks(records: number | undefined): void {
+    this.#sender.awaits(records);
+    this.#wait.check();
   }
 
   get waitingBatches(): readonly WaitingBatch[] {
@@ -188,6 +219,7 @@ export class SourceSession implements BatchSender {
     this.#waitsToRead = !may;
     this.#credit.setRead(may, this.#source);
     if (!may && !this.#ignoresPause) this.#host.sessionWaits(this);
+    if (!may) this.#wait.check();
     return may;
   }
 
@@ -200,7 +232,11 @@ export class SourceSession implements BatchSender {
   accept(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     if (!this.#isOpenFor(bytes)) return;
     const view = this.#host.context.views.records.take();
-    this.#add(view, readBatch(view, bytes, start, end), end - start);
+    const badTexts = readBatch(view, bytes, start, end);
+    if (view.count === 0) {
+      this.awaitsAcks(awaitedAcksIn(bytes.subarray(start, end)));
+    }
+    this.#add(view, badTexts, end - start);
   }
 
   /** The same for the message of a block, which only a connector of this router can send. */
@@ -235,6 +271,7 @@ export class SourceSession implements BatchSender {
     const arrivedMs = context.ports.clock.monotonicMs();
     this.#batches.add({ view, badTexts, bytes: size, credit, arrivedMs });
     this.#inFlight += count;
+    if (count > 0) this.#sender.sent(count);
     this.update();
   }
 
@@ -296,7 +333,8 @@ export class SourceSession implements BatchSender {
       // A sidecar passes its pulled records on as a producer that resends and replays.
       const mayBePulled = this.#order !== undefined && this.turns?.replays;
       const pushedMs = mayBePulled ? nowMs - passedPullMs : nowMs;
-      for (const { entries, records } of admitted) {
+      for (const { source, entries, records } of admitted) {
+        this.#wait.carries(source);
         for (const { run, stage } of entries) {
           if (this.#pulledFrom === undefined) {
             run.pushedMs.set(run.pipeline.stages[stage]!.id, pushedMs);
@@ -370,12 +408,15 @@ export class SourceSession implements BatchSender {
     if (!this.#batches.isEmpty) this.#host.sessionWaits(this);
     this.#readOn();
     this.#grant();
-    if (this.#source === undefined) return;
+    const before = this.#level, level = this.#level = this.#levelNow;
+    if (level !== before) this.#listener.pressed(level, pauses(level));
+    this.#wait.check();
+  }
+
+  get #levelNow(): BackpressureLevel {
+    if (this.#source === undefined) return this.#level;
     const fraction = this.#host.context.budget.fraction(this.#source.account);
-    const level = pressureLevel(fraction, this.#level);
-    if (level === this.#level) return;
-    this.#level = level;
-    this.#listener.pressed(level, pauses(level));
+    return pressureLevel(fraction, this.#level);
   }
 
   #readOn(): void {
@@ -402,37 +443,15 @@ export class SourceSession implements BatchSender {
 
   /** Counts the outcomes. Returns true if records were refused that can be sent again. */
   #count(batch: InboundBatch): boolean {
-    const { ids, fresh, freshCount, outcomes, reasons } = batch;
-    const { counters, deadLetterLog } = this.#host.context;
+    const { ids, reasons } = batch;
     let areRefused = false;
-    let accepted = 0;
-    for (let n = 0; n < freshCount; n++) {
-      const place = fresh[n]!;
-      const outcome = outcomes[place]!;
-      if (outcome === Outcome.Accepted) accepted++;
-      else if (outcome === Outcome.Duplicate) counters.duplicates++;
-      else {
-        counters.rejected++;
-        if (isLasting(reasons[place]!)) {
-          counters.neverTaken++;
-          deadLetterLog.noteRejected(
-            this.#pulledFrom ?? ids.sourceIds[place]!,
-            `${ids.partitions[place]}/${ids.sequence(place)}`,
-            rejectionMessage(reasons[place]!),
-          );
-          continue;
-        }
-        if (reasons[place] === Rejection.PipelineRemoved) {
-          this.turns?.giveBack(ids, place);
-        }
-        if (!areRefused) {
-          this.#order?.refused(ids, place, this.#credit.available);
-        }
-        areRefused = true;
+    countOutcomes(this.#host.context, batch, this.#pulledFrom, (place) => {
+      if (reasons[place] === Rejection.PipelineRemoved) {
+        this.turns?.giveBack(ids, place);
       }
-    }
-    counters.accepted += accepted;
-    measureSettled(this.#host.context, batch, accepted);
+      if (!areRefused) this.#order?.refused(ids, place, this.#credit.available);
+      areRefused = true;
+    });
     return areRefused;
   }
 
@@ -457,6 +476,10 @@ export class SourceSession implements BatchSender {
   #hasRoom(): boolean {
     if (!this.#batches.isEmpty || this.#ignoresPause) return false;
     if (this.#pulledFrom !== undefined && this.isHeld) return false;
+    return this.#fitsNext();
+  }
+
+  #fitsNext(): boolean {
     const { budget, options } = this.#host.context;
     if (this.isUnary && this.#inFlight >= options.creditWindowRecords) {
       return false;

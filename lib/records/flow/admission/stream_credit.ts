@@ -5,6 +5,7 @@
 import type { SourceAccount } from "../acks/budget.ts";
 import { Credits, grantNow } from "./credits.ts";
 import type { FlowContext } from "../flow_context.ts";
+import type { Lack } from "./session_wait.ts";
 import type { Source } from "./sources.ts";
 
 export interface CreditGrant {
@@ -43,19 +44,41 @@ export class StreamCredit {
     account: SourceAccount | undefined,
   ): CreditGrant | undefined {
     if (this.#unreadSinceMs !== undefined) return undefined;
-    const { options, budget, ports: { clock } } = this.#context;
-    const { creditWindowRecords, creditTtlMs } = options;
+    const { options: { creditTtlMs }, ports: { clock } } = this.#context;
     const nowMs = clock.monotonicMs();
     const available = this.#credits.available(nowMs);
-    const records = grantNow({
-      window: creditWindowRecords,
+    const records = this.#grantable(inFlight, available, account);
+    if (records === 0) return undefined;
+    this.#credits.grant(records, nowMs + creditTtlMs);
+    return { records, untilMs: clock.nowMs() + creditTtlMs };
+  }
+
+  /** Why the stream gets no credit for so many records. Undefined if it does. */
+  lackFor(
+    records: number,
+    inFlight: number,
+    account: SourceAccount | undefined,
+  ): Lack | undefined {
+    const { options, budget, ports: { clock } } = this.#context;
+    const available = this.#credits.available(clock.monotonicMs());
+    const credit = available + this.#grantable(inFlight, available, account);
+    if (credit >= (inFlight > 0 ? records : 1)) return undefined;
+    const room = budget.creditRoom(account, available);
+    return room < options.creditWindowRecords - inFlight ? "room" : "window";
+  }
+
+  #grantable(
+    inFlight: number,
+    available: number,
+    account: SourceAccount | undefined,
+  ): number {
+    const { options, budget } = this.#context;
+    return grantNow({
+      window: options.creditWindowRecords,
       inFlight,
       available,
       room: budget.creditRoom(account, available),
     });
-    if (records === 0) return undefined;
-    this.#credits.grant(records, nowMs + creditTtlMs);
-    return { records, untilMs: clock.nowMs() + creditTtlMs };
   }
 
   /** Removes the unused credit of a closed stream. */

@@ -47,6 +47,11 @@ export class WaitingBatches {
     return this.#batches.length === 0;
   }
 
+  /** A batch can also wait for other things, such as the owner of its partitions. */
+  get lacksRoom(): boolean {
+    return !this.isEmpty && !this.#fits(this.#batches[0]!);
+  }
+
   get all(): readonly WaitingBatch[] {
     return this.#batches;
   }
@@ -114,14 +119,18 @@ export class WaitingBatches {
   }
 
   #mayBeTaken(batch: WaitingBatch): boolean {
-    const { context: { budget }, sources, pipelineId } = this.#host;
-    const { view: { ids, count }, bytes, credit } = batch;
+    const { sources, pipelineId } = this.#host;
+    const { ids, count } = batch.view;
     if (this.#host.holds.holdsAny(ids.sourceIds, count)) return false;
     if (!sources.hasRoomFor(ids, pipelineId) || !this.#isProducerKnown(batch)) {
       return false;
     }
     this.#session.hasPushed = true;
-    if (!this.#session.turns!.areBegun(batch)) return false;
+    return this.#session.turns!.areBegun(batch) && this.#fits(batch);
+  }
+
+  #fits({ view: { ids, count }, bytes, credit }: WaitingBatch): boolean {
+    const { context: { budget }, sources, pipelineId } = this.#host;
     const { firstSourceId } = ids;
     const source = firstSourceId === ""
       ? undefined

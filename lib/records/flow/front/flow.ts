@@ -429,6 +429,7 @@ export class Flow implements AsyncDisposable {
         this.#committer.add(tracker.raised);
         tracker.raised.length = 0;
       }
+      this.#pipelines.lingers.recordsMoved();
     } finally {
       this.#isFlushing = false;
     }

@@ -35,6 +35,7 @@ export class PipelineRun implements PipelineScope {
   readonly repeats: RestartRepeats;
   readonly context: FlowContext;
   readonly stages: readonly StageRun[];
+  readonly hasLinger: boolean;
   /** By the id of a source stage: when a producer has last pushed a record to it. */
   readonly pushedMs: Map<string, number> = new Map();
   /** Aborts all calls when the pipeline is given up. */
@@ -61,6 +62,7 @@ export class PipelineRun implements PipelineScope {
   ) {
     this.context = context;
     this.pipeline = pipeline;
+    this.hasLinger = pipeline.stages.some(({ batch }) => batch.lingerMs > 0);
     this.repeats = new RestartRepeats(context.tracker);
     this.#router = new Router(pipeline, context.ports.isOnce);
     const known = countersForVersion(counters, pipeline.stages);

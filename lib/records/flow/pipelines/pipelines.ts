@@ -3,6 +3,7 @@ import type { CompiledPipeline } from "../../pipeline/types.ts";
 import { pipelineCountersKeptMax } from "../../limits.ts";
 import type { PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
+import { Lingers } from "./lingers.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
 import { PipelineVersions } from "./pipeline_versions.ts";
 
@@ -29,6 +30,7 @@ interface ServiceUse {
 }
 
 export class Pipelines {
+  readonly lingers: Lingers;
   readonly #context: FlowContext;
   /** Pipelines that accept or have records, by id. */
   readonly #versions: Map<string, PipelineVersions> = new Map();
@@ -45,6 +47,7 @@ export class Pipelines {
 
   constructor(context: FlowContext) {
     this.#context = context;
+    this.lingers = new Lingers(context);
   }
 
   /** Ids of the pipelines that accept records from sources. */
@@ -108,6 +111,7 @@ export class Pipelines {
     this.#finishing.delete(pipeline.id);
     this.#byService = undefined;
     versions.set(pipeline);
+    this.lingers.areUsed ||= versions.active!.hasLinger;
     for (const name of sourceNames(pipeline)) {
       const ids = this.#bySourceName.get(name);
       if (ids) ids.add(pipeline.id);

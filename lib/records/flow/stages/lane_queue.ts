@@ -27,6 +27,8 @@ export class LaneQueue {
   #first = 0;
   #count = 0;
   #bytes = 0;
+  /** So many of the first records no longer linger. */
+  #hurried = 0;
   /** When the queue was last worked off. */
   filledMs = 0;
   /** The latest batch, if it was large and nearly full without a linger. */
@@ -87,9 +89,19 @@ export class LaneQueue {
   /** Time until a batch is due, in ms. 0 or less if it is due now, Infinity if the queue is empty. */
   dueInMs(nowMs: number, lingerMsMax = Infinity): number {
     if (this.#count === 0) return Infinity;
-    if (this.hasEnough) return 0;
+    if (this.hasEnough || this.#hurried > 0) return 0;
     const { lingerMs } = this.#bounds;
     return this.sinceMs + Math.min(lingerMs, lingerMsMax) - nowMs;
+  }
+
+  /** Makes the queued records due. Later ones linger again. */
+  endLinger(): void {
+    this.#hurried = this.#count;
+  }
+
+  has(slots: ReadonlySet<number>): boolean {
+    const [found] = this.find(slots);
+    return found !== undefined;
   }
 
   /** Moves a batch of one to `recordsMax` records into `batch`. */
@@ -131,6 +143,7 @@ export class LaneQueue {
       if (to === last) this.#shift();
     }
     this.#count -= count;
+    this.#hurried = Math.max(0, this.#hurried - count);
     this.#bytes -= bytes;
     this.#fullBatch = this.#isFull(count, bytes) ? batch : undefined;
   }
@@ -197,7 +210,7 @@ export class LaneQueue {
         : records;
       each(buffer, all.subarray(taken), sinceMs);
     }
-    this.#count = this.#bytes = 0;
+    this.#count = this.#bytes = this.#hurried = 0;
   }
 
   /** A source has only two large batches in flight. So a slow database empties its queue with each call, and is still behind. */

@@ -2,12 +2,14 @@
 import type { FlowContext } from "../flow_context.ts";
 import type { Sighting } from "../tracing/sighting.ts";
 
-/** With this set, a search finds every record. */
-export const everySlot: ReadonlySet<number> = new class extends Set<number> {
-  override has(): boolean {
-    return true;
-  }
-}();
+/** With this set, a search finds the records that pass a test. */
+export function slotsWhere(
+  has: (slot: number) => boolean,
+): ReadonlySet<number> {
+  return Object.assign(new Set<number>(), { has });
+}
+
+export const everySlot: ReadonlySet<number> = slotsWhere(() => true);
 
 /** Time since the earliest record arrived in this process. Each queue has its oldest record first. */
 export function oldestMsIn(

@@ -16,6 +16,7 @@ import type { DedupeRun } from "./dedupe_run.ts";
 import { loadOf, type StageFacts } from "../limit/stage_facts.ts";
 import type { BatchRun } from "./batch_run.ts";
 import type { Lane } from "./lane.ts";
+import type { LaneQueue } from "./lane_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { sharesKeyless } from "./lane_rules.ts";
 import { everySlot, oldestMsIn } from "./oldest_record.ts";
@@ -57,6 +58,7 @@ export class StageRun implements LaneStage, FlushedStage {
   #expected = 0;
   /** True if the queue was full when the stage took its latest batch. */
   #wasFull = false;
+  #willCheckQueue = false;
 
   constructor(
     run: PipelineScope,
@@ -214,6 +216,7 @@ export class StageRun implements LaneStage, FlushedStage {
     for (const target of this.#targets) {
       if (target.#hasRoom(takeable)) continue;
       target.#blocked.add(this);
+      target.#checkQueueSoon();
       return 0;
     }
     return takeable;
@@ -234,6 +237,7 @@ export class StageRun implements LaneStage, FlushedStage {
     const full = this.#targets.find((target) => !target.#hasByteRoom);
     if (full === undefined) return true;
     full.#blocked.add(this);
+    full.#checkQueueSoon();
     return false;
   }
 
@@ -260,6 +264,7 @@ export class StageRun implements LaneStage, FlushedStage {
   }
 
   finished(count: number): void {
+    this.#checkQueueSoon();
     for (const target of this.#targets) {
       target.#expected -= count;
       target.#unblock();
@@ -292,6 +297,40 @@ export class StageRun implements LaneStage, FlushedStage {
   conditionsFailed(failures: number, reason: string): void {
     this.conditionFailure ??= reason;
     this.conditionFailures += failures;
+  }
+
+  /** The queues that wait for more records. */
+  get lingering(): readonly LaneQueue[] {
+    if (this.settings.batch.lingerMs === 0) return [];
+    const nowMs = this.run.context.ports.clock.monotonicMs();
+    return this.#lanes.map(({ queue }) => queue).filter((queue) =>
+      queue.count > 0 && queue.dueInMs(nowMs, this.run.lingerMsMax) > 0
+    );
+  }
+
+  /** Sends the lingering batches that have one of these records. */
+  endLinger(slots: ReadonlySet<number> = everySlot): void {
+    const queues = this.lingering.filter((queue) => queue.has(slots));
+    for (const queue of queues) queue.endLinger();
+    if (queues.length > 0) this.wake();
+  }
+
+  /** True if one of these records is here, and in no queue. A duplicate does not count, as it waits for a later stage. */
+  worksOn(slots: ReadonlySet<number>): boolean {
+    return [
+      ...this.#runs.map(({ batch }) => batch.find(slots, RecordState.Waiting)),
+      this.run.findHeld(this.settings.index, slots),
+      this.deadLetters.find(slots),
+      this.flusher?.find(slots) ?? [],
+    ].some(([found]) => found !== undefined);
+  }
+
+  /** True if one of these records is in a queue that does not linger. */
+  hasDue(slots: ReadonlySet<number>): boolean {
+    const lingering = new Set(this.lingering);
+    return this.#lanes.some(({ queue }) =>
+      !lingering.has(queue) && queue.has(slots)
+    );
   }
 
   /** Finds the records in these slots. */
@@ -381,6 +420,28 @@ export class StageRun implements LaneStage, FlushedStage {
     let bytes = 0;
     for (const { queue } of this.#lanes) bytes += queue.bytes;
     return bytes < stageQueueBytesMax;
+  }
+
+  /** A queue can be too full for the batch of an earlier stage before any of its own batches is full. */
+  #checkQueueSoon(): void {
+    if (this.settings.batch.lingerMs === 0) return;
+    if (this.#willCheckQueue || this.#blocked.size === 0) return;
+    this.#willCheckQueue = true;
+    const { context } = this.run;
+    context.ports.scheduler.soon(() => {
+      this.#willCheckQueue = false;
+      if (!this.#onlyLingerBlocks) return;
+      this.endLinger();
+      context.flushAcks();
+    });
+  }
+
+  get #onlyLingerBlocks(): boolean {
+    return this.#waiting > 0 && !this.hasDue(everySlot) &&
+      this.#lanes.every(({ working }) => working === 0) &&
+      [...this.#blocked].some((stage) =>
+        !stage.#working.some(({ busy }) => busy)
+      );
   }
 
   #unblock(): void {

@@ -1,0 +1,62 @@
+/** Bounds the unsettled pushes of a caller that reads a long input. */
+import { creditWindowRecords } from "../lib/records/limits.ts";
+import type { AckWaits } from "./ack_waits.ts";
+import {
+  pushBatchRecords,
+  pushWindowBytes,
+  pushWindowPushesMin,
+} from "./limits.ts";
+
+export class PushWindow {
+  readonly #waits: AckWaits;
+  #pushes = 0;
+  #records = 0;
+  #bytes = 0;
+  #wasFull = false;
+  #failure: { readonly error: unknown } | undefined;
+  #wake: () => void = () => {};
+
+  constructor(waits: AckWaits) {
+    this.#waits = waits;
+  }
+
+  get hasFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
+  /** Counts a push until it ends. Resolves when there is room for another one. Rejects once a push has failed. */
+  add(pushed: Promise<void>, records: number, bytes: number): Promise<void> {
+    this.#count(1, records, bytes);
+    void pushed
+      .catch((error) => this.#failure ??= { error })
+      .then(() => this.#count(-1, records, bytes));
+    this.#wasFull ||= this.#isFull;
+    return this.#waitWhile(() => this.#isFull);
+  }
+
+  /** Resolves when all pushes have ended. The rest of a backlog ends a linger, but a short input does not. */
+  end(): Promise<void> {
+    return this.#waitWhile(() => this.#pushes > 0);
+  }
+
+  get #isFull(): boolean {
+    return this.#records + pushBatchRecords > creditWindowRecords ||
+      this.#bytes >= pushWindowBytes && this.#pushes >= pushWindowPushesMin;
+  }
+
+  #count(sign: 1 | -1, records: number, bytes: number): void {
+    this.#pushes += sign;
+    this.#records += sign * records;
+    this.#bytes += sign * bytes;
+    this.#wake();
+  }
+
+  async #waitWhile(mustWait: () => boolean): Promise<void> {
+    while (!this.#failure && mustWait()) {
+      this.#waits.set(this, this.#wasFull);
+      await new Promise<void>((resolve) => this.#wake = resolve);
+    }
+    this.#waits.set(this, false);
+    if (this.#failure) throw this.#failure.error;
+  }
+}
