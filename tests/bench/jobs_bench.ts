@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 import { KafkaServer } from "../connectors/servers/kafka.ts";
 import { PostgresServer } from "../connectors/servers/postgres.ts";
 import { countOf } from "./chosen.ts";
+import { lingerJob } from "./jobs/linger_job.ts";
 import { fileJob, idleJob, webhookJob } from "./jobs/local_jobs.ts";
 import { baselineUs } from "./jobs/orders.ts";
 import { changesJob, kafkaJob, type Servers } from "./jobs/server_jobs.ts";
@@ -58,6 +59,7 @@ function lineOf({ perSecond, cpuUs, peakMib }: Figures): string {
 const jobs: Record<string, () => Promise<string>> = {
   file: async () => lineOf(await fileJob(total)),
   totals: async () => lineOf(await totalsJob(total)),
+  linger: () => lingerJob(total / 5),
   webhooks: async () => lineOf(await webhookJob(total)),
   idle: async () => {
     const { mib, coreShare } = await idleJob(40);
