@@ -60,6 +60,7 @@ export function subcommandHelp(
   globalFlags: readonly Flag[],
   about: readonly Subcommand[],
   groups?: HelpGroups,
+  details?: string,
 ): string {
   const isAll = about.length === commands.length;
   const { examples = [], sharedFlags } = about.length === 1 && about[0] || {};
@@ -81,6 +82,7 @@ export function subcommandHelp(
     ...isAll
       ? [`"${program} help COMMAND" lists the flags of a command.`, ""]
       : [],
+    ...details ? [details] : [],
     ...examples.length > 0
       ? ["Examples:", "", ...examples.map((it) => `  ${program} ${it}`), ""]
       : [],

@@ -34,6 +34,8 @@ export interface Command extends Subcommand {
   readonly output?: "yaml";
   /** Under Node.js, the whole command line is passed to Deno. */
   readonly needsDeno?: true;
+  /** Loads a further paragraph for the help of this command. */
+  readonly details?: () => Promise<string>;
   readonly run: (call: Call) => Promise<void>;
 }
 

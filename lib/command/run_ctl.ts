@@ -47,11 +47,13 @@ export async function runCtl(
     const line = readCommandLine(commands, globalFlags, args);
     switch (line.kind) {
       case "help": {
-        const isService = line.about.every((it) => it.name === "check-service");
+        const { about } = line;
+        const isService = about.every((it) => it.name === "check-service");
         const flags = isService ? serviceFlags : globalFlags;
+        const details = about.length === 1 ? await about[0]!.details?.() : "";
         print(
           "stdout",
-          subcommandHelp(program, commands, flags, line.about, helpGroups),
+          subcommandHelp(program, commands, flags, about, helpGroups, details),
         );
         break;
       }

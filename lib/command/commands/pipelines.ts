@@ -1,5 +1,6 @@
 /** The commands that change and show pipelines, and those for the authors of their files. */
 import { type Command, late } from "../command.ts";
+import { load } from "../load.ts";
 
 const enable: Command = {
   name: "enable",
@@ -112,6 +113,8 @@ export const fileCommands: readonly Command[] = [
     name: "init",
     words: ["[RECIPE]", "[FOLDER]"],
     help: "write a small project from a recipe (default: start)",
+    details: async () => (await load("./init/init")).recipesHelp(),
+    sharedFlags: ["help"],
     run: late("./init/init", "init"),
   },
   {

@@ -80,11 +80,18 @@ function writeNew(folder: string, files: Map<string, string>): string[] {
   }
 }
 
+export function recipesHelp(): string {
+  return `Recipes:\n\n${recipeList()}`;
+}
+
+function recipeList(): string {
+  return tableOf(templates.map(({ name, title }) => ["", name, title]));
+}
+
 function unknownRecipe(name: string): ConveyorError {
-  const list = tableOf(templates.map(({ name, title }) => ["", name, title]));
   return notAccepted(
     name,
-    `it must be one of these recipes:\n${list}For a folder of that name, run: conveyor init ${defaultRecipe} ${
+    `it must be one of these recipes:\n${recipeList()}For a folder of that name, run: conveyor init ${defaultRecipe} ${
       pathWord(name)
     }`,
   );

@@ -8,6 +8,7 @@ import {
   templatesModule,
   templatesPath,
 } from "../../../../lib/pack/templates.ts";
+import { runInProcess } from "../../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../../fixtures/process/once_folder.ts";
 
 /** The type check fails if the types of a project promise more than a function gets. */
@@ -57,4 +58,18 @@ Deno.test("init adds a second recipe to a project, and each pipeline finds the s
     );
     assertEquals(JSON.parse(schema).title, "Conveyor pipeline");
   }
+});
+
+Deno.test("the help of init names each recipe and no flag for routers, though init accepts those", async () => {
+  const { stdout } = await runInProcess("conveyor", ["init", "--help"], {});
+  const lines = stdout.replace(/ +/g, " ").split("\n");
+  for (const { name, title } of templates) {
+    assert(lines.includes(` ${name} ${title}`), stdout);
+  }
+  assertEquals(stdout.match(/--[\w-]+/g), ["--help"]);
+
+  using folder = new OnceFolder();
+  const flags = ["--router", "http://127.0.0.1:1", "--timeout-ms", "5"];
+  await runInProcess("conveyor", ["init", "start", folder.path, ...flags], {});
+  assert(folder.names().includes("pipeline.yaml"));
 });
