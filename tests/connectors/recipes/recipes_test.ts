@@ -23,6 +23,7 @@ import { checks as avro } from "./checks/avro.ts";
 import { checks as dedupe } from "./checks/dedupe.ts";
 import { checks as deploy } from "./checks/deploy.ts";
 import { checks as functions } from "./checks/functions.ts";
+import { checks as iceberg } from "./checks/iceberg.ts";
 import { checks as lookups } from "./checks/lookups.ts";
 import { checks as media } from "./checks/media.ts";
 import { checks as mysql } from "./checks/mysql.ts";
@@ -45,6 +46,7 @@ const checks: RecipeChecks = {
   ...dedupe,
   ...deploy,
   ...functions,
+  ...iceberg,
   ...lookups,
   ...media,
   ...mysql,

@@ -1,0 +1,117 @@
+"""Each record is in the table once, whatever happens to a commit."""
+import threading
+
+from pyiceberg.exceptions import CommitStateUnknownException
+
+import table
+from sink_case import SinkCase, orders, request_of, stub
+
+
+class Commits(SinkCase):
+    def at_next_commit(self, fault):
+        """`fault` gets a function that sends the commit to the catalog."""
+        catalog = table.open_catalog()
+
+        def commit_table(*args):
+            del catalog.commit_table
+            return fault(lambda: catalog.commit_table(*args))
+
+        catalog.commit_table = commit_table
+        self.addCleanup(lambda: self.assertNotIn("commit_table", vars(catalog)))
+
+    def test_a_repeated_batch_has_other_borders(self):
+        self.write(orders(1, 2))
+        self.write(orders(2, 3))
+        self.restart()
+        self.write(orders(1, 3))
+        self.write(orders(3, 4))
+        self.assertEqual(self.column(), [1, 2, 3, 4])
+        self.assertEqual(len(table.open_table().snapshots()), 3)
+
+    def test_records_without_a_key_are_no_repeats(self):
+        for _ in range(2):
+            self.write([(b"", b'{"id":1}'), (b"", b'{"id":2}')])
+        self.assertEqual(self.column(), [1, 2, 1, 2])
+
+    def test_the_first_record_of_a_key_that_fits_is_stored(self):
+        errors = self.write([(b"\xff" * 20, payload) for payload in (b"{}", b'{"id":1}', b'{"id":2}')])
+        self.assertEqual((list(errors), self.column()), ([0], [1]))
+
+    def test_the_state_of_a_commit_is_unknown(self):
+        for id, arrives in (1, True), (2, False):
+
+            def time_out(commit):
+                if arrives:
+                    commit()
+                raise CommitStateUnknownException("504")
+
+            self.at_next_commit(time_out)
+            self.assert_outage(orders(id), "504")
+            self.write(orders(id))
+        self.assertEqual(self.column(), [1, 2])
+
+    def test_a_proxy_repeats_a_commit(self):
+        self.write(orders(1))
+        self.at_next_commit(lambda commit: (commit(), commit())[1])
+        self.write(orders(2))
+        self.assertEqual(self.column(), [1, 2])
+
+    def test_another_sink_commits_the_same_record_first(self):
+        for id in 1, 3:
+            self.at_next_commit(lambda commit: (table.Appender().append(orders(id)), commit())[1])
+            self.write(orders(id, id + 1))
+        self.assertEqual(self.column(), [1, 2, 3, 4])
+
+    def test_a_commit_hangs_and_arrives_after_its_repeat(self):
+        hangs, goes_on, ended = (threading.Event() for _ in range(3))
+        self.addCleanup(goes_on.set)
+
+        def hang(commit):
+            hangs.set()
+            goes_on.wait()
+            try:
+                return commit()
+            finally:
+                ended.set()
+
+        # A retry would outlive this test.
+        self.configure(CONFLICT_RETRIES=0)
+        self.at_next_commit(hang)
+        call = stub.WriteBatch.future(request_of(orders(1)))
+        self.assertTrue(hangs.wait(60))
+        self.assertTrue(call.cancel(), "the sink answered before its commit")
+        self.write(orders(1, 2))
+        goes_on.set()
+        self.assertTrue(ended.wait(60))
+        self.assertEqual(self.column(), [1, 2])
+
+    def test_the_latest_keys_outlive_a_compaction(self):
+        self.configure(REMEMBERED_ROWS=3)
+        self.write(orders(1, 2))
+        self.write(orders(3, 4))
+        other = table.open_table()
+        other.overwrite(other.scan().to_arrow().sort_by([("id", "descending")]))
+        old = [each.snapshot_id for each in other.snapshots() if each != other.current_snapshot()]
+        other.maintenance.expire_snapshots().by_ids(old).commit()
+        self.write(orders(1, 2, 3, 4))
+        self.write(orders(1, 2, 3, 4))
+        self.assertEqual(self.column(), [1, 2, 3, 4, 1, 2])
+
+    def test_rows_can_be_loaded_again_after_a_rollback(self):
+        self.write(orders(1))
+        first = table.open_table().current_snapshot().snapshot_id
+        self.write(orders(2))
+        table.open_table().manage_snapshots().rollback_to_snapshot(first).commit()
+        self.write(orders(1, 2, 3))
+        self.assertEqual(self.column(), [1, 2, 3])
+
+    def test_old_snapshots_expire_unless_they_have_a_tag(self):
+        self.configure(KEPT_SNAPSHOTS=None)
+        for id in range(6):
+            self.write(orders(id))
+        other = table.open_table()
+        other.manage_snapshots().create_tag(other.snapshots()[0].snapshot_id, "first").commit()
+        self.configure(KEPT_SNAPSHOTS=2)
+        self.write(orders(6))
+        self.assertEqual([each.sequence_number for each in other.refresh().snapshots()], [1, 5, 6, 7])
+        self.assertEqual(self.column(), list(range(7)))
