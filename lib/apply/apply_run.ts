@@ -1,9 +1,8 @@
 /** Applies the pipelines of one command, alone or together, and keeps the result of each. */
 import type { Applied } from "../../clients/pipeline_init.ts";
 import type { AppliedPipeline } from "../../proto/messages/joint_changes.ts";
-import { type PipelineConfig, StageType } from "../../proto/messages/router.ts";
+import type { PipelineConfig } from "../../proto/messages/router.ts";
 import { asConveyorError, Code, ConveyorError, quote } from "../base/errors.ts";
-import { shareStage } from "../plan/edits/edit.ts";
 import { filesOf, type JointCall } from "./joint_calls.ts";
 import { type JointPort, type JointRequest, tryJointly } from "./joint_port.ts";
 import { type FilePipeline, withLines } from "./pipeline_file.ts";
@@ -55,7 +54,7 @@ export class ApplyRun {
       apply: files.map(({ config }) => config),
       disable: stops.disable,
       retire: this.hasRefusal ? [] : stops.retire,
-    });
+    }, call.groups.flat().map(({ after }) => after.id));
     if (!answer) await stopFirst?.();
     for (const [at, file] of files.entries()) {
       if (answer) this.#keep(file, resultOf(file, answer.applied[at]!));
@@ -109,10 +108,10 @@ export class ApplyRun {
   #warnOfRefused(group: JointCall["changes"]): void {
     const readers = group.filter(({ after }) => after.enabled);
     const accepted = readers.filter(({ file }) => !this.#isRefused(file!));
-    for (const { file, before, after } of readers) {
+    for (const { file, before, after, sources } of readers) {
       if (before?.enabled || !this.#isRefused(file!)) continue;
       const running = accepted
-        .find((other) => shareStage(other.after, after, StageType.Source));
+        .find((other) => !other.sources.isDisjointFrom(sources));
       if (running === undefined) continue;
       this.#port.warn(
         `Pipeline ${quote(after.id)} was refused. Until it runs, it misses ` +

@@ -1,9 +1,16 @@
 /**
  * Splits the files of one command into steps. The result must be that of sending them one by one. So a joint call
  * takes all changes from the first reader of a group to its last one. Pipelines without a file come last.
+ * If that is too much for one entry of the log, the order gives way, and each group gets its own call.
  */
 import type { PipelineConfig } from "../../proto/messages/router.ts";
-import { jointGroups, type ReaderChange } from "../plan/edits/joint_groups.ts";
+import { configCodec } from "../../proto/shared_codecs.ts";
+import { commandBytesMax } from "../metadata/limits.ts";
+import {
+  jointGroups,
+  type ReaderChange,
+  sourcesOf,
+} from "../plan/edits/joint_groups.ts";
 import type { FindSources } from "../plan/shared_sources.ts";
 import type { FilePipeline } from "./pipeline_file.ts";
 import { isUnchanged } from "./unchanged.ts";
@@ -11,6 +18,8 @@ import { isUnchanged } from "./unchanged.ts";
 export interface FileChange extends ReaderChange {
   /** Undefined if the pipeline stops because it has no file. */
   readonly file?: FilePipeline;
+  /** The sources that it reads afterwards. */
+  readonly sources: ReadonlySet<string>;
 }
 
 export interface JointCall {
@@ -38,7 +47,8 @@ export function applyOrder(
 ): readonly ApplyStep[] {
   const stops = stoppedIds.flatMap((id) => stored(id) ?? [])
     .map((before) => ({ before, after: { ...before, enabled: false } }));
-  const changes: FileChange[] = [...changesOf(files, stored), ...stops];
+  const changes: FileChange[] = [...changesOf(files, stored), ...stops]
+    .map((it) => ({ ...it, sources: sourcesOf([it.after], find) }));
   const groupOf = new Map(
     jointGroups(changes, find).map((group) => group.filter(isChanged))
       .flatMap((group) => group.map((change) => [change, group] as const)),
@@ -59,11 +69,26 @@ export function applyOrder(
     else if (change.file) alone.push(change.file);
     if (group?.at(-1) === change) openGroups--;
     if (!group || openGroups > 0) continue;
-    const ordered = joint.splice(0).sort(pausesFirst);
-    const call = { changes: ordered, groups: groups.splice(0) };
-    steps.push({ alone: alone.splice(0), call });
+    const span = { changes: joint.splice(0), groups: groups.splice(0) };
+    const parts = fitsOneEntry(span)
+      ? [span]
+      : span.groups.map((group) => ({ changes: group, groups: [group] }));
+    if (parts[0] !== span) {
+      const others = span.changes.filter((it) => !groupOf.has(it));
+      alone.push(...others.map(({ file }) => file!));
+    }
+    for (const part of parts) {
+      const call = { ...part, changes: part.changes.toSorted(pausesFirst) };
+      steps.push({ alone: alone.splice(0), call });
+    }
   }
   return [...steps, { alone }];
+}
+
+/** The other half is for what the router adds to each pipeline. */
+function fitsOneEntry({ changes }: JointCall): boolean {
+  const sizes = changes.map(({ after }) => configCodec.encode(after).length);
+  return sizes.reduce((a, b) => a + b) <= commandBytesMax / 2;
 }
 
 export function filesOf({ changes }: JointCall): FilePipeline[] {
@@ -81,7 +106,7 @@ function isChanged({ before, after }: FileChange): boolean {
 function changesOf(
   files: readonly FilePipeline[],
   stored: KnownCluster["stored"],
-): FileChange[] {
+): Omit<FileChange, "sources">[] {
   const renamed = new Set<string>();
   const present = (id: string | undefined) =>
     id && !renamed.has(id) ? stored(id) : undefined;

@@ -87,6 +87,7 @@ export class JointClient extends Client {
     return await tryJointly(
       this.port(options),
       kind === "drain" ? { disable: ids, drain: true } : { [kind]: ids },
+      ids,
     );
   }
 

@@ -18,6 +18,7 @@ export interface JointPort {
 export async function tryJointly(
   port: JointPort,
   request: JointRequest,
+  readerIds: readonly string[],
 ): Promise<ChangePipelinesResponse | undefined> {
   try {
     const answer = await port.change(request);
@@ -34,16 +35,11 @@ export async function tryJointly(
     const reason = error.code === Code.Unimplemented
       ? "The router must be updated to change them together"
       : error.message;
-    const ids = idsIn(request).map((id) => quote(id)).join(", ");
+    const ids = readerIds.map((id) => quote(id)).join(", ");
     port.warn(
       `Pipelines ${ids} share a source, but change one by one. ` +
         `If the source sends meanwhile, some of them miss records. ${reason}`,
     );
     return undefined;
   }
-}
-
-function idsIn(request: JointRequest): readonly string[] {
-  const { apply = [], enable = [], disable = [], retire = [] } = request;
-  return [...apply.map(({ id }) => id!), ...enable, ...disable, ...retire];
 }

@@ -159,7 +159,7 @@ export function isTwin(a: PipelineConfig, b: PipelineConfig): boolean {
   return shareStage(a, b, StageType.Source) && shareStage(a, b, StageType.Sink);
 }
 
-export function shareStage(
+function shareStage(
   a: PipelineConfig,
   b: PipelineConfig,
   type: StageType,

@@ -28,7 +28,10 @@ export function jointGroups<Change extends ReaderChange>(
   find: FindSources,
 ): Change[][] {
   const readings = changes.flatMap((change) =>
-    [...sourcesOf(change, find)].map((name) => ({ name, change }))
+    [...sourcesOf([change.before, change.after], find)].map((name) => ({
+      name,
+      change,
+    }))
   );
   const groupOf = new Map<Change, Set<Change>>();
   for (const ofSource of Map.groupBy(readings, (it) => it.name).values()) {
@@ -61,11 +64,11 @@ function join<Change>(
 }
 
 /** A connector, or a source at an address, has its own position in each pipeline. */
-function sourcesOf(
-  { before, after }: ReaderChange,
+export function sourcesOf(
+  configs: readonly (PipelineConfig | undefined)[],
   find: FindSources,
 ): ReadonlySet<string> {
-  const names = [before, after]
+  const names = configs
     .flatMap((config) => config?.enabled ? config.stages : [])
     .filter(({ stageType }) => stageType === StageType.Source)
     .flatMap(({ serviceSelector }) => serviceSelector ?? [])
