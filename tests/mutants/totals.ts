@@ -36,4 +36,13 @@ export const totalsMutants: readonly Mutant[] = [{
     from: "hadTurn = true",
     to: "hadTurn = false",
   }],
+}, {
+  name: "totals: a run hides its skipped records",
+  job: `${jobs}/edits`,
+  filter: "only a further",
+  edits: [{
+    file: "lib/command/once/skipped_records.ts",
+    from: "count > 0",
+    to: "count < 0",
+  }],
 }];
