@@ -54,7 +54,7 @@ const bugs: readonly Bug[] = [
   ],
 ];
 
-export const schedulingMutants: readonly Mutant[] = bugs.map((
+const callMutants: readonly Mutant[] = bugs.map((
   [name, filter, file, from, to],
 ) => ({
   name: `scheduling ${name}`,
@@ -62,3 +62,14 @@ export const schedulingMutants: readonly Mutant[] = bugs.map((
   filter,
   edits: [{ file: `lib/records/flow/${file}.ts`, from, to }],
 }));
+
+export const schedulingMutants: readonly Mutant[] = [...callMutants, {
+  name: "scheduling ends a linger while a slow neighbour holds the records",
+  job: "lib/records/flow/waiting_source",
+  filter: "no batch smaller",
+  edits: [{
+    file: "lib/records/flow/pipelines/lingers.ts",
+    from: "else if (onlyLingers(awaited)) this",
+    to: "else this",
+  }],
+}];
