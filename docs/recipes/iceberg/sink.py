@@ -5,18 +5,24 @@ python sink.py 127.0.0.1:50062
 import logging
 import sys
 import threading
-from concurrent.futures import ThreadPoolExecutor
+import time
+from concurrent.futures import ThreadPoolExecutor, wait
 
 import grpc
 from conveyor import sink_pb2 as pb, sink_pb2_grpc as rpc
 
 from table import Appender
 
+SHARE_OF_TIMEOUT = 0.8
+OPEN_LOADS = 8  # A load that hangs keeps its thread and its records.
+
 
 class Sink(rpc.SinkServiceServicer):
     def __init__(self):
         self.appender = Appender()
         self.turn = threading.Lock()
+        self.threads = ThreadPoolExecutor(OPEN_LOADS)
+        self.loads = []
 
     def GetCapacity(self, request, context):
         # With this promise, the router gives each record an idempotency key.
@@ -24,9 +30,9 @@ class Sink(rpc.SinkServiceServicer):
 
     def WriteBatch(self, request, context):
         records = request.batch.records
-        self.wait_for_turn(context)
+        seconds = SHARE_OF_TIMEOUT * min(context.time_remaining(), threading.TIMEOUT_MAX)
         try:
-            misfits = self.appender.append([(record.id.idempotency_key, record.payload) for record in records])
+            misfits = self.append_within(seconds, [(record.id.idempotency_key, record.payload) for record in records])
         except Exception as error:
             # No record is at fault. After UNAVAILABLE, the router sends them all again.
             message = f"Cannot append to the table: {type(error).__name__}: {error}"
@@ -40,12 +46,25 @@ class Sink(rpc.SinkServiceServicer):
         ]
         return pb.WriteBatchResponse(status=pb.WRITE_STATUS_PARTIAL, results=results)
 
-    def wait_for_turn(self, context):
-        """Calls take turns, to avoid conflicts. A turn also ends at the call's timeout, because pyiceberg has none."""
-        self.turn.acquire()
-        if not context.add_callback(self.turn.release):
+    def append_within(self, seconds, records):
+        """Gives up before the call times out, because the router would blame the records for that.
+
+        Calls take turns, to avoid conflicts. A late load goes on, but the next call does not wait for it.
+        """
+        deadline = time.monotonic() + seconds
+        if not self.turn.acquire(timeout=seconds):
+            raise TimeoutError(f"Earlier calls took all of {seconds:.1f} s")
+        try:
+            self.loads = [load for load in self.loads if not load.done()]
+            if len(self.loads) >= OPEN_LOADS:
+                raise TimeoutError(f"{OPEN_LOADS} earlier loads still hang")
+            load = self.threads.submit(self.appender.append, records)
+            self.loads.append(load)
+            if not wait([load], deadline - time.monotonic()).done:
+                raise TimeoutError(f"No commit within {seconds:.1f} s")
+            return load.result()
+        finally:
             self.turn.release()
-            context.abort(grpc.StatusCode.UNAVAILABLE, "The call ended before its turn")
 
 
 def serve(sink, address):

@@ -7,14 +7,16 @@ commit, and the sink reads the keys again. `_row` numbers the rows, so the lates
 found after another engine has joined the files.
 """
 import logging
-from functools import cache
+from functools import cache, partialmethod
 from pathlib import Path
 
 import pyarrow as pa
 import pyarrow.compute as pc
+import requests
 from pyiceberg.catalog import load_catalog
 from pyiceberg.exceptions import CommitFailedException, NoSuchNamespaceError, NoSuchTableError
 from pyiceberg.schema import Schema
+from pyiceberg.types import DecimalType, DoubleType, FloatType
 from pyiceberg.utils.config import Config
 
 from rows import Misfit, row_reader
@@ -37,6 +39,9 @@ CONFLICT_RETRIES = 4
 
 log = logging.getLogger("table")
 
+# pyiceberg sets no timeout, so it would wait forever on a dead connection to a REST catalog.
+requests.Session.request = partialmethod(requests.Session.request, timeout=120)
+
 
 @cache
 def open_catalog():
@@ -44,6 +49,9 @@ def open_catalog():
     if Config().get_catalog_config("lake"):
         return load_catalog("lake")
     folder = Path(__file__).resolve().parent / "lake"
+    settings = folder.with_name(".pyiceberg.yaml")
+    if settings.exists():
+        raise ValueError(f'pyiceberg finds no catalog "lake". Name it in {settings}, and set PYICEBERG_HOME to that folder')
     folder.mkdir(exist_ok=True)
     return load_catalog("lake", uri=f"sqlite:///{folder}/catalog.db", warehouse=str(folder))
 
@@ -99,6 +107,7 @@ class Appender:
     def try_append(self, records):
         table = open_table()
         table.catalog = CommitOnce(table.catalog)
+        check_partitions(table)
         keep_text_out_of_paths(table)
         read_row = row_reader(record_schema(table))
         next_row = int(table.properties.get(NEXT_ROW, 0))
@@ -133,6 +142,22 @@ def record_schema(table):
     if (types.get("_key"), types.get("_row")) != ("binary", "long"):
         raise TypeError(f"{TABLE} needs the columns _key (binary) and _row (long). Add them to the table")
     return Schema(*(field for field in fields if field.name not in KEY_COLUMNS.names))
+
+
+def check_partitions(table):
+    """Refuses the partitions in which pyiceberg 0.12 mishandles some values.
+
+    It stores 0.0 and -0.0 twice. The lowest truncated decimal fails each commit, and so does a null
+    struct around a required field.
+    """
+    schema = table.schema()
+    for field in table.spec().fields:
+        source = schema.find_field(field.source_id)
+        kind = field.transform.result_type(source.field_type)
+        if isinstance(kind, (FloatType, DoubleType, DecimalType)):
+            raise TypeError(f'The sink cannot partition by "{field.name}" of type {kind}')
+        if source.required and source not in schema.fields:
+            raise TypeError(f'The sink cannot partition by "{field.name}", a required field of a struct')
 
 
 def keep_text_out_of_paths(table):

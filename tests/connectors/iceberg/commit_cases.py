@@ -1,10 +1,12 @@
 """Each record is in the table once, whatever happens to a commit."""
 import threading
+from concurrent.futures import wait
+from unittest.mock import patch
 
 from pyiceberg.exceptions import CommitStateUnknownException
 
 import table
-from sink_case import SinkCase, orders, request_of, stub
+from sink_case import SinkCase, orders, service
 
 
 class Commits(SinkCase):
@@ -63,27 +65,28 @@ class Commits(SinkCase):
         self.assertEqual(self.column(), [1, 2, 3, 4])
 
     def test_a_commit_hangs_and_arrives_after_its_repeat(self):
-        hangs, goes_on, ended = (threading.Event() for _ in range(3))
+        hangs, goes_on = threading.Event(), threading.Event()
         self.addCleanup(goes_on.set)
 
         def hang(commit):
             hangs.set()
             goes_on.wait()
-            try:
-                return commit()
-            finally:
-                ended.set()
+            return commit()
 
-        # A retry would outlive this test.
-        self.configure(CONFLICT_RETRIES=0)
         self.at_next_commit(hang)
-        call = stub.WriteBatch.future(request_of(orders(1)))
+        with patch("sink.SHARE_OF_TIMEOUT", 0.001):
+            self.assert_outage(orders(1), "No commit within")
         self.assertTrue(hangs.wait(60))
-        self.assertTrue(call.cancel(), "the sink answered before its commit")
+        with patch("sink.OPEN_LOADS", 1):
+            self.assert_outage(orders(1), "still hang")
         self.write(orders(1, 2))
         goes_on.set()
-        self.assertTrue(ended.wait(60))
+        self.assertFalse(wait(service.loads, 60).not_done)
         self.assertEqual(self.column(), [1, 2])
+
+    def test_a_call_gets_no_turn(self):
+        with service.turn, patch("sink.SHARE_OF_TIMEOUT", 0.001):
+            self.assert_outage(orders(1), "Earlier calls took")
 
     def test_the_latest_keys_outlive_a_compaction(self):
         self.configure(REMEMBERED_ROWS=3)

@@ -24,7 +24,7 @@ testOrSkip(
   "values and commits with a SQLite catalog",
   async () => {
     await using project = await IcebergProject.create();
-    await assertPasses(project, "value_cases commit_cases");
+    await assertPasses(project, "value_cases commit_cases catalog_cases");
   },
 );
 

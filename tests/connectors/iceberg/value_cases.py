@@ -123,8 +123,18 @@ class Values(SinkCase):
         self.write(orders(2))
         self.assertCountEqual(self.column(), [1, 2])
 
+    def test_partitions_that_pyiceberg_mishandles(self):
+        for kind, source, transform in [
+            (pa.float64(), "it", "identity"),
+            (pa.decimal128(5, 2), "it", "truncate[10]"),
+            (POINT, "it.x", "identity"),
+        ]:
+            self.new_table(COLUMNS=[pa.field("it", kind)])
+            table.open_table().update_spec().add_field(source, transform, "part").commit()
+            self.assert_outage(records_of(["null"]), 'cannot partition by "part"')
+
     def test_a_partitioned_table(self):
-        table.open_table().update_spec().add_field("at", "day").add_identity("shop").commit()
+        table.open_table().update_spec().add_field("at", "day").add_identity("shop").add_identity("id").commit()
         shops = ["a/b", "..", "", None, "ü" * 500]
         rows = [{"id": 1, "at": "1969-12-31T23:59:59Z", "shop": shop} for shop in shops]
         records = [(b"%d" % index, json.dumps(row).encode()) for index, row in enumerate(rows)]
