@@ -166,9 +166,10 @@ export class CursorRead {
 
   /** As in CursorLedger. The new cursor is saved soon. */
   settle(base: bigint, borders: readonly number[]): void {
+    // A router acks the note of a wait too. Another note would answer that ack, without end.
+    if (borders.length > 0) this.#wake();
     this.ledger.settle(base, borders);
     this.settledAtMs = systemClock.monotonicMs();
-    this.#wake();
     this.#saveSoon();
   }
 
