@@ -19,6 +19,7 @@ import { systemRandom } from "../base/random.ts";
 import { backoffMs } from "../base/retry.ts";
 import { resolveRetryPolicy } from "../base/retry_option.ts";
 import { systemScheduler } from "../base/scheduler.ts";
+import { awaitedAcksIn } from "../records/flow/admission/sender_window.ts";
 import { type Failure, failureOf } from "../records/flow/failure.ts";
 import {
   creditWindowRecords,
@@ -202,7 +203,10 @@ export class AddressToEnd {
     try {
       for await (const batch of inner.stream(url, method, untilNow, either)) {
         // An idle source can send batches without records.
-        if (view.reset(batch).addBatch().count === 0) continue;
+        if (view.reset(batch).addBatch().count === 0) {
+          if (awaitedAcksIn(batch)) yield batch;
+          continue;
+        }
         cancel();
         yield batch;
         awaitBatch(this.#silenceMs);

@@ -346,6 +346,27 @@ Deno.test("once reads a source at an address to its end, and goes on from there 
   );
 });
 
+Deno.test("once ends a linger when a source at an address says that it waits", async () => {
+  const written = Promise.withResolvers<string>(), whileOpen: string[] = [];
+  const id = { sourceId: "rows", sequenceNumber: 1n };
+  let pulls = 0;
+  await using source = await new PlainServer().add(sourceService, {
+    async *pullRecords(_, { signal }) {
+      if (pulls++ > 0) return;
+      yield { records: [{ id, payload: utf8("a") }] };
+      yield { awaitedAcks: 1 };
+      whileOpen.push(await abortable(written.promise, signal));
+    },
+  }).listen();
+  const stages = [{ id: "in", source: { url: source.url } }, {
+    id: "out",
+    sink: ({ text }: { text: string }) => written.resolve(text),
+    batch: { linger: "1m" },
+  }];
+  await runOnce({ id: "p", stages, edges: ["in -> out"] });
+  assertEquals(whileOpen, ["a"]);
+});
+
 Deno.test("a sink that is too busy to say that it drops repeats still gets a key with each record", async () => {
   await using source = await new Rows(texts(3)).server.listen();
   await using store = await new PlainServer().stores({
