@@ -369,8 +369,11 @@ export type ReadEvent<Rows = BatchBuilder> =
   | ReadGap
   /** The cursor moves without a record. */
   | { readonly kind: "progress"; readonly cursor: string }
-  /** The server answers, and has nothing new. `ended` says why the source will read nothing more. */
-  | { readonly kind: "idle"; readonly ended?: string }
+  /**
+   * The server answers, and has nothing new. `ended` says why the source will read nothing more. With `isFull`, the
+   * server has no room for new records until the read ones are settled, which ends their linger.
+   */
+  | { readonly kind: "idle"; readonly ended?: string; readonly isFull?: true }
   /**
    * Only for a read with `until`: all is read. The host asks for the next event when the last cursor is
    * stored. The driver can then report that cursor to its server, and must return.

@@ -5,6 +5,8 @@ export const bufferMessageRecords = 1_000;
 export const bufferMessageBytes = 1024 * 1024;
 /** Bytes in the stream of a buffer. Then sources wait. */
 export const bufferStreamBytes = 1024 * 1024 * 1024;
+/** The room for a message and its subject. With less, the stream can refuse a write, so its reader ends a linger. */
+export const bufferFullBytes = bufferMessageBytes + 1024;
 /** Partitions of a buffer. More are refused. */
 export const bufferPartitionsMax = 64;
 /** Time between deletions of settled records from a buffer. */

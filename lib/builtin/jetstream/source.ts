@@ -48,7 +48,12 @@ import {
   startCursor,
 } from "./cursor.ts";
 import type { BufferOptions } from "./definition.ts";
-import { bufferHeldMs, bufferRepeatKeys, bufferTrimMs } from "./limits.ts";
+import {
+  bufferFullBytes,
+  bufferHeldMs,
+  bufferRepeatKeys,
+  bufferTrimMs,
+} from "./limits.ts";
 import { subjectOf, Unpacked } from "./messages.ts";
 import { RecentKeys } from "./recent_keys.ts";
 import { ownStream, prepareStream } from "./stream.ts";
@@ -122,7 +127,7 @@ class BufferReader implements Reader {
     const pulls = orderedMessages(this.#connection, selection, signal);
     let taken: Position | undefined;
     let wasHeld = false;
-    for await (const { messages, firstKept, end } of pulls) {
+    for await (const { messages, firstKept, end, roomBytes } of pulls) {
       // A message can be lost only between two pulls.
       if (taken && firstKept !== undefined) {
         if (await this.#isPurged(partition, taken, firstKept, wasHeld)) {
@@ -132,7 +137,7 @@ class BufferReader implements Reader {
         wasHeld = false;
       }
       const startMs = systemClock.monotonicMs();
-      if (messages.length === 0) yield { kind: "idle" };
+      if (messages.length === 0) yield idleWith(roomBytes);
       for (const each of messages) {
         const { message, sequence, timeNs } = each;
         if (last && !covers(last, each)) last = undefined;
@@ -310,6 +315,10 @@ class BufferReader implements Reader {
     if (cursor.left === 0) this.#trimmed.set(partition, cursor);
     await nats.manager.streams.purge(stream, { filter, seq: firstKept });
   }
+}
+
+function idleWith(roomBytes = Infinity): ReadEvent {
+  return { kind: "idle", ...roomBytes < bufferFullBytes && { isFull: true } };
 }
 
 function idMetadata(id: RecordId): Record<string, string> {

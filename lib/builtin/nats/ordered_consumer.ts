@@ -7,7 +7,7 @@ import {
   AckPolicy,
   type ConsumerInfo,
   DeliverPolicy,
-  type StreamState,
+  type StreamInfo,
 } from "@nats-io/jetstream";
 import { createInbox, type Msg, nanos } from "@nats-io/transport-node";
 import { Code, ConveyorError } from "../../base/errors.ts";
@@ -46,7 +46,11 @@ export interface Pulled {
   readonly firstKept?: number | undefined;
   /** The end of the stream, if a pull has waited until now and no message is pending. */
   readonly end?: Position | undefined;
+  /** With `end`: the bytes that still fit into the stream. */
+  readonly roomBytes?: number;
 }
+
+type Idle = Pick<Pulled, "end" | "roomBytes">;
 
 /** The error code of JetStream for an idle time above the `consumer_limits` of the stream. */
 const idleTimeTooLong = 10153;
@@ -140,7 +144,7 @@ class OrderedConsumer {
 
   /** The next messages. None if a pull has ended without further messages. */
   async next(signal: AbortSignal): Promise<Pulled> {
-    let firstKept: number | undefined, end: Position | undefined;
+    let firstKept: number | undefined, idle: Idle | undefined;
     await this.#rest?.over();
     if (this.#arrived.length === 0) {
       if (this.#failure) throw this.#failure;
@@ -149,17 +153,17 @@ class OrderedConsumer {
       const woken = new Promise<void>((resolve) => this.#wake = resolve);
       if (!this.#cancelPull) {
         this.#pull();
-        if (this.#watches) firstKept = (await this.#state()).first_seq;
+        if (this.#watches) firstKept = (await this.#info()).state.first_seq;
       }
       await woken;
       const isIdle = this.#wasPullAnswered && this.#arrived.length === 0;
-      if (this.#watches && isIdle && !this.#failure) end = await this.#end();
+      if (this.#watches && isIdle && !this.#failure) idle = await this.#idle();
     }
     const messages = this.#arrived.splice(0).map((each) => this.#located(each));
     if (this.#cancelPull && messages.at(-1)?.isLatest) {
       this.#rest?.begin(messages.length);
     }
-    return { messages, firstKept, end };
+    return { messages, firstKept, ...idle };
   }
 
   endPull(): void {
@@ -235,15 +239,17 @@ class OrderedConsumer {
     return pending;
   }
 
-  async #end(): Promise<Position | undefined> {
-    const { last_seq: sequence, last_ts: time } = await this.#state();
-    return await this.#verify() === 0
-      ? { sequence, timeNs: nanosOf(time) }
-      : undefined;
+  async #idle(): Promise<Idle | undefined> {
+    const { state, config: { max_bytes: bytesMax } } = await this.#info();
+    if (await this.#verify() !== 0) return undefined;
+    return {
+      end: { sequence: state.last_seq, timeNs: nanosOf(state.last_ts) },
+      roomBytes: bytesMax > 0 ? bytesMax - state.bytes : Infinity,
+    };
   }
 
-  async #state(): Promise<StreamState> {
-    return (await this.#nats.manager.streams.info(this.#stream)).state;
+  #info(): Promise<StreamInfo> {
+    return this.#nats.manager.streams.info(this.#stream);
   }
 
   #located(message: Msg): StreamMessage {

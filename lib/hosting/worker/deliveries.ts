@@ -25,6 +25,8 @@ interface Delivery {
 }
 
 export class Deliveries {
+  /** Called when the flow has all records, and senders are refused until one of so many gets an ack. */
+  onWait: (awaitedAcks: number) => void = () => {};
   /** The first sequence number. */
   readonly #first: bigint;
   /** The delivery of each unsettled record, by its index in this read. */
@@ -66,8 +68,7 @@ export class Deliveries {
     if (!this.#isOpen) return Promise.reject(notTaken());
     if (records.length === 0) return Promise.resolve([]);
     if (
-      this.#unsettled.size >= deliveredRecordsMax ||
-      this.#bytes >= deliveredBytesMax ||
+      this.#isAtBound ||
       !this.#backlog.fits(this.#waitingBytes, payloadBytes(records))
     ) return Promise.reject(tooMany());
     const last = this.#batches.at(-1);
@@ -102,6 +103,7 @@ export class Deliveries {
     this.#arrived();
     if (this.#rest) await this.#rest.over();
     while (this.#isOpen && this.#batches.length === 0) {
+      if (this.#isAtBound) this.onWait(this.#unsettled.size);
       await new Promise<void>((resolve) => this.#wake = resolve);
     }
     if (!this.#isOpen) return undefined;
@@ -128,6 +130,7 @@ export class Deliveries {
         delivery.answer.resolve(delivery.reasons);
       }
     }
+    if (this.#isAtBound) this.#wake();
   }
 
   /** Fails the open deliveries, because their acks will not arrive. */
@@ -135,6 +138,11 @@ export class Deliveries {
     this.#stop();
     const error = notTaken();
     for (const { answer } of this.#unsettled.values()) answer.reject(error);
+  }
+
+  get #isAtBound(): boolean {
+    return this.#unsettled.size >= deliveredRecordsMax ||
+      this.#bytes >= deliveredBytesMax;
   }
 
   /** The requests of one turn of the event loop go together. A busy source collects for longer. */

@@ -206,6 +206,10 @@ export class SourceReads {
             : this.#send(request, event.batch, first))
             .finally(() => admitted = this.#queue.admitted);
         } else if (isFirst) this.#showWorking(request);
+        if (event.kind === "idle" && event.isFull) {
+          await admitted;
+          await this.#showWait(request, read.ledger.unsettled);
+        }
         if (event.kind === "progress") read.skip(event.cursor);
         if (event.kind === "end") await this.#end(request, read, admitted);
         isFirst = false;
@@ -244,6 +248,7 @@ export class SourceReads {
     }
     const rest = source.collects ? new Rest() : undefined;
     const deliveries = new Deliveries(request.position, signal, backlog, rest);
+    deliveries.onWait = (acks) => void this.#showWait(request, acks);
     this.#deliveries = deliveries;
     if (signal.aborted) return;
     this.#reads.set(request.read, deliveries);

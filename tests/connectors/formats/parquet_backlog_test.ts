@@ -3,6 +3,7 @@
  * is a minute, and each backlog is a little larger than the window of its source.
  */
 import { assertEquals, assertLess } from "@std/assert";
+import { SourceClient } from "@conveyor/grpc";
 import {
   backlogs,
   lakeIds,
@@ -57,3 +58,26 @@ for (const { kind, total, step, firstMin, ...more } of cases) {
     },
   );
 }
+
+testOrSkip(
+  natsMissing,
+  "a full buffer that is smaller than a batch ends the linger",
+  async () => {
+    await using nats = await NatsServer.start();
+    await using router = await EmbeddedRouter.start();
+    const servers = [nats.address];
+    await router.apply(JSON.stringify({
+      ...lakePipeline(router, { source: "app" }, 1, batch),
+      buffer: { jetstream: { servers, stream: "p", max_bytes: 2 << 20 } },
+    }));
+    await using source = await SourceClient.connect(router.url, "app");
+    const text = "x".repeat(10_000), startMs = performance.now();
+    await source.pushAll(
+      Array.from({ length: 250 }, (_, id) => ({ json: { id, text } })),
+    );
+    assertLess(performance.now() - startMs, 60_000);
+    const [first = []] = await lakeIds(router);
+    assertLess(99, first.length);
+    assertEquals(first, [...first.keys()]);
+  },
+);

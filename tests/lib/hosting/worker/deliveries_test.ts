@@ -57,6 +57,21 @@ Deno.test("Deliveries refuses records while too many bytes are unsettled", async
   }
 });
 
+Deno.test("Deliveries reports a wait at its bound, and again after an ack that makes no room", async () => {
+  const deliveries = listening(), waits: number[] = [];
+  deliveries.onWait = (acks) => waits.push(acks);
+  const payload = new Uint8Array(deliveredBytesMax);
+  const answer = deliveries.deliver([{}, { payload }]);
+  const { first } = (await deliveries.next())!;
+  const next = deliveries.next();
+  for (const at of [0, 1]) {
+    deliveries.settle(first, [at, at + 1]);
+    await nextTurn();
+  }
+  deliveries.close();
+  assertEquals([waits, await answer, await next], [[2, 1], [], undefined]);
+});
+
 Deno.test("Deliveries sends the requests of a busy source too, and leaves no timer", async () => {
   const deliveries = listening();
   const answers: Promise<unknown>[] = [];
