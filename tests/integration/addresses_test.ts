@@ -363,8 +363,10 @@ Deno.test("once ends a linger when a source at an address says that it waits", a
     sink: ({ text }: { text: string }) => written.resolve(text),
     batch: { linger: "1m" },
   }];
+  const startMs = performance.now();
   await runOnce({ id: "p", stages, edges: ["in -> out"] });
   assertEquals(whileOpen, ["a"]);
+  assert(performance.now() - startMs < 60_000, "The whole linger has passed");
 });
 
 Deno.test("a sink that is too busy to say that it drops repeats still gets a key with each record", async () => {
