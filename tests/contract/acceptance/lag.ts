@@ -31,6 +31,8 @@ export async function assertLag(trial: Trial, origin: Origin): Promise<void> {
   await trial.apply(origin.options);
   await origin.put(rows.slice(0, 3));
   await trial.until(() => receiver.rows.length === 3);
+  // The router's 0 can be a measurement from before these rows.
+  if (knowsSettled) await trial.until(async () => await figure() === 0);
   await reaches(() => 0);
   const settled = knowsSettled ? 0 : await figure();
   const behind = async () => await figure() - settled;
