@@ -10,6 +10,8 @@ export const redisBlockMs = 1_000;
 export const redisCollectEntriesMin = 5_000;
 /** The same for a stream that was never trimmed. A new stream can have a small cap that it has not reached yet. */
 export const redisCollectNewEntriesMin = 1_000;
+/** The same if the stream keeps less than what arrives during this many of the longest rests. */
+export const redisCollectRestsMin = 2;
 /** Nodes of a Redis Cluster that one command tries, and the pause after the second. Then it fails. */
 export const redisHopsMax = 16;
 export const redisHopPauseMs = 50;

@@ -5,6 +5,7 @@
  * deleted, so that the source notices lost entries.
  */
 import type { Redis } from "ioredis";
+import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { warningOnce } from "../../base/log.ts";
 import { noteOmission } from "../../base/omission.ts";
@@ -37,12 +38,12 @@ import {
   countsOf,
   entriesAfter,
   type Entry,
-  keepsEnough,
   nextCount,
   orderOf,
   passedBefore,
   setBackTo,
 } from "./stream_counts.ts";
+import { TrimMargin } from "./trim_margin.ts";
 
 interface Cursor {
   readonly mark: string;
@@ -176,6 +177,7 @@ async function* follow(
     );
     noteOmission(stage.log, "repeated_name", { stream, id });
   };
+  const margin = new TrimMargin();
   let count = 1;
   let mayCount = true;
   /** The last entry at the start of a read with `until`. */
@@ -205,7 +207,8 @@ async function* follow(
       stage.log.warn(cannotCount, { stream });
     }
     const entries: readonly Entry[] = answer?.[0]?.[1] ?? [];
-    const mayRest = entries.length < count && keepsEnough(counts);
+    const mayRest = margin.allowsRestAfter(counts, systemClock.monotonicMs()) &&
+      entries.length < count;
     if (entries.length > 0) count = nextCount(entries);
     const ids = entries.map(([id]) => id.toString());
     // A server that has lost entries was restarted or replaced, so only a new connection can show that.

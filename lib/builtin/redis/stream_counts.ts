@@ -5,12 +5,7 @@
 import type { Buffer } from "node:buffer";
 import type { Redis } from "ioredis";
 import { messageOf } from "../../base/errors.ts";
-import {
-  redisCollectEntriesMin,
-  redisCollectNewEntriesMin,
-  redisReadBytes,
-  redisReadEntries,
-} from "./limits.ts";
+import { redisReadBytes, redisReadEntries } from "./limits.ts";
 
 export type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
 
@@ -114,12 +109,4 @@ export function nextCount(entries: readonly Entry[]): number {
     redisReadEntries,
     Math.ceil(entries.length * redisReadBytes / bytes),
   );
-}
-
-/** False if entries could be trimmed away while the source rests. */
-export function keepsEnough(counts: StreamCounts | undefined): boolean {
-  if (counts === undefined) return false;
-  const isNew = counts.added === counts.length;
-  return counts.length >=
-    (isNew ? redisCollectNewEntriesMin : redisCollectEntriesMin);
 }
