@@ -27,6 +27,7 @@ const lineWidth = 80;
  */
 const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.sink.WriteOptions.acceptsNotTried",
+  ".conveyor.router.CreatePipelineRequest.replaces",
   ".conveyor.router.DisablePipelineResponse.warnings",
   ".conveyor.router.FunctionConfig.hosts",
   ".conveyor.router.FunctionConfig.concurrency",
@@ -35,6 +36,7 @@ const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.router.PipelineStatus.schedules",
   ".conveyor.router.Stage.routers",
   ".conveyor.router.Stage.replacesBy",
+  ".conveyor.router.UpdatePipelineRequest.replaces",
 ]);
 
 /** The modules of proto/messages by name, one for each `.proto` of `root`. */

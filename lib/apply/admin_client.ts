@@ -121,11 +121,11 @@ export class AdminClient extends Client {
   /** Adds a pipeline and resolves with its id. If `config` has no id, the router makes one. */
   async createPipeline(
     config: PipelineInit,
-    { onWarning, ...options }: ChangePipelineOptions = {},
+    { onWarning, replaces, ...options }: ChangePipelineOptions = {},
   ): Promise<string> {
     const message = await this.call(
       methods.createPipeline,
-      { config: await this.#supported(config, options) },
+      { config: await this.#supported(config, options), replaces },
       options,
     );
     refuseUnless(message);
@@ -142,13 +142,14 @@ export class AdminClient extends Client {
   async updatePipeline(
     pipelineId: string,
     config: PipelineInit,
-    { onWarning, ...options }: ChangePipelineOptions = {},
+    { onWarning, replaces, ...options }: ChangePipelineOptions = {},
   ): Promise<bigint> {
     const message = await this.call(
       methods.updatePipeline,
       {
         pipelineId: requiredString("pipelineId", pipelineId),
         config: await this.#supported(config, options),
+        replaces,
       },
       options,
     );

@@ -13,6 +13,7 @@ import { ApplyRun } from "./apply_run.ts";
 import { applyOrder } from "./joint_calls.ts";
 import type { JointClient } from "./joint_client.ts";
 import { type FilePipeline, withLines } from "./pipeline_file.ts";
+import { predecessorsAmong } from "./predecessors.ts";
 import { putPipeline } from "../../clients/put_pipeline.ts";
 import { isUnchanged } from "./unchanged.ts";
 
@@ -66,12 +67,13 @@ export async function appliedAll(
   options: ChangePipelineOptions,
 ): Promise<{ readonly [pipelineId: string]: Applied }> {
   const plans = plansOnce(admin);
+  const cluster = await joint.cluster(options);
   const run = new ApplyRun({
     ...joint.port(options),
-    applyOne: (file, onWarning) =>
-      applied(admin, file, { ...options, onWarning }, plans),
-  });
-  const steps = applyOrder(files, [], await joint.cluster(options));
+    applyOne: (file, own) =>
+      applied(admin, file, { ...options, ...own }, plans),
+  }, predecessorsAmong(files, [], cluster.stored));
+  const steps = applyOrder(files, [], cluster);
   try {
     for (const { alone, call } of steps) {
       for (const file of alone) {

@@ -1,11 +1,15 @@
 /** Applies the pipelines of one command, alone or together, and keeps the result of each. */
-import type { Applied } from "../../clients/pipeline_init.ts";
+import type {
+  Applied,
+  ChangePipelineOptions,
+} from "../../clients/pipeline_init.ts";
 import type { AppliedPipeline } from "../../proto/messages/joint_changes.ts";
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import { asConveyorError, Code, ConveyorError, quote } from "../base/errors.ts";
 import { filesOf, type JointCall } from "./joint_calls.ts";
 import { type JointPort, type JointRequest, tryJointly } from "./joint_port.ts";
 import { type FilePipeline, withLines } from "./pipeline_file.ts";
+import type { Predecessors } from "./predecessors.ts";
 import { requireFreeId } from "./rename_order.ts";
 
 export interface ApplyResult {
@@ -16,17 +20,23 @@ export interface ApplyResult {
 export interface ApplyPort extends JointPort {
   applyOne(
     file: FilePipeline,
-    onWarning: (warning: string) => void,
+    options: FileOptions,
   ): Promise<Applied>;
 }
+
+export type FileOptions = Required<
+  Pick<ChangePipelineOptions, "onWarning" | "replaces">
+>;
 
 export class ApplyRun {
   readonly results: Map<FilePipeline, ApplyResult> = new Map();
   readonly #port: ApplyPort;
+  readonly #predecessors: Predecessors;
   readonly #refused: PipelineConfig[] = [];
 
-  constructor(port: ApplyPort) {
+  constructor(port: ApplyPort, predecessors: Predecessors = () => []) {
     this.#port = port;
+    this.#predecessors = predecessors;
   }
 
   get hasRefusal(): boolean {
@@ -38,7 +48,10 @@ export class ApplyRun {
     if (!this.#hasFreeId(file)) return;
     const warnings: string[] = [];
     const outcome = await this.#port
-      .applyOne(file, (warning) => warnings.push(warning))
+      .applyOne(file, {
+        onWarning: (warning) => warnings.push(warning),
+        replaces: this.#predecessors(file),
+      })
       .catch((thrown) => asConveyorError(thrown));
     this.#keep(file, { warnings, outcome });
   }
@@ -50,10 +63,15 @@ export class ApplyRun {
     stopFirst?: () => Promise<void>,
   ): Promise<void> {
     const files = filesOf(call).filter((file) => this.#hasFreeId(file));
+    const disable = stops.disable ?? [];
+    const retire = this.hasRefusal ? [] : stops.retire ?? [];
+    const replaces = new Set(files.flatMap(this.#predecessors))
+      .difference(new Set([...disable, ...retire]));
     const answer = await tryJointly(this.#port, {
       apply: files.map(({ config }) => config),
-      disable: stops.disable,
-      retire: this.hasRefusal ? [] : stops.retire,
+      disable,
+      retire,
+      replaces: [...replaces],
     }, call.groups.flat().map(({ after }) => after.id));
     if (!answer) await stopFirst?.();
     for (const [at, file] of files.entries()) {

@@ -16,18 +16,22 @@ export interface PlanIndex {
 
 export class OtherPipelines {
   readonly #index: PlanIndex;
-  readonly #ownId: string;
-  readonly #ownNames: ReadonlySet<string>;
+  readonly #leftOutIds: ReadonlySet<string>;
+  readonly #leftOutNames: ReadonlyMap<string, readonly string[]>;
 
-  /** The index has `ownNames` once each, for the stored version of the pipeline that is checked. */
-  constructor(index: PlanIndex, ownId: string, ownNames: readonly string[]) {
+  /** `leftOut` has the ids of the pipelines that do not count, with their names in the index. */
+  constructor(
+    index: PlanIndex,
+    leftOut: ReadonlyMap<string, readonly string[]>,
+  ) {
     this.#index = index;
-    this.#ownId = ownId;
-    this.#ownNames = new Set(ownNames);
+    this.#leftOutIds = new Set(leftOut.keys());
+    this.#leftOutNames = Map.groupBy([...leftOut.values()].flat(), (it) => it);
   }
 
   count(name: string): number {
-    return this.#index.count(name) - (this.#ownNames.has(name) ? 1 : 0);
+    return this.#index.count(name) -
+      (this.#leftOutNames.get(name)?.length ?? 0);
   }
 
   /** Those with the first of `names` that any has: `pipeline "a" and pipeline "b"`. */
@@ -37,7 +41,7 @@ export class OtherPipelines {
     const count = this.count(name);
     if (count > namedUsesMax) return `${count} other pipelines`;
     return this.#index.find(name)
-      .filter(({ config }) => config.id !== this.#ownId)
+      .filter(({ config }) => !this.#leftOutIds.has(config.id))
       .map(({ config }) => `pipeline ${quote(shownId(config))}`).join(" and ");
   }
 }

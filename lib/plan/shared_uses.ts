@@ -9,17 +9,21 @@ import { storedPlan } from "./stored_plan.ts";
 
 const byUses: PipelineNames = (pipeline) => usesOf(storedPlan(pipeline));
 
-/** The pipelines of the state, without the stored version of `plan`. */
+/** The pipelines of the state, without the stored version of `plan` and the pipelines that it replaces. */
 export function othersIn(
   { config: { id } }: Plan,
   pipelines: PipelinesView,
+  replaces: readonly string[] = [],
 ): OtherPipelines {
-  const stored = pipelines.index(byUses), own = pipelines.get(id);
+  const stored = pipelines.index(byUses);
+  const replaced = replaces.map((it) => pipelines.shownAs(it));
+  const leftOut = [pipelines.get(id), ...replaced]
+    .flatMap((it) => it ? [[it.pipelineId, byUses(it)] as const] : []);
   const index: PlanIndex = {
     count: (name) => stored.count(name),
     find: (name) => stored.find([name]).map(storedPlan),
   };
-  return new OtherPipelines(index, id, own ? byUses(own) : []);
+  return new OtherPipelines(index, new Map(leftOut));
 }
 
 interface ListIndex extends PlanIndex {
@@ -35,7 +39,10 @@ export function othersAmong(
 ): OtherPipelines {
   const index = knownLists.get(plans) ?? indexOf(plans);
   knownLists.set(plans, index);
-  return new OtherPipelines(index, id, index.usesById.get(id) ?? []);
+  return new OtherPipelines(
+    index,
+    new Map([[id, index.usesById.get(id) ?? []]]),
+  );
 }
 
 function indexOf(plans: readonly Plan[]): ListIndex {

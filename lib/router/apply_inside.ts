@@ -13,8 +13,14 @@ import {
   type ApplyPort,
   type ApplyResult,
   ApplyRun,
+  type FileOptions,
 } from "../apply/apply_run.ts";
-import { applyOrder, stoppedIdsOf } from "../apply/joint_calls.ts";
+import {
+  applyOrder,
+  type KnownCluster,
+  stoppedIdsOf,
+} from "../apply/joint_calls.ts";
+import { predecessorsAmong } from "../apply/predecessors.ts";
 import { sourcesInState } from "../plan/shared_sources.ts";
 import { jointService } from "../../proto/services.ts";
 import { shownConfig } from "../plan/shown_ids.ts";
@@ -29,16 +35,21 @@ export async function applyInside(
   stoppedIds: readonly string[],
   context: CallContext,
 ): Promise<ApplyRun> {
-  const run = new ApplyRun(portOf(parts, context));
-  if (files.length + stoppedIds.length === 0) return run;
+  const port = portOf(parts, context);
+  if (files.length + stoppedIds.length === 0) return new ApplyRun(port);
   const state = await parts.replicated.upToDate(context.signal);
-  const steps = applyOrder(files, stoppedIds, {
+  const cluster: KnownCluster = {
     find: sourcesInState(state),
     stored(id) {
       const pipeline = state.pipelines.shownAs(id);
       return pipeline && shownConfig(configOf(pipeline));
     },
-  });
+  };
+  const run = new ApplyRun(
+    port,
+    predecessorsAmong(files, stoppedIds, cluster.stored),
+  );
+  const steps = applyOrder(files, stoppedIds, cluster);
   const calls = steps.flatMap(({ call }) => call ?? []);
   async function stop(ids: Iterable<string>): Promise<void> {
     for (const pipelineId of ids) {
@@ -66,8 +77,8 @@ function portOf(parts: RouterParts, context: CallContext): ApplyPort {
   return {
     warn: (warning) =>
       log.warn("Pipelines applied with a warning", { warning }),
-    applyOne: (file, onWarning) =>
-      store(parts, file.config, context, onWarning).catch((thrown) => {
+    applyOne: (file, options) =>
+      store(parts, file.config, context, options).catch((thrown) => {
         throw withLines(file, thrown);
       }),
     async change(request) {
@@ -96,10 +107,15 @@ async function store(
   { admin, replicated }: RouterParts,
   config: PipelineConfig,
   context: CallContext,
-  onWarning: (warning: string) => void,
+  { onWarning, replaces }: FileOptions,
 ): Promise<Applied> {
   const pipelineId = config.id;
-  const request = { pipelineId, config, restoredVersion: 0n };
+  const request = {
+    pipelineId,
+    config,
+    restoredVersion: 0n,
+    replaces: [...replaces],
+  };
   for (let attempt = 1;; attempt++) {
     const { pipelines } = await replicated.upToDate(context.signal);
     const stored = pipelines.shownAs(pipelineId) ??

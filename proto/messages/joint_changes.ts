@@ -34,6 +34,8 @@ export interface ChangePipelinesRequest {
    * DisablePipeline does.
    */
   drain: boolean;
+  /** As in CreatePipelineRequest, for the pipelines of `apply`. */
+  replaces: string[];
 }
 
 /** Answers a ChangePipelinesRequest. */

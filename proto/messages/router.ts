@@ -660,6 +660,11 @@ export interface CreatePipelineRequest {
    * none.
    */
   restoredVersion: bigint;
+  /**
+   * Ids of pipelines that the caller stops next. Their idempotency keys are no
+   * reason for `own_keys`.
+   */
+  replaces?: string[] | undefined;
 }
 
 /** Answers a creation. */
@@ -692,6 +697,8 @@ export interface UpdatePipelineRequest {
    * Refuses the update unless the pipeline has this version; 0: any version.
    */
   expectedVersion: bigint;
+  /** As in CreatePipelineRequest. */
+  replaces?: string[] | undefined;
 }
 
 /** Answers an update. */

@@ -10,6 +10,7 @@ import {
   serveTransform,
 } from "@conveyor/grpc/connector";
 import type { Pipeline } from "../../clients/forms/pipeline.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
 import {
   numberOf,
   numbers,
@@ -78,6 +79,15 @@ function pipeline(
   };
 }
 
+/** Serves two orders, and returns the address. */
+async function ordersAt(setup: RouterSetup): Promise<string> {
+  const server = await serveSource(async function* ({ sourceId, positions }) {
+    if ((positions.get(0) ?? 1n) > 2n) return;
+    yield* ordersFrom(1).map((it) => ({ ...it, id: { ...it.id, sourceId } }));
+  }, local);
+  return setup.ownDialed(server).url;
+}
+
 /** Registers the services. `apply` returns the warnings. */
 async function booksOf(setup: RouterSetup) {
   const ledger = new Ledger(), admin = await setup.admin();
@@ -108,11 +118,7 @@ for (const ways of [[sides], sides.map((side) => [side])]) {
     await using setup = await RouterSetup.start();
     const { ledger, apply } = await booksOf(setup);
     const sink = { url: setup.ownDialed(await ledger.serve()).url };
-    const server = await serveSource(async function* ({ sourceId, positions }) {
-      if ((positions.get(0) ?? 1n) > 2n) return;
-      yield* ordersFrom(1).map((it) => ({ ...it, id: { ...it.id, sourceId } }));
-    }, local);
-    const source = { url: setup.ownDialed(server).url };
+    const source = { url: await ordersAt(setup) };
     await apply(
       ...ways.map((way, at) => pipeline(`p${at}`, way, { sink }, { source })),
     );
@@ -238,6 +244,67 @@ Deno.test("a successor keeps the producer's keys, and its predecessor gets a war
   const outcomes = await admin.applyAll([next], { onWarning });
   assertEquals(outcomes, { next: "unchanged" });
   assertMatch(warnings.join(), /collide .* pipeline "old"/);
+});
+
+type Written = ReturnType<typeof pipeline>;
+const replacements: {
+  readonly [name: string]: (
+    setup: RouterSetup,
+    old: Written,
+    next: Written,
+  ) => Promise<unknown>;
+} = {
+  "apply --prune": (setup, _, next) => prune(setup, [next]),
+  "a pause in applyAll": async (setup, old, next) =>
+    await (await setup.admin()).applyAll([next, { ...old, enabled: false }]),
+  "an edit in the router's applyAll": ({ router }, old, next) => {
+    const out = { id: "out", sink: "other" };
+    const stages = [...old.stages.slice(0, -1), out];
+    return router.applyAll([next, { ...old, stages }]);
+  },
+};
+
+/** Runs `apply --prune`, and checks whether it has succeeded. */
+async function prune(
+  { dataDir, url }: RouterSetup,
+  pipelines: readonly object[],
+  succeeds = true,
+): Promise<void> {
+  const path = `${dataDir}/pipelines.yaml`;
+  const texts = pipelines.map((each) => JSON.stringify(each));
+  Deno.writeTextFileSync(path, texts.join("\n---\n"));
+  const { code, stderr } = await ctl(
+    ["apply", "-f", path, "--prune", "--yes", "--router", url],
+  );
+  assertEquals(code === 0, succeeds, stderr);
+}
+
+for (const [name, replace] of Object.entries(replacements)) {
+  Deno.test(`a successor at an address stores no order again after ${name}`, async () => {
+    await using setup = await RouterSetup.start();
+    const { ledger, apply } = await booksOf(setup);
+    const source = { url: await ordersAt(setup) };
+    const reader = (id: string, side: string) =>
+      pipeline(id, [side], undefined, { source });
+    await apply(reader("old", "debit"));
+    await until(() => ledger.writes >= 2);
+    await replace(setup, reader("old", "debit"), reader("next", "credit"));
+    await until(() => ledger.writes >= 4);
+    assertEquals(ledger.entries, ["debit 1", "debit 2"]);
+  });
+}
+
+Deno.test("a successor keeps the producer's keys if a refused file delays the prune", async () => {
+  await using setup = await RouterSetup.start();
+  const { ledger, apply } = await booksOf(setup);
+  const connector = { http: { url: "${env:CONVEYOR_SECRET_OF_NOBODY}" } };
+  const refused = pipeline("a", ["debit"], { connector }, { source: "other" });
+  const next = pipeline("next", ["credit"]);
+  await apply(pipeline("old", ["debit"]));
+  await prune(setup, [refused, next], false);
+  await prune(setup, [next]);
+  await (await setup.source()).push(ordersFrom(1));
+  assertEquals(ledger.keys, producerKeys);
 });
 
 Deno.test("a new reader warns that it takes the backlog of a paused one", async () => {

@@ -599,6 +599,14 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "a producer's key changes at the successor of a pruned pipeline",
+  job: "integration/shared_keys",
+  edits: [{
+    file: "lib/plan/shared_uses.ts",
+    from: "[pipelines.get(id), ...replaced]",
+    to: "[pipelines.get(id)]",
+  }],
+}, {
   name: "reused buffers: a TLS connection ends before its last frames",
   job: "lib/net/http2/joined_writes",
   edits: [{

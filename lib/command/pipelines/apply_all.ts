@@ -18,6 +18,7 @@ import {
   stoppedIdsOf,
 } from "../../apply/joint_calls.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
+import { predecessorsAmong } from "../../apply/predecessors.ts";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import { Plan } from "../../plan/plan.ts";
@@ -38,21 +39,22 @@ export async function applyAll(
   const stored = isSingle
     ? undefined
     : await admin.listPipelines(true).catch(unlessUnavailable);
-  const steps: readonly ApplyStep[] = isSingle
-    ? [{ alone: pipelines }]
-    : applyOrder(pipelines, prunedIds, await joint.cluster({}, stored ?? []));
+  const cluster = isSingle ? undefined : await joint.cluster({}, stored ?? []);
+  const steps: readonly ApplyStep[] = cluster
+    ? applyOrder(pipelines, prunedIds, cluster)
+    : [{ alone: pipelines }];
 
   const plans = plansOnce(admin);
   let sent: Promise<void>[] = [];
   const run = new ApplyRun({
     ...joint.port(options),
-    applyOne(file, onWarning) {
+    applyOne(file, own) {
       const earlier = [...sent];
       // The warnings of unchanged pipelines must know what the earlier files have changed.
       const all = () => Promise.all(earlier).then(plans);
-      return applied(admin, file, { ...options, onWarning }, all);
+      return applied(admin, file, { ...options, ...own }, all);
     },
-  });
+  }, cluster && predecessorsAmong(pipelines, prunedIds, cluster.stored));
   using report = new Report(call, pipelines, run.results);
 
   const allWaves = await wavesOf(admin, pipelines, stored);

@@ -31,6 +31,8 @@ export interface EditRequest {
   readonly restoredVersion: number;
   readonly expectedVersion?: number;
   readonly requestId?: Uint8Array;
+  /** The pipelines that the caller stops next, by the ids that it knows. */
+  readonly replaces?: readonly string[] | undefined;
 }
 
 /** An edit that has passed all checks, and is not stored yet. */
@@ -97,7 +99,12 @@ export class PipelineEdits {
     const edit = editOf(written, { pipelines, history, checkpoints }, rollback);
     const { plan, before, present } = edit;
     refuse(written.config, edit.faults);
-    const checked = await checkHosted(plan, pipelines, this.#hosted);
+    const checked = await checkHosted(
+      plan,
+      pipelines,
+      this.#hosted,
+      request.replaces,
+    );
     const review = await this.#review(edit, pipelines);
     if (before && action === "update") await this.#hosted.update(plan, before);
     const { config } = plan;

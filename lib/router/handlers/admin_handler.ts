@@ -51,6 +51,7 @@ import {
   startWarnings,
   warnOfPausedReaders,
 } from "../edits/reader_warnings.ts";
+import { pauseWarnings } from "../../plan/paused_readers.ts";
 import { JointHandler } from "./joint_handler.ts";
 import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
 
@@ -112,7 +113,7 @@ export class AdminHandler implements AdminHandlers {
   }
 
   createPipeline: AdminHandlers["createPipeline"] = async (
-    { config, restoredVersion },
+    { config, restoredVersion, replaces },
     context,
   ) => {
     const checked = checkedPlan(config);
@@ -124,6 +125,7 @@ export class AdminHandler implements AdminHandlers {
       written: checked.named(pipelineId),
       restoredVersion: versionOf("restored_version", restoredVersion),
       requestId,
+      replaces,
     }, context);
     try {
       const { warnings } = await propose();
@@ -134,7 +136,7 @@ export class AdminHandler implements AdminHandlers {
   };
 
   updatePipeline: AdminHandlers["updatePipeline"] = async (
-    { pipelineId, config, restoredVersion, expectedVersion },
+    { pipelineId, config, restoredVersion, expectedVersion, replaces },
     context,
   ) => {
     requiredString("pipeline_id", pipelineId);
@@ -155,6 +157,7 @@ export class AdminHandler implements AdminHandlers {
       restoredVersion: versionOf("restored_version", restoredVersion),
       expectedVersion: versionOf("expected_version", expectedVersion),
       requestId: requestIdOf(context),
+      replaces,
     }, context);
     try {
       return { success: true, ...await propose() };
@@ -275,8 +278,14 @@ export class AdminHandler implements AdminHandlers {
     { pipelineId: id, drain },
     context,
   ) => {
+    const { state } = this.#replicated;
+    const before = state.pipelines.shownAs(id);
+    const wasPaused = before?.enabled === false;
     const pipelineId = await this.#setEnabled(id, false, context);
-    const warnings = warnOfPausedReaders(this.#replicated.state, [pipelineId]);
+    // A prune drains the readers that it has stopped. That is no new pause for the log.
+    const warnings = wasPaused
+      ? pauseWarnings(state, [before])
+      : warnOfPausedReaders(state, [pipelineId]);
     return { ...await this.#recordsLeft(pipelineId, drain, context), warnings };
   };
 

@@ -152,7 +152,7 @@ export class JointHandler {
     for (const each of [...enabled, ...disabled, ...retired]) {
       addStep(draft, stepOf(each));
     }
-    const verdicts = await this.#checkAll(request.apply, draft, call);
+    const verdicts = await this.#checkAll(request, draft, call);
     for (const [at, verdict] of verdicts.entries()) {
       const { id } = request.apply[at]!;
       if (isEdit(verdict)) requireOwnId("apply", id, verdict.pipelineId, draft);
@@ -172,20 +172,23 @@ export class JointHandler {
   }
 
   async #checkAll(
-    configs: readonly PipelineConfig[],
+    { apply: configs, replaces }: ChangePipelinesRequest,
     draft: DraftPipelines,
     call: CallContext,
   ): Promise<readonly Verdict[]> {
     const { requireFreeId } = await import("../../apply/rename_order.ts");
     const verdicts: Verdict[] = [];
     const refused: PipelineConfig[] = [];
+    const waiting = new Set(replaces);
     for (const config of configs) {
+      // From its own check on, the draft shows what becomes of a pipeline.
+      waiting.delete(config.id);
       // Thousands of checks in one turn would delay the heartbeats.
       await new Promise<void>((resolve) => systemScheduler.soon(resolve));
       call.signal.throwIfAborted();
       try {
         requireFreeId(config, refused);
-        verdicts.push(await this.#check(config, draft, call));
+        verdicts.push(await this.#check(config, [...waiting], draft, call));
       } catch (error) {
         if (!hasCode(error, ...refusalCodes)) throw error;
         refused.push(config);
@@ -197,6 +200,7 @@ export class JointHandler {
 
   async #check(
     config: PipelineConfig,
+    replaces: readonly string[],
     draft: DraftPipelines,
     call: CallContext,
   ): Promise<CheckedEdit | undefined> {
@@ -213,6 +217,7 @@ export class JointHandler {
       written,
       restoredVersion: 0,
       expectedVersion: stored?.version ?? 0,
+      replaces,
     } as const;
     const edit = await this.#parts.edits.check(request, draft, call);
     addStep(draft, edit.step, `${request.action} pipeline ${quote(id)}`);

@@ -45,6 +45,7 @@ export async function checkHosted(
   plan: Plan,
   pipelines: PipelinesView,
   hosted: Pick<HostedLifecycle, "bounds" | "check" | "allKnowOwnKeys">,
+  replaces: readonly string[] = [],
 ): Promise<
   {
     readonly bytes: Uint8Array;
@@ -66,7 +67,7 @@ export async function checkHosted(
   );
   refuse(config, faults);
   const stored = rivals();
-  const others = othersIn(plan, pipelines);
+  const others = othersIn(plan, pipelines, replaces);
   const marked = withOwnKeys(plan, before, stored);
   const wanted = withServiceKeys(marked, before, others);
   // Beside a router that lacks `own_keys`, a pipeline of services gets a warning and no refusal.
