@@ -4759,6 +4759,8 @@ export const protoLines: Record<string, string[]> = {
   "  // Whether the source should end the stream after the records that it has now, as \"conveyor once\"",
   "  // needs. The consumer pulls again until a stream brings no new record.",
   "  optional bool until_now = 22;",
+  "  // Whether a pulled sink may send batches without records, to state `awaited_acks`.",
+  "  optional bool accepts_awaited_acks = 23;",
   "}",
   "",
   "// Start position in one partition.",

@@ -89,6 +89,11 @@ export class PassedPull implements PullSession {
     return this.#client.close();
   }
 
+  awaitsAcks(records: number | undefined): void {
+    this.#sender.awaits(records);
+    this.#noteWait();
+  }
+
   #noteWait(): void {
     const waits = !this.mayRead || this.#sender.isFull(this.inFlight);
     ackWaitsOf(this.#client).set(this, waits);

@@ -358,6 +358,11 @@ export interface PullRequest {
    * new record.
    */
   untilNow?: boolean | undefined;
+  /**
+   * Whether a pulled sink may send batches without records, to state
+   * `awaited_acks`.
+   */
+  acceptsAwaitedAcks?: boolean | undefined;
 }
 
 /** Start position in one partition. */

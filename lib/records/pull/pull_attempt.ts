@@ -46,7 +46,10 @@ export interface PullSignals {
 
 /** Takes the batches of an attempt. Only a source that renumbers needs `giveUp`. */
 export type PullSession =
-  & Pick<SourceSession, "accept" | "close" | "inFlight" | "mayRead">
+  & Pick<
+    SourceSession,
+    "accept" | "awaitsAcks" | "close" | "inFlight" | "mayRead"
+  >
   & Partial<Pick<SourceSession, "giveUp" | "isHeld">>;
 
 /** Gets the results of a session in another process. */
@@ -122,8 +125,12 @@ export class PullAttempt implements Attempt, SourceListener {
         if (!this.wasReset) throw error;
       }
     }
+    // The next stream waits for all acks. After less than a batch, the source is a trickle, and keeps its linger.
+    const isBacklog =
+      this.settled + this.#session.inFlight >= this.#batchRecords;
     while (this.#session.inFlight > 0 || this.#acks.waiting > 0) {
       if (failing.aborted) break;
+      if (isBacklog) this.#session.awaitsAcks(this.#session.inFlight);
       await this.#nextChange(closing);
     }
     if (this.#tooLarge) this.#failing.abort(this.#tooLarge);
@@ -254,6 +261,7 @@ export class PullAttempt implements Attempt, SourceListener {
       maxBatchRecords: this.#batchRecords,
       partitions: partition === undefined ? [] : [partition],
       maxMessageBytes: BigInt(channels.messageBytesMax),
+      acceptsAwaitedAcks: true,
     });
   }
 

@@ -10,6 +10,7 @@ import { RecordJoin, type RecordRanges } from "../../../proto/record_join.ts";
 import { RecordRewriter } from "../../data/record_rewriter.ts";
 import { RecordView } from "../../../proto/record_view.ts";
 import { sinkService } from "../../../proto/services.ts";
+import { batchCodec } from "../../../proto/shared_codecs.ts";
 import { WireReader } from "../../../proto/wire.ts";
 import { abortable } from "../../base/abortable.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
@@ -20,6 +21,7 @@ import {
   pullGivenBackMs,
   recordsInFlightMax,
 } from "../limits.ts";
+import { OutletWait } from "./outlet_wait.ts";
 import { PullQueue, type QueuedBatch, type Renumbering } from "./pull_queue.ts";
 import { PullReaders } from "./pull_readers.ts";
 import type { PulledIdentity } from "./pulled_identity.ts";
@@ -107,9 +109,11 @@ export class StageOutlet implements SinkPort {
     );
     const consumer = this.#readers.enter(consumerId);
     const join = new RecordJoin();
+    const wait = request.acceptsAwaitedAcks ? new OutletWait() : undefined;
     try {
       while (!signal.aborted && !this.isOver) {
-        const room = inFlightMax - this.#queue.heldBy(consumer);
+        const held = this.#queue.heldBy(consumer);
+        const room = inFlightMax - held;
         const count = isWanted && room > 0
           ? this.#queue.take(
             consumer,
@@ -119,13 +123,19 @@ export class StageOutlet implements SinkPort {
           )
           : 0;
         if (count === 0) {
-          await this.#woken(signal);
+          if (wait?.isNews(held)) {
+            yield batchCodec.encode({ awaitedAcks: held });
+          } else await this.#woken(signal);
           continue;
         }
         const message = join.batch(
           `${sourceId}/${consumerId}/${++this.#batches}`,
         );
         join.clear();
+        wait?.sent(
+          held,
+          count === batchRecords || 2 * message.length > bytesMax,
+        );
         yield message;
       }
     } finally {
