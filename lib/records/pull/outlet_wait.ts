@@ -14,11 +14,9 @@ export class OutletWait {
     this.#statedHeld = 0;
   }
 
-  /** Called when no record is left to send. True once for each number of records that the consumer holds. */
+  /** Called when no record is left to send. True once for each number of records that the consumer holds, also for 0. */
   isNews(held: number): boolean {
-    if (!this.#isBacklog || held === 0 || held === this.#statedHeld) {
-      return false;
-    }
+    if (!this.#isBacklog || held === this.#statedHeld) return false;
     this.#statedHeld = held;
     return true;
   }

@@ -25,6 +25,7 @@ import {
   serviceConnectTimeoutMs,
 } from "../limits.ts";
 import { MergedBatches } from "./merged_batches.ts";
+import { MergedWaits } from "./merged_waits.ts";
 import {
   pullService,
   type PullSupplyPort,
@@ -36,6 +37,9 @@ const pullRecords = rawMethod(pullService.methods.pullRecords);
 const acknowledge = rawMethod(pullService.methods.acknowledge);
 const pullRequest = sourceService.methods.pullRecords.request;
 const ackResponse = sourceService.methods.acknowledge.response;
+
+/** Merges the stream of one node into the consumer's. Resolves when that stream has ended. */
+type AddStream = (batches: AsyncIterable<Uint8Array>) => Promise<void>;
 
 export interface PullRelayParts extends RouterPlace {
   /** Records that wait at this node. */
@@ -114,9 +118,11 @@ export class PullRelay implements PullSupplyPort, AsyncDisposable {
     const leaving = new AbortController();
     const either = AbortSignal.any([signal, leaving.signal]);
     const merged = new MergedBatches();
-    const own = merged.add(local.pull(share, either));
+    const waits = new MergedWaits();
+    const add: AddStream = (batches) => merged.add(waits.of(batches));
+    const own = add(local.pull(share, either));
     try {
-      void this.#followOthers(share, merged, own, either);
+      void this.#followOthers(share, add, own, either);
       yield* merged;
     } finally {
       leaving.abort();
@@ -127,7 +133,7 @@ export class PullRelay implements PullSupplyPort, AsyncDisposable {
   /** Pulls from the other live nodes, including new ones, until the stream of this node ends. */
   async #followOthers(
     request: PullRequest,
-    merged: MergedBatches,
+    add: AddStream,
     own: Promise<void>,
     signal: AbortSignal,
   ): Promise<void> {
@@ -140,7 +146,7 @@ export class PullRelay implements PullSupplyPort, AsyncDisposable {
       for (const url of this.#others().values()) {
         if (pulled.has(url)) continue;
         pulled.add(url);
-        merged.add(this.#channels.stream(url, pullRecords, encoded, signal))
+        add(this.#channels.stream(url, pullRecords, encoded, signal))
           .catch((error) => {
             if (signal.aborted) return;
             log.debug("Cannot pull from another node, trying again", {
