@@ -82,6 +82,7 @@ export async function appliedAll(
       }
       if (call) await run.jointly(call);
     }
+    run.warnOfPredecessors();
   } finally {
     for (const { warnings } of run.results.values()) {
       for (const warning of warnings) options.onWarning?.(warning);

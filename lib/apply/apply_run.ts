@@ -65,13 +65,17 @@ export class ApplyRun {
     const files = filesOf(call).filter((file) => this.#hasFreeId(file));
     const disable = stops.disable ?? [];
     const retire = this.hasRefusal ? [] : stops.retire ?? [];
-    const replaces = new Set(files.flatMap(this.#predecessors))
-      .difference(new Set([...disable, ...retire]));
+    // The call itself stops these before its checks.
+    const stopped = new Set([...disable, ...retire]);
+    const successors = files.map((file) => ({
+      pipelineId: file.config.id,
+      replaces: this.#predecessors(file).filter((id) => !stopped.has(id)),
+    })).filter(({ replaces }) => replaces.length > 0);
     const answer = await tryJointly(this.#port, {
       apply: files.map(({ config }) => config),
       disable,
       retire,
-      replaces: [...replaces],
+      successors,
     }, call.groups.flat().map(({ after }) => after.id));
     if (!answer) await stopFirst?.();
     for (const [at, file] of files.entries()) {
@@ -79,6 +83,24 @@ export class ApplyRun {
       else await this.alone(file);
     }
     for (const group of call.groups) this.#warnOfRefused(group);
+  }
+
+  /** Warns of each predecessor that a refusal has left running. Any refusal prevents a prune. */
+  warnOfPredecessors(prunedIds: readonly string[] = []): void {
+    if (!this.hasRefusal) return;
+    const refusedIds = this.#refused.flatMap(({ id, was = id }) => [id, was]);
+    const running = new Set([...prunedIds, ...refusedIds]);
+    for (const file of this.results.keys()) {
+      if (this.#isRefused(file)) continue;
+      const id = this.#predecessors(file).find((it) => running.has(it));
+      if (id === undefined) continue;
+      this.#port.warn(
+        `Pipeline ${quote(id)} still runs beside its successor ${
+          quote(file.config.id)
+        }, with the same idempotency keys. ` +
+          "A target that drops repeats keeps only one output of each record. Mend the refused files, and apply again",
+      );
+    }
   }
 
   /** Throws the first error that says that no router has answered. The other pipelines would fail in the same way. */

@@ -22,17 +22,19 @@ export function predecessorsAmong(
   stoppedIds: readonly string[],
   stored: KnownCluster["stored"],
 ): Predecessors {
+  // If one file renames a pipeline and another file takes its id, the id can name either.
+  const byId = Map.groupBy(
+    files,
+    ({ config: { id, was = id } }) => stored(id) ? id : was,
+  );
   const uses = [
-    ...stoppedIds.flatMap((id) => endedUses(stored(id))),
-    ...files.flatMap((file) => {
-      const { id, was = id } = file.config;
-      return endedUses(stored(id) ?? stored(was), file);
-    }),
+    ...stoppedIds.flatMap((id) => endedUses(stored(id), [])),
+    ...[...byId].flatMap(([id, after]) => endedUses(stored(id), after)),
   ];
   if (uses.length === 0) return () => [];
   const byName = Map.groupBy(uses, ({ name }) => name);
   return (file) => {
-    const names = namesOf(file);
+    const names = new Set(namesOf(file));
     const ids = [...names].flatMap((name) => byName.get(name) ?? [])
       .filter(({ kept }) => kept.isDisjointFrom(names))
       .map(({ id }) => id);
@@ -49,14 +51,15 @@ interface EndedUse {
 
 function endedUses(
   before: PipelineConfig | undefined,
-  after?: FilePipeline,
+  after: readonly FilePipeline[],
 ): EndedUse[] {
-  if (!before?.enabled || after && isUnchanged(before, after.config)) return [];
-  const kept = namesOf(after);
+  if (!before?.enabled) return [];
+  if (after.some(({ config }) => isUnchanged(before, config))) return [];
+  const kept = new Set(after.flatMap(namesOf));
   return producerKeyNames(new Plan(before)).filter((name) => !kept.has(name))
     .map((name) => ({ id: before.id, name, kept }));
 }
 
-function namesOf(file: FilePipeline | undefined): ReadonlySet<string> {
-  return new Set(file?.config.enabled ? producerKeyNames(file.plan) : []);
+function namesOf({ config, plan }: FilePipeline): readonly string[] {
+  return config.enabled ? producerKeyNames(plan) : [];
 }

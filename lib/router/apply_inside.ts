@@ -67,6 +67,7 @@ export async function applyInside(
       const disable = stoppedIdsOf(call);
       await run.jointly(call, { disable }, () => stop(disable));
     }
+    run.warnOfPredecessors();
   } finally {
     for (const [{ config }, result] of run.results) logResult(config, result);
   }

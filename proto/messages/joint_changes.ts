@@ -34,7 +34,15 @@ export interface ChangePipelinesRequest {
    * DisablePipeline does.
    */
   drain: boolean;
-  /** As in CreatePipelineRequest, for the pipelines of `apply`. */
+  /** The pipelines of `apply` that replace other pipelines. */
+  successors: Successor[];
+}
+
+/** A pipeline that replaces others. */
+export interface Successor {
+  /** Its id. */
+  pipelineId: string;
+  /** As in CreatePipelineRequest. */
   replaces: string[];
 }
 

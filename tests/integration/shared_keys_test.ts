@@ -264,12 +264,12 @@ const replacements: {
   },
 };
 
-/** Runs `apply --prune`, and checks whether it has succeeded. */
+/** Runs `apply --prune`, checks whether it has succeeded, and returns its warnings. */
 async function prune(
   { dataDir, url }: RouterSetup,
   pipelines: readonly object[],
   succeeds = true,
-): Promise<void> {
+): Promise<string> {
   const path = `${dataDir}/pipelines.yaml`;
   const texts = pipelines.map((each) => JSON.stringify(each));
   Deno.writeTextFileSync(path, texts.join("\n---\n"));
@@ -277,6 +277,7 @@ async function prune(
     ["apply", "-f", path, "--prune", "--yes", "--router", url],
   );
   assertEquals(code === 0, succeeds, stderr);
+  return stderr;
 }
 
 for (const [name, replace] of Object.entries(replacements)) {
@@ -301,10 +302,33 @@ Deno.test("a successor keeps the producer's keys if a refused file delays the pr
   const refused = pipeline("a", ["debit"], { connector }, { source: "other" });
   const next = pipeline("next", ["credit"]);
   await apply(pipeline("old", ["debit"]));
-  await prune(setup, [refused, next], false);
+  assertMatch(
+    await prune(setup, [refused, next], false),
+    /"old" still runs beside its successor "next"/,
+  );
   await prune(setup, [next]);
   await (await setup.source()).push(ordersFrom(1));
   assertEquals(ledger.keys, producerKeys);
+});
+
+Deno.test("a pipeline that leaves one sink still collides at its other sink", async () => {
+  await using setup = await RouterSetup.start();
+  const { ledger, apply } = await booksOf(setup);
+  const archive = new Ledger();
+  await setup.sink("archive", archive.write, {
+    capabilities: ["exactly_once"],
+  });
+  const old = pipeline("old", ["debit"]);
+  await apply({
+    ...old,
+    stages: [...old.stages, { id: "copy", sink: "archive" }],
+    edges: [...old.edges, "debit -> copy"],
+  });
+  const successor = pipeline("successor", ["credit"], { sink: "archive" });
+  const rival = pipeline("rival", ["credit"]);
+  await (await setup.admin()).applyAll([successor, rival, old]);
+  await (await setup.source()).push(ordersFrom(1));
+  assertEquals([ledger.entries, archive.keys], [bothSides, producerKeys]);
 });
 
 Deno.test("a new reader warns that it takes the backlog of a paused one", async () => {

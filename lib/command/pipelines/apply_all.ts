@@ -77,6 +77,7 @@ export async function applyAll(
     report.catchUp();
     run.requireRouter(filesOf(each));
   }
+  run.warnOfPredecessors(prunedIds);
   return report.accepted;
 }
 

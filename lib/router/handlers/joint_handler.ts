@@ -172,23 +172,22 @@ export class JointHandler {
   }
 
   async #checkAll(
-    { apply: configs, replaces }: ChangePipelinesRequest,
+    { apply: configs, successors }: ChangePipelinesRequest,
     draft: DraftPipelines,
     call: CallContext,
   ): Promise<readonly Verdict[]> {
     const { requireFreeId } = await import("../../apply/rename_order.ts");
     const verdicts: Verdict[] = [];
     const refused: PipelineConfig[] = [];
-    const waiting = new Set(replaces);
+    const byId = new Map(successors.map((it) => [it.pipelineId, it.replaces]));
     for (const config of configs) {
-      // From its own check on, the draft shows what becomes of a pipeline.
-      waiting.delete(config.id);
+      const replaces = byId.get(config.id) ?? [];
       // Thousands of checks in one turn would delay the heartbeats.
       await new Promise<void>((resolve) => systemScheduler.soon(resolve));
       call.signal.throwIfAborted();
       try {
         requireFreeId(config, refused);
-        verdicts.push(await this.#check(config, [...waiting], draft, call));
+        verdicts.push(await this.#check(config, replaces, draft, call));
       } catch (error) {
         if (!hasCode(error, ...refusalCodes)) throw error;
         refused.push(config);
