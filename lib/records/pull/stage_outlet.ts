@@ -54,6 +54,8 @@ export class StageOutlet implements SinkPort {
     renumbered: (records, i, next) => this.#named(records, i, i + 1, next),
   };
   #batches = 0;
+  /** The records of a full call of the stage. */
+  #callRecords = Infinity;
   #cancelAgain: (() => void) | undefined;
   #closed = false;
 
@@ -132,10 +134,9 @@ export class StageOutlet implements SinkPort {
           `${sourceId}/${consumerId}/${++this.#batches}`,
         );
         join.clear();
-        wait?.sent(
-          held,
-          count === batchRecords || 2 * message.length > bytesMax,
-        );
+        const isFull = count >= Math.min(batchRecords, this.#callRecords) ||
+          2 * message.length > bytesMax;
+        wait?.sent(held, isFull);
         yield message;
       }
     } finally {
@@ -174,9 +175,10 @@ export class StageOutlet implements SinkPort {
     this.#wake();
   }
 
-  /** Accepts records again. */
-  open(): void {
+  /** Accepts records again, from a stage whose full call has `callRecords`. */
+  open(callRecords: number): void {
     this.#closed = false;
+    this.#callRecords = callRecords;
   }
 
   /** Queues the records of a request. `whenSettled` is called when all of them are settled. */

@@ -26,6 +26,7 @@ const cases = [
   { kind: "pages", total: 3_000, step: 10, firstMin: 100 },
   { kind: "pagesBySidecar", total: 3_000, step: 10, firstMin: 100 },
   { kind: "router", total: 6_000, step: 1, firstMin: 500 },
+  { kind: "routerWithSmallCalls", total: 600, step: 1, firstMin: 100 },
   { kind: "file", total: 130_000, step: 10, firstMin: 10_000 },
   { kind: "cursors", total: 105_000, step: 10, firstMin: 10_000 },
   { kind: "file", total: 110_000, step: 10, firstMin: 5_000, isBuffered: true },
