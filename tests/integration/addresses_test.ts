@@ -222,6 +222,8 @@ testOrSkip(
     const tokenFile = `${setup.dataDir}/token`;
     Deno.writeTextFileSync(tokenFile, "wrong\n");
     await (await setup.admin()).apply(chain({ source: "numbers" }, {
+      // By default, a test record that gets the new token first would make "t0" a dead letter.
+      on_error: "dead_letter",
       retry: { initial_backoff: "5ms", max_backoff: "20ms" },
       sink: {
         url: `https://service.test:${store.port}`,

@@ -109,7 +109,7 @@ export class Link {
       return answer;
     } catch (error) {
       this.calledMs = systemClock.monotonicMs();
-      // A refused token says nothing about the records, so they must not become dead letters.
+      // A refused token says nothing about the records, so it counts as an outage.
       if (!hasCode(error, Code.PermissionDenied)) throw error;
       throw new ConveyorError(Code.Unauthenticated, error.message, {
         cause: error,
