@@ -30,6 +30,7 @@ const changes: Readonly<Record<string, string>> = {
   "RouterAdmin/DeletePipeline": "delete pipeline=rows",
   "RouterAdmin/EnablePipeline": "enable pipeline=rows",
   "RouterAdmin/DisablePipeline": "disable pipeline=rows",
+  "JointChanges/ChangePipelines": "disable pipeline=right",
   "SourceAdmin/AcceptGaps": "gaps accept pipeline=rows",
   "SourceAdmin/Trigger": "trigger pipeline=rows",
   "SourceAdmin/Recopy": "recopy pipeline=mirror",
@@ -177,6 +178,16 @@ testOrSkip(
     await attempt("cutover mirror");
     await run("disable mirror");
 
+    // Two readers of one source change in one call.
+    const readers = ["left", "right"].map((id) =>
+      JSON.stringify(chain(id, {
+        in: { source: "app" },
+        out: { connector: { postgres: { url, table: "t" } } },
+      }))
+    );
+    await Deno.writeTextFile(`${folder}/p.yaml`, readers.join("\n---\n"));
+    await run(`apply -f ${folder}/p.yaml`, "disable left right");
+
     const query = { query: "select * from t", cursor: "at", key: ["n"] };
     await apply("rows", { ...query, every: "1h" }, { table: "picky" });
     await shows("letters", "rows");
@@ -215,6 +226,7 @@ testOrSkip(
         `${rpc} is not in:\n${log}`,
       );
     }
+    assertMatch(log, /^create pipeline=left .*\ncreate pipeline=right /m);
     for (const action of Object.values(dashboardChanges)) {
       assertMatch(
         log,
