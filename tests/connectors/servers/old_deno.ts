@@ -16,8 +16,13 @@ export async function runInOldDeno(
   const { stderr } = await new Deno.Command(`${home}/bin/deno`, {
     args: ["run", "--quiet", "--no-lock", ...args],
     cwd,
-    // Releases overwrite each other's caches.
-    env: { DENO_DIR: `${home}/cache`, DENO_NO_UPDATE_CHECK: "1" },
+    env: {
+      // Releases overwrite each other's caches.
+      DENO_DIR: `${home}/cache`,
+      DENO_NO_UPDATE_CHECK: "1",
+      // It downloads its packages, maybe from a mirror that only the system trusts.
+      DENO_TLS_CA_STORE: "mozilla,system",
+    },
   }).output();
   return new TextDecoder().decode(stderr);
 }
