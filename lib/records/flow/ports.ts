@@ -24,6 +24,8 @@ export interface CallLimits {
   readonly lease?: Lease;
   /** Set if a batch is sent as this many calls at once. They can wait for each other. */
   readonly parts?: number;
+  /** True if the size of a batch or a rate leaves records of the lane for a later call. */
+  readonly isFull?: boolean | undefined;
   /** True if a rate has counted the call for this moment, so that it should not be delayed. */
   readonly isRated?: boolean;
   /** True if the stage says that its target replaces records. */

@@ -46,16 +46,15 @@ export class PulledStages {
 
   /** Opens the outlets of a pipeline's new version. */
   set(pipeline: CompiledPipeline): void {
+    const sources = pipeline.stages
+      .filter((stage) => stage.kind === "sink" && stage.delivery === "pull")
+      .map(({ id }) => hostedName(pipeline.id, id));
     this.remove(pipeline.id);
-    const sources: string[] = [];
-    for (const stage of pipeline.stages) {
-      if (stage.kind !== "sink" || stage.delivery !== "pull") continue;
-      const source = hostedName(pipeline.id, stage.id);
-      sources.push(source);
-      this.#closing.delete(source);
-      this.#outlet(source).open(stage.batch.recordsMax);
-    }
     this.#running.set(pipeline.id, sources);
+    for (const source of sources) {
+      this.#closing.delete(source);
+      this.#outlet(source).open();
+    }
   }
 
   /** Closes the outlets of a pipeline. */

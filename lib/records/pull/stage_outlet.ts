@@ -54,8 +54,8 @@ export class StageOutlet implements SinkPort {
     renumbered: (records, i, next) => this.#named(records, i, i + 1, next),
   };
   #batches = 0;
-  /** The records of a full call of the stage. */
-  #callRecords = Infinity;
+  /** The open calls that had no room for all waiting records. */
+  #fullCalls = 0;
   #cancelAgain: (() => void) | undefined;
   #closed = false;
 
@@ -75,9 +75,13 @@ export class StageOutlet implements SinkPort {
   }
 
   /** Takes a serialized WriteBatchRequest. Resolves when consumers have settled all its records. */
-  async call(request: Uint8Array, { signal }: CallLimits): Promise<Uint8Array> {
+  async call(
+    request: Uint8Array,
+    { signal, isFull }: CallLimits,
+  ): Promise<Uint8Array> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const batches = this.#add(request, resolve);
+    if (isFull) this.#fullCalls++;
     this.#wake();
     try {
       await abortable(promise, signal);
@@ -86,6 +90,7 @@ export class StageOutlet implements SinkPort {
       for (const batch of batches) this.#withdraw(batch);
       throw error;
     } finally {
+      if (isFull) this.#fullCalls--;
       this.#wake();
     }
   }
@@ -134,7 +139,7 @@ export class StageOutlet implements SinkPort {
           `${sourceId}/${consumerId}/${++this.#batches}`,
         );
         join.clear();
-        const isFull = count >= Math.min(batchRecords, this.#callRecords) ||
+        const isFull = this.#fullCalls > 0 || count === batchRecords ||
           2 * message.length > bytesMax;
         wait?.sent(held, isFull);
         yield message;
@@ -175,10 +180,9 @@ export class StageOutlet implements SinkPort {
     this.#wake();
   }
 
-  /** Accepts records again, from a stage whose full call has `callRecords`. */
-  open(callRecords: number): void {
+  /** Accepts records again. */
+  open(): void {
     this.#closed = false;
-    this.#callRecords = callRecords;
   }
 
   /** Queues the records of a request. `whenSettled` is called when all of them are settled. */

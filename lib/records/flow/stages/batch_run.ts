@@ -49,6 +49,8 @@ export interface BatchLane {
   /** The instance at which the lane has records that are not flushed yet. */
   readonly holder: string | undefined;
   readonly isShared: boolean;
+  /** The records that no batch has taken yet. */
+  readonly queue: { readonly count: number };
   /** True if the service may get its records in any order. */
   readonly isUnordered: boolean;
   /** True if an earlier batch can have records with the same keys. */
@@ -283,6 +285,8 @@ export class BatchRun {
     service.call(instance, request, {
       feed,
       records: call.sent.length,
+      isFull: this.#lane.queue.count > 0 ||
+        this.#calls.count > call.positions.length,
       fences,
       held: () => this.batch.unfinished(),
       mayLeave: this.#lane.isShared && !this.#retries,

@@ -64,6 +64,7 @@ export function fencedCall(
     timeoutMs: limits.timeoutMs,
     signal: untimed?.signal ?? signal,
     feed: limits.feed,
+    isFull: limits.isFull,
     isRated: endRated !== undefined,
     hasReplacesBy: stage.settings.targetKey?.from === "stage",
     hasOnError: stage.settings.onError !== undefined,

@@ -53,6 +53,8 @@ export interface Sending extends CallRecords {
   readonly records: number;
   /** True if another replica may get the records while this one can still work on them. */
   readonly mayLeave: boolean;
+  /** True if records of the lane are left for a later call. */
+  readonly isFull?: boolean;
   readonly feed?: Feed | undefined;
   readonly answered: (answer: Uint8Array, call: ServiceCall) => void;
   readonly failed: (error: ConveyorError, call: ServiceCall) => void;
@@ -241,6 +243,7 @@ export class StageService {
       timeoutMs: hasTimeout ? settings.retry.attemptTimeoutMs : undefined,
       signal: watch?.signal ?? run.signalFor(hasTimeout),
       feed: sent.feed,
+      isFull: sent.isFull,
       lostAnswer: () => call.isUnanswered = true,
       progressed: () => this.#noteProgress(timed),
     }, sent).then((answer) => {

@@ -111,3 +111,28 @@ Deno.test("StageOutlet sends no batch that is larger than its consumer accepts",
   }
   await assertRejects(() => call);
 });
+
+for (const isFull of [true, false]) {
+  const outcome = isFull
+    ? "states its wait after a small call that is full"
+    : "states no wait for a trickle";
+  Deno.test(`StageOutlet ${outcome}`, async () => {
+    const identity = new PulledIdentity("line/out", 0, 1);
+    const outlet = new StageOutlet(identity, systemScheduler);
+    const leaving = new AbortController(), { signal } = leaving;
+    const limits = { records: 1, timeoutMs: undefined, signal, isFull };
+    const call = outlet.call(requestUpTo(1), limits);
+    const request = pullRequest.encode({ acceptsAwaitedAcks: true });
+    const batches = outlet.pull(pullRequest.decode(request), signal);
+    await batches.next();
+    const next = batches.next();
+    leaving.abort();
+    await assertRejects(() => call);
+    const { value } = await next;
+    assertEquals(
+      value && recordBatch.decode(value).awaitedAcks,
+      isFull ? 1 : undefined,
+    );
+    await batches.return();
+  });
+}
