@@ -91,6 +91,10 @@ export class StageOutlet implements SinkPort {
       throw error;
     } finally {
       if (isFull) this.#fullCalls--;
+      if (this.#queue.open === 0) {
+        this.#cancelAgain?.();
+        this.#cancelAgain = undefined;
+      }
       this.#wake();
     }
   }

@@ -12,6 +12,7 @@ import {
 } from "../../../../proto/messages/source.ts";
 import { schema } from "../../../../proto/schema.ts";
 import { orders } from "../../../fixtures/flow/world_source.ts";
+import { ManualTime } from "../../../fixtures/time/manual_time.ts";
 import { writeRequestMessage } from "../../../fixtures/wire/record_messages.ts";
 
 Deno.test("StageOutlet keeps no records of a cancelled call", async () => {
@@ -136,3 +137,25 @@ for (const isFull of [true, false]) {
     await batches.return();
   });
 }
+
+Deno.test("StageOutlet keeps no timer for the rejected records of a cancelled call", async () => {
+  const time = new ManualTime();
+  const outlet = new StageOutlet(new PulledIdentity("line/out", 0, 1), time);
+  const stopping = new AbortController(), { signal } = stopping;
+  const limits = { records: 1, timeoutMs: undefined, signal };
+  const call = outlet.call(requestUpTo(1), limits);
+  const batches = outlet.pull(
+    pullRequest.decode(pullRequest.encode({})),
+    signal,
+  );
+  const [record] = recordBatch.decode((await batches.next()).value!).records;
+  const acks = ackRequest.encode({
+    recordAcks: [{ recordId: record!.id, status: AckStatus.Rejected }],
+  });
+  outlet.acknowledge(new AckRequestView().reset(acks).addResponse());
+  assertEquals(time.waiting, 1);
+  stopping.abort();
+  await assertRejects(() => call);
+  assertEquals(time.waiting, 0);
+  await batches.return();
+});
