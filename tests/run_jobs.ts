@@ -3,6 +3,7 @@
 import { parseArgs } from "node:util";
 import { git } from "./runner/git.ts";
 import { listPath, readJobs } from "./runner/job_list.ts";
+import { lanesVariable } from "./runner/lanes.ts";
 import { printStatus, runSlice } from "./runner/long_run.ts";
 import { prepareRun } from "./runner/prepare_run.ts";
 import { inQueueOrder, runQueue } from "./runner/queue.ts";
@@ -14,7 +15,7 @@ prepareRun();
 const usage = `Usage:
   .ci/run                     the gate
   .ci/run NAME...             this job of ${listPath}, or else all with NAME in their name
-  .ci/run all                 the gate with all its turns, but no job that has passed on this commit
+  .ci/run all                 the gate and the tier "all", but no job that has passed on this commit
   .ci/run long                the same, and the long jobs
   .ci/run benches             all benches, which need an idle machine
 Flags:
@@ -23,7 +24,9 @@ Flags of all and long:
   --part K/N                  only the K-th of N parts of about equal time, each for its own machine
   --minutes N                 start only jobs that end within this time
   --since COMMIT              after a mend: passes on this commit and on later ones count too
-  --status                    run nothing, and show the last pass of each job`;
+  --status                    run nothing, and show the last pass of each job
+Variables:
+  ${lanesVariable}=N       how many jobs run side by side (default: 1.5 for each core)`;
 
 function refuse(reason: string): never {
   console.error(`${reason}\n${usage}`);
@@ -63,7 +66,7 @@ function partIn(text = "1/1"): Omit<Selection, "run"> {
 
 function chosenJobs(names: readonly string[]): Runnable[] {
   const jobs = withCommands(readJobs());
-  if (names.length === 0) return gateOf(jobs, git("rev-parse", "HEAD"));
+  if (names.length === 0) return gateOf(jobs);
   const chosen = names.flatMap((name) => {
     const exact = jobs.find((job) => job.name === name);
     const named = exact

@@ -1,4 +1,4 @@
-/** What the README names, and the job that runs it from end to end. Each gate has these jobs. */
+/** What the README names, and the job that runs it from end to end. The gate has these jobs. */
 export const jobOfFeature: Readonly<Record<string, string>> = {
   "the demo": "connectors/recipes/recipes+readme",
   "the installed package, and a function": "integration/npm_package",

@@ -2,7 +2,7 @@
 
 export const listPath = "tests/jobs.txt";
 
-const tiers = ["quick", "gate", "turn", "long"] as const;
+const tiers = ["quick", "gate", "all", "long"] as const;
 export type Tier = typeof tiers[number];
 
 export interface Job {

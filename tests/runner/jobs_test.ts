@@ -6,7 +6,7 @@ import { mutants } from "../mutants/mutants.ts";
 import { jobOfFeature } from "./features.ts";
 import { type Job, parseJobs, readJobs } from "./job_list.ts";
 import { neededServers } from "./needed_servers.ts";
-import { gateOf, turnsOf } from "./selection.ts";
+import { gateOf, jobsOf } from "./selection.ts";
 import {
   allTestFiles,
   jobOfFile,
@@ -17,8 +17,6 @@ import {
 const jobs = readJobs();
 const files = allTestFiles();
 const quick = jobs.filter(({ tier }) => tier === "quick");
-/** The gate of each turn. */
-const gates = turnsOf(jobs).map((_, at) => gateOf(jobs, at.toString(16)));
 
 const namesOf = (jobs: readonly Job[]) => jobs.map(({ name }) => name);
 
@@ -65,7 +63,7 @@ Deno.test("the quick suite needs no server, and starts no router as a process", 
   );
 });
 
-Deno.test("some gate has the job of each planted fault", () => {
+Deno.test("the run of all has the job of each planted fault", () => {
   assertEquals(
     mutants.map(({ job }) => job)
       .filter((name) =>
@@ -75,7 +73,7 @@ Deno.test("some gate has the job of each planted fault", () => {
   );
 });
 
-Deno.test("each gate has each feature, the checks of the whole tree, and the newest update", () => {
+Deno.test("the gate has each feature, the checks of the whole tree, and the newest update", () => {
   const names = [
     ...Object.values(jobOfFeature),
     "quick",
@@ -83,15 +81,19 @@ Deno.test("each gate has each feature, the checks of the whole tree, and the new
     `update/${lastRelease}`,
     "releases/results",
   ];
-  for (const gate of gates) {
-    assertEquals(names.filter((name) => !namesOf(gate).includes(name)), []);
-  }
+  const gate = namesOf(gateOf(jobs));
+  assertEquals(names.filter((name) => !gate.includes(name)), []);
 });
 
-Deno.test("each job that takes turns is in exactly one turn", () => {
-  const turning = (jobs: readonly Job[]) =>
-    namesOf(jobs.filter(({ tier }) => tier === "turn")).sort();
-  assertEquals(turning(gates.flat()), turning(jobs));
+Deno.test("each job of the gate and of the tier all is in exactly one part of the run of all", () => {
+  const parts = [1, 2, 3].flatMap((part) =>
+    jobsOf({ run: "all", part, partCount: 3 }, jobs)
+  );
+  assertEquals(
+    namesOf(parts).sort(),
+    namesOf(jobs.filter(({ tier }) => tier === "gate" || tier === "all"))
+      .sort(),
+  );
 });
 
 Deno.test("a wrong line of the list is refused with its number", () => {

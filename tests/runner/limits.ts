@@ -1,6 +1,8 @@
-/** The lanes of the queue. Tests wait a lot, so two cores need more than two jobs to stay busy. */
-export const laneCount = 3;
+/** Tests wait a lot, so a core needs more than one job to stay busy. */
+export const lanesPerCore = 1.5;
+/** The memory that a lane needs. A job can run three routers beside Kafka and a database. */
+export const laneBytes = 2 * 1024 ** 3;
+/** A job with this many lanes runs alone, however many lanes the machine has. */
+export const aloneLanes = 3;
 /** The time of one job, or twice its listed time if that is more. Then it is killed, and fails. */
 export const jobSecondsMax = 600;
-/** The groups of jobs that take turns in the gate. More groups make the gate shorter. */
-export const turnCount = 11;

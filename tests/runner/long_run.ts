@@ -21,9 +21,10 @@ import {
   readJournal,
   statusLine,
 } from "./journal.ts";
+import { laneCountOf, queueSeconds, thisMachine } from "./lanes.ts";
 import { inQueueOrder, runQueue } from "./queue.ts";
 import { isSkipped } from "./report.ts";
-import { jobsOf, queueSeconds, type Selection } from "./selection.ts";
+import { jobsOf, type Selection } from "./selection.ts";
 import { withCommands } from "./test_files.ts";
 
 const folder = `${
@@ -109,7 +110,7 @@ function printRest(jobs: readonly Job[], { commits }: Scope): void {
     const names = passed.get(commit)?.map(({ name }) => name).join(" ");
     if (names) console.log(`${line(commit)}, an earlier commit: ${names}`);
   }
-  const minutes = Math.ceil(queueSeconds(due) / 60);
+  const minutes = Math.ceil(queueSeconds(due, laneCountOf(thisMachine())) / 60);
   const rest = `. ${due.length} still to pass, in about ${minutes} min`;
   console.log(line(commits[0]!) + (due.length > 0 ? rest : ""));
 }

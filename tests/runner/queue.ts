@@ -5,7 +5,8 @@
  */
 import { delimiter, dirname } from "node:path";
 import { serversFolder } from "../connectors/servers/server_program.ts";
-import { jobSecondsMax, laneCount } from "./limits.ts";
+import { laneCountOf, nextJob, thisMachine } from "./lanes.ts";
+import { jobSecondsMax } from "./limits.ts";
 import { isSkipped, type Result, resultLine, summaryOf } from "./report.ts";
 import {
   hasBash,
@@ -28,11 +29,12 @@ export interface QueueOptions {
   readonly onResult?: (result: Result) => void;
 }
 
-/** Installs the servers of the jobs, starts the jobs in order, and reports. Returns the exit code. */
+/** Installs the servers of the jobs, starts each job when it is the first that fits, and reports. Returns the exit code. */
 export async function runQueue(
   jobs: readonly Runnable[],
   { seedOf, secondsMax = Infinity, logs, onResult }: QueueOptions,
 ): Promise<number> {
+  const laneCount = laneCountOf(thisMachine());
   if (!await install(new Set(jobs.flatMap(({ servers }) => servers)))) return 1;
   const startMs = performance.now();
   const elapsed = (): number => (performance.now() - startMs) / 1_000;
@@ -62,12 +64,14 @@ export async function runQueue(
   };
 
   const running = new Map<Runnable, Promise<unknown>>();
-  const taken = (): number =>
-    running.keys().reduce((sum, job) => sum + job.lanes, 0);
-  for (const job of jobs) {
-    while (running.size > 0 && taken() + job.lanes > laneCount) {
+  const waiting = [...jobs];
+  while (waiting.length > 0) {
+    const job = nextJob(waiting, [...running.keys()], laneCount);
+    if (job === undefined) {
       await Promise.race(running.values());
+      continue;
     }
+    waiting.splice(waiting.indexOf(job), 1);
     if (elapsed() + job.seconds > secondsMax) continue;
     running.set(job, run(job).then(() => running.delete(job)));
   }

@@ -123,12 +123,12 @@ Deno.test("a failed job keeps its seed until it passes, and the printed command 
   assertEquals(repo.read("ran"), failed.repeat(3));
 });
 
-Deno.test("all runs each turn, shows a failure at once, and goes on after a kill and after a mend", async () => {
+Deno.test("all runs its tier and the gate, shows a failure at once, and goes on after a kill and after a mend", async () => {
   using repo = new Repository({
     fixed: [4, "true"],
-    broken: [3, "[ -e mended ] || { echo Got 3; false; }", "turn"],
-    cut: [2, "[ -e began ] || { touch began; sleep 9999; }", "turn"],
-    last: [1, "true", "turn"],
+    broken: [3, "[ -e mended ] || { echo Got 3; false; }", "all"],
+    cut: [2, "[ -e began ] || { touch began; sleep 9999; }", "all"],
+    last: [1, "true", "all"],
     slow: [9, "true", "long"],
   });
   const killed = repo.start("all");
@@ -163,7 +163,7 @@ Deno.test("all runs each turn, shows a failure at once, and goes on after a kill
 Deno.test("a part runs only its own jobs, and so does the command that goes on after a mend", async () => {
   using repo = new Repository({
     big: [5, "true", "long"],
-    broken: [3, "[ -e mended ]", "turn"],
+    broken: [3, "[ -e mended ]", "all"],
     small: [2, "true"],
   });
   const [, line] = /after a mend: \.ci\/run (.*)/.exec(
@@ -174,6 +174,18 @@ Deno.test("a part runs only its own jobs, and so does the command that goes on a
   assertEquals(repo.ran, "broken small broken");
   await repo.run("long --part 2/2");
   assertEquals(repo.ran, "broken small broken big");
+});
+
+Deno.test("the gate runs the same jobs for each commit", async () => {
+  using repo = new Repository({
+    first: [3, "true"],
+    dear: [2, "true", "all"],
+    second: [1, "true"],
+  });
+  await repo.run("");
+  repo.commit();
+  await repo.run("");
+  assertEquals(repo.ran, "first second first second");
 });
 
 Deno.test("the gate ends with each error and the totals", async () => {

@@ -3,7 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { parse } from "yaml";
 import { readSource } from "../../lib/pack/package_files.ts";
 import { type Job, readJobs } from "./job_list.ts";
-import { jobsOf, queueSeconds } from "./selection.ts";
+import { jobsOf, laneSeconds } from "./selection.ts";
 
 const pathOf = (name: string) => `./.github/workflows/${name}.yaml`;
 const workflow = (name: string) => parse(readSource(pathOf(name)));
@@ -25,7 +25,7 @@ Deno.test("the parts of a workflow together hold each job once, and take about t
       jobsOf({ run, part, partCount: numbers.length }, jobs)
     );
     assertEquals(namesOf(parts.flat()), namesOf(wanted[run]));
-    const seconds = parts.map(queueSeconds);
+    const seconds = parts.map(laneSeconds);
     assert(Math.max(...seconds) < 1.1 * Math.min(...seconds), `${seconds}`);
   }
 });
