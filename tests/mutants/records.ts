@@ -209,7 +209,8 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "from the cache once",
   edits: [{
     file: "lib/records/flow/stages/batch_retries.ts",
-    from: "calls.takeOut((at) => batch.statuses[at] === RecordStatus.Done);",
+    from:
+      "calls.dropFromNext((at) => batch.statuses[at] === RecordStatus.Done);",
     to: "",
   }],
 }, {

@@ -186,7 +186,7 @@ export class BatchRetries implements Retries {
     const batch = this.#batch;
     const calls = this.#calls;
     // A lookup has finished the records whose answer was in its cache.
-    calls.takeOut((at) => batch.statuses[at] === RecordStatus.Done);
+    calls.dropFromNext((at) => batch.statuses[at] === RecordStatus.Done);
     batch.setAll(calls.next.positions, RecordStatus.Open);
     if (failed.length === 0) {
       this.#service.markUnavailable(call.instance, nothingTried);

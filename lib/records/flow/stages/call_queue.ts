@@ -161,6 +161,13 @@ export class CallQueue {
     return taken;
   }
 
+  /** Like `takeOut`, but only for the next call. In an outage, a walk through all calls after each one is too slow. */
+  dropFromNext(holds: (position: number) => boolean): void {
+    const { positions, grouped } = this.take();
+    const left = positions.filter((position) => !holds(position));
+    if (left.length > 0) this.put(left, grouped);
+  }
+
   /** Removes and returns the next call. */
   take(): PlannedCall {
     return this.#calls.pop()!;
