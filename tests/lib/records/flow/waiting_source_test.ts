@@ -1,10 +1,14 @@
 /** Goal: no batch waits for records that cannot come. Method: a flow in virtual time, with lingers of a minute. */
 import { assertEquals } from "@std/assert";
 import type { FlowOptions } from "../../../../lib/records/flow/flow_options.ts";
-import type { Stage } from "../../../../proto/messages/router.ts";
+import {
+  type Stage,
+  UnavailablePolicy,
+} from "../../../../proto/messages/router.ts";
 import { batchCodec } from "../../../../proto/shared_codecs.ts";
 import {
   batches,
+  retries,
   straight,
   through,
 } from "../../../fixtures/flow/flow_pipelines.ts";
@@ -246,6 +250,22 @@ Deno.test("the linger of each lane ends", () => {
     source.push([order(n, { key: Uint8Array.of(n) })]);
   }
   assertEquals([lake.sizesAfter().length, source.acks.length], [4, 100]);
+});
+
+Deno.test("a source gets its acks at once if its records need no call after their linger", () => {
+  const drops = { onUnavailable: UnavailablePolicy.Drop, ...retries(1, 1) };
+  const down = { ...lingers, ...drops };
+  using lake = new Lake({}, pipelineOf("p", { down }, "orders down"));
+  const source = lake.stream(30);
+  source.session.awaitsAcks(30);
+  // The stage gives its service up. It then drops records without a call, whose end would send the acks.
+  lake.time.runUntil(() => source.acks.length === 30, 30_000);
+  source.push(orders(31, 60));
+  lake.time.pass(1);
+  assertEquals(source.acks.length, 30);
+  source.session.awaitsAcks(30);
+  lake.time.pass(1);
+  assertEquals([lake.flow.counters.dropped, source.acks.length], [60, 60]);
 });
 
 Deno.test("a linger ends when its queue has no room for the batch of an earlier stage", () => {
