@@ -129,6 +129,20 @@ Deno.test("the page of recipes shows the pipeline of each recipe", () => {
   );
 });
 
+Deno.test("each recipe of the manual has a check", () => {
+  // The checks import the modules of servers, so the quick suite reads them as text.
+  const folder = "tests/connectors/recipes";
+  const files = readSource(`${folder}/recipes_test.ts`)
+    .match(/(?<=from "\.\/)checks\/\w+\.ts/g)!;
+  const checked = files.flatMap((file) =>
+    readSource(`${folder}/${file}`)
+      .match(/^export const checks\b.*?^};/ms)![0]
+      .match(/(?<=^ {2}")[^"]+(?=":)/gm)!
+  );
+  const headings = readSource("docs/tasks/recipes.md").match(/(?<=^## ).+/gm)!;
+  assertEquals(checked.sort(), headings.sort());
+});
+
 Deno.test("the page of each language shows the method of its tested lookup", () => {
   const flat = (path: string) => readSource(path).replace(/^\s+/gm, "");
   for (

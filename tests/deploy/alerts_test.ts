@@ -1,6 +1,4 @@
 /** Asks promtool which of the shipped alerts fire, if the metrics take a given course for half an hour. */
-import { assert } from "@std/assert";
-import { parse } from "yaml";
 import { problemKinds } from "../../lib/monitor/problems/kinds.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { output } from "../connectors/servers/server_program.ts";
@@ -196,11 +194,4 @@ testOrSkip(promtoolMissing, "The example rule finds a silent webhook", () => {
       }],
     })),
   );
-});
-
-Deno.test("Each alert says what to do", () => {
-  const { groups: [{ rules }] } = parse(Deno.readTextFileSync(rulesFile));
-  for (const { alert, annotations } of rules) {
-    assert(!alert || annotations.summary && annotations.action, alert);
-  }
 });

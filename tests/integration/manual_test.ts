@@ -1,17 +1,10 @@
 /**
- * Goal: the settings, pipelines and operator commands in docs/ work as written. Method: they run in their own
+ * Goal: the pipelines and operator commands in docs/ work as written. Method: they run in their own
  * processes. Only the ports are changed, so that another router on this machine does not interfere.
  */
 import { assert, assertEquals } from "@std/assert";
 import { AdminClient, RouterServer, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { readConfigFile } from "../../lib/cli/config_file.ts";
-import { Configuration } from "../../lib/cli/configuration.ts";
-import {
-  serverSettings,
-  toRouterOptions,
-} from "../../lib/cli/server_settings.ts";
-import { resolveRouterOptions } from "../../lib/router/router_options.ts";
 import {
   blockUnder,
   clone,
@@ -26,16 +19,6 @@ import {
   numbers,
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
-
-Deno.test("the settings in the manual exist", async () => {
-  const yaml = await blockUnder("docs/tasks/operations.md", "Settings", "yaml");
-  const values = readConfigFile(serverSettings, "conveyor.yaml", yaml);
-  const config = new Configuration(serverSettings, [values]);
-  resolveRouterOptions(
-    await toRouterOptions(config, () => Promise.reject(new Error("no file"))),
-  );
-  assertEquals(values.size, 4);
-});
 
 Deno.test("a router runs with the permissions in the manual", async () => {
   const [grpc, http] = freePorts(2);

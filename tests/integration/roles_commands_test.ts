@@ -3,80 +3,14 @@
  * that may not run it, at two routers with a pipeline, dead letters, offsets and a snapshot.
  */
 import { assertEquals, assertMatch } from "@std/assert";
-import { commands } from "../../lib/command/commands.ts";
 import { type Role, roles } from "../../lib/net/access/roles.ts";
 import { LoopbackApi } from "../fixtures/mocks/loopback_api.ts";
+import { lines } from "../fixtures/net/command_roles.ts";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { until } from "../fixtures/time/until.ts";
-
-const viewers: readonly Role[] = ["viewer", "node"];
-
-/** Each line of a command, with the roles that may run it beside an operator. */
-const lines: Readonly<Record<string, readonly Role[]>> = {
-  "apply -f other.json": [],
-  "apply -f other.json --prune --yes": [],
-  "list": viewers,
-  "get p": viewers,
-  "history p": viewers,
-  "rollback p 1": [],
-  "enable p": [],
-  "disable p": [],
-  "pause p": [],
-  "resume p": [],
-  "disable p --drain": [],
-  "delete p --force": [],
-  "status": viewers,
-  "problems": viewers,
-  "push in -f rows.jsonl": ["source", "node"],
-  "push in -f rows.jsonl --fail-on-dead-letters": ["node"],
-  "tail p/in": ["node"],
-  "trace in 0": viewers,
-  "letters": viewers,
-  "letters list": ["node"],
-  "letters get any": [],
-  "letters replay --all": ["node"],
-  "letters discard --all": ["node"],
-  "gaps": viewers,
-  "gaps accept p": [],
-  "recopy p": [],
-  "trigger p": [],
-  "verify p --repair": [],
-  "cutover p": [],
-  "offsets in": roles,
-  "offsets reset in --to earliest --yes": [],
-  "offsets skip in": ["node"],
-  "services": roles,
-  "nodes": viewers,
-  "nodes add 3 127.0.0.1:1": ["node"],
-  "nodes promote 2": ["node"],
-  "nodes remove 2": [],
-  "nodes remove 2 --lose-dead-letters": [],
-  "nodes transfer": [],
-  "backup create": [],
-  "backup list": viewers,
-  "backup download first saved": [],
-  "backup delete first": [],
-  "backup restore first": [],
-  "backup restore -f saved": [],
-};
-
-/** These call no router. */
-const local = [
-  ...["init", "connectors", "schema", "copy", "peek", "once", "run", "test"],
-  ...["letters export", "token create", "proto", "check-service", "recover"],
-];
-
-Deno.test("each command is tried with the roles that it refuses", () => {
-  const names = commands.map(({ name }) => name);
-  const tried = Object.keys(lines).map((line) =>
-    names.filter((name) => `${line} `.startsWith(`${name} `))
-      .sort((a, b) => b.length - a.length)[0]
-  );
-  assertEquals(new Set([...tried, ...local]), new Set(names));
-});
 
 Deno.test("a command that is refused for its role changes nothing", (t) =>
   inFolder(async (folder) => {

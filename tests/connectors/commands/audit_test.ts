@@ -1,6 +1,6 @@
 /**
- * Goal: the log names the caller of each change. Method: each rpc is listed as a change or as none. An operator
- * then makes each change on real routers, by the command and in the dashboard.
+ * Goal: the log names the caller of each change. Method: an operator makes each change of
+ * `audited_changes.ts` on real routers, by the command and in the dashboard.
  */
 import {
   assert,
@@ -11,79 +11,17 @@ import {
 import { RouterServer } from "@conveyor/grpc";
 import { configureLog } from "../../../lib/base/log.ts";
 import { readSource } from "../../../lib/pack/package_files.ts";
-import {
-  servedPaths,
-  tokenOf,
-  tokensFor,
-} from "../../fixtures/net/role_tokens.ts";
+import { tokenOf, tokensFor } from "../../fixtures/net/role_tokens.ts";
 import { ctl } from "../../fixtures/process/ctl.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { chain } from "../../fixtures/releases/pipelines.ts";
+import {
+  changes,
+  dashboardChanges,
+} from "../../fixtures/routers/audited_changes.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
-
-/** The start of the line that each rpc leaves below. */
-const changes: Readonly<Record<string, string>> = {
-  "RouterAdmin/CreatePipeline": "create pipeline=rows",
-  "RouterAdmin/UpdatePipeline": "update pipeline=rows",
-  "RouterAdmin/DeletePipeline": "delete pipeline=rows",
-  "RouterAdmin/EnablePipeline": "enable pipeline=rows",
-  "RouterAdmin/DisablePipeline": "disable pipeline=rows",
-  "JointChanges/ChangePipelines": "disable pipeline=right",
-  "SourceAdmin/AcceptGaps": "gaps accept pipeline=rows",
-  "SourceAdmin/Trigger": "trigger pipeline=rows",
-  "SourceAdmin/Recopy": "recopy pipeline=mirror",
-  "SourceAdmin/Verify": "verify --repair pipeline=mirror",
-  "SourceAdmin/Cutover": "cutover pipeline=mirror",
-  "CheckpointService/SkipRefusedRecords": "offsets skip source=rows/in",
-  "CheckpointService/ResetSourceOffset": "offsets reset source=rows/in by",
-  "CheckpointService/ResetSourceToTime": "offsets reset source=rows/in to=",
-  "DeadLetters/Replay": "letters replay settled=0 failed=1 pipeline=rows",
-  "DeadLetters/Discard": "letters discard discarded=1 pipeline=rows",
-  "DeadLetters/Move": "letters move node=1",
-  "BackupService/CreateSnapshot": "backup create snapshot=b",
-  "BackupService/StreamSnapshot": "backup download snapshot=b",
-  "BackupService/UploadSnapshot": "backup upload snapshot=",
-  "BackupService/RestoreSnapshot": "backup restore snapshot=",
-  "BackupService/DeleteSnapshot": "backup delete snapshot=b by",
-  "ClusterService/AddNode": "nodes add node=2",
-  "ClusterService/PromoteLearner": "nodes promote node=2",
-  "ClusterService/TransferLeadership": "nodes transfer node=2",
-  "ClusterService/RemoveNode": "nodes remove node=1",
-};
-
-const withoutLine = [
-  // Reads.
-  /\/(Get|List|Watch)\w*$/,
-  /\/(Stats|Status|Search|Tail|TraceRecord|PreviewEdit|Check|ServerReflectionInfo)$/,
-  // The work of sources and services.
-  /^(SourceRouter|SourceService)\//,
-  /\/(Register|Deregister|Heartbeat|JoinGroup|LeaveGroup)$/,
-  /\/(CommitOffset|CommitGroupOffset|ReportWatermark|SaveCheckpoint)$/,
-  // The work of routers and sidecars.
-  /^(StagePlacement|Founding|RaftTransport|PodServices|Sidecar\w+)\//,
-  /\/(HoldOffset|NoteTurn|Keep|Propose|ReadIndex|RenewLeases)$/,
-];
-
-const dashboardChanges = {
-  pause: "disable",
-  resume: "enable",
-  replay: "letters replay",
-  discard: "letters discard",
-};
-
-Deno.test("each rpc and each post of the dashboard is a listed change, or needs no line", () => {
-  const rpcs = servedPaths().map((path) => path.replace(/.*\./, ""))
-    .filter((rpc) => !withoutLine.some((form) => form.test(rpc)));
-  assertEquals(rpcs.sort(), Object.keys(changes).sort());
-  assertEquals(
-    readSource("lib/router/dashboard/dashboard.ts").match(
-      /(?<="POST \/api\/)\w+/g,
-    )?.slice(),
-    ["login", "logout", ...Object.keys(dashboardChanges)],
-  );
-});
 
 async function changeInDashboard(origin: string): Promise<void> {
   const post = async (path: string, more: object) => {

@@ -5,7 +5,6 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { kafkaSink } from "../../../lib/builtin/kafka/definition.ts";
 import { FencedProducer } from "../../../lib/builtin/kafka/mirror/fenced_producer.ts";
 import { MirrorClient } from "../../../lib/builtin/kafka/mirror/mirror_client.ts";
 import {
@@ -19,7 +18,6 @@ import {
 import { ByteWriter } from "../../../lib/data/byte_writer.ts";
 import { ChangeCursor } from "../../../lib/mirror/cursor.ts";
 import { MirrorSession } from "../../../lib/mirror/session.ts";
-import { Faults } from "../../../lib/records/pipeline/faults.ts";
 import { batchOf } from "../../fixtures/drivers/batches.ts";
 import { codecOf, schemaOf } from "../../fixtures/formats/schema_samples.ts";
 import { MockRegistry } from "../../fixtures/mocks/mock_registry.ts";
@@ -419,18 +417,3 @@ testOrSkip(
     assertEquals(await new Trial(server, "a").check(...tables), []);
   },
 );
-
-Deno.test("kafka refuses options that do not fit a mirror, or need one", () => {
-  for (
-    const [given, words] of [
-      [{}, 'must have "topic"'],
-      [{ topic: "a", envelope: "debezium" }, "needs mirror: true"],
-      [{ mirror: true, key: "json.id" }, "which a mirror does not use"],
-      [{ mirror: true, topic: "{{date}}" }, "the only placeholders are"],
-    ] as const
-  ) {
-    const faults = new Faults();
-    kafkaSink.options.read({ brokers: ["127.0.0.1:1"], ...given }, "", faults);
-    assertStringIncludes(faults.list()[0]!.description, words);
-  }
-});

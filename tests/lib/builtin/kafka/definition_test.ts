@@ -51,6 +51,21 @@ Deno.test("kafka refuses options that do not fit together", () => {
   }
 });
 
+Deno.test("kafka refuses options that do not fit a mirror, or need one", () => {
+  for (
+    const [given, words] of [
+      [{}, 'must have "topic"'],
+      [{ topic: "a", envelope: "debezium" }, "needs mirror: true"],
+      [{ mirror: true, key: "json.id" }, "which a mirror does not use"],
+      [{ mirror: true, topic: "{{date}}" }, "the only placeholders are"],
+    ] as const
+  ) {
+    const faults = new Faults();
+    kafkaSink.options.read({ brokers: ["127.0.0.1:1"], ...given }, "", faults);
+    assertStringIncludes(faults.list()[0]!.description, words);
+  }
+});
+
 Deno.test("readsTopic() takes only * as a wildcard", () => {
   const names = ["a", "aa", "a.b", "aXb", "a.b.a"];
   const matching = (pattern: string) =>

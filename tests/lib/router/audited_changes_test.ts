@@ -1,0 +1,33 @@
+/** A new rpc must join the changes that the audit's test makes, or the rpcs that need no line. */
+import { assertEquals } from "@std/assert";
+import { readSource } from "../../../lib/pack/package_files.ts";
+import { servedPaths } from "../../fixtures/net/role_tokens.ts";
+import {
+  changes,
+  dashboardChanges,
+} from "../../fixtures/routers/audited_changes.ts";
+
+const withoutLine = [
+  // Reads.
+  /\/(Get|List|Watch)\w*$/,
+  /\/(Stats|Status|Search|Tail|TraceRecord|PreviewEdit|Check|ServerReflectionInfo)$/,
+  // The work of sources and services.
+  /^(SourceRouter|SourceService)\//,
+  /\/(Register|Deregister|Heartbeat|JoinGroup|LeaveGroup)$/,
+  /\/(CommitOffset|CommitGroupOffset|ReportWatermark|SaveCheckpoint)$/,
+  // The work of routers and sidecars.
+  /^(StagePlacement|Founding|RaftTransport|PodServices|Sidecar\w+)\//,
+  /\/(HoldOffset|NoteTurn|Keep|Propose|ReadIndex|RenewLeases)$/,
+];
+
+Deno.test("each rpc and each post of the dashboard is a listed change, or needs no line", () => {
+  const rpcs = servedPaths().map((path) => path.replace(/.*\./, ""))
+    .filter((rpc) => !withoutLine.some((form) => form.test(rpc)));
+  assertEquals(rpcs.sort(), Object.keys(changes).sort());
+  assertEquals(
+    readSource("lib/router/dashboard/dashboard.ts").match(
+      /(?<="POST \/api\/)\w+/g,
+    )?.slice(),
+    ["login", "logout", ...Object.keys(dashboardChanges)],
+  );
+});
