@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { checkout } from "../../lib/pack/package_files.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { installClient, nodeOf } from "../fixtures/package/installed_client.ts";
+import { packInto } from "../fixtures/package/tarballs.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
@@ -17,7 +18,7 @@ testOrSkip(
   "the small package works in each kind of project",
   (t) =>
     inFolder(async (folder) => {
-      const user = await installClient(folder);
+      const user = await installClient(folder, packInto);
       const node = await nodeOf(20);
       await t.step(
         "it is small, and brings no other package and no script",

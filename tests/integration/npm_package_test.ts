@@ -25,6 +25,7 @@ import {
 import { blockUnder } from "../fixtures/manual/manual_blocks.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
 import { nodeOf } from "../fixtures/package/installed_client.ts";
+import { packInto } from "../fixtures/package/tarballs.ts";
 import { freePorts } from "../fixtures/process/free_ports.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { type Job, Shell } from "../fixtures/process/shell.ts";
@@ -141,7 +142,7 @@ testOrSkip(
 async function installIn(folder: string): Promise<Shell> {
   const source = Deno.args.includes("git")
     ? `git+file://${checkout}`
-    : `./${await developer.output(`deno task pack ${folder}`)}`.trim();
+    : `./${await packInto(folder)}`;
   const [grpc, http] = freePorts(2);
   const user = new Shell(folder, {
     HOME: `${folder}/home`,

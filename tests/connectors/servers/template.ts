@@ -1,6 +1,6 @@
 /** Files that are slow to make, such as a new data directory. The first test makes them for all later tests. */
 import { createHash } from "node:crypto";
-import { existsSync, rmSync } from "node:fs";
+import { builtOnce } from "../../fixtures/process/built_once.ts";
 import { ordinaryUser, output, serversFolder } from "./server_program.ts";
 
 /** A server that runs as an ordinary user cannot read the home of root. */
@@ -19,16 +19,7 @@ export async function template(
 ): Promise<string> {
   const inputs = [program, Deno.statSync(program).mtime, settings];
   const name = createHash("sha1").update(JSON.stringify(inputs)).digest("hex");
-  const folder = `${templates}/${name}`;
-  await Deno.mkdir(templates, { recursive: true });
-  using lock = await Deno.open(`${folder}.lock`, { create: true, write: true });
-  await lock.lock(true);
-  if (existsSync(`${folder}.done`)) return folder;
-  rmSync(folder, { recursive: true, force: true });
-  await Deno.mkdir(folder);
-  await fill(folder);
-  await Deno.writeTextFile(`${folder}.done`, "");
-  return folder;
+  return await builtOnce(`${templates}/${name}`, fill);
 }
 
 /** Copies the content of a folder, with its owners and modes. */

@@ -2,6 +2,7 @@
 import { checkout } from "../../../lib/pack/package_files.ts";
 import packageJson from "../../../package.json" with { type: "json" };
 import { blockUnder } from "../../fixtures/manual/manual_blocks.ts";
+import { packInto } from "../../fixtures/package/tarballs.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
 
 export const page = "docs/tasks/shop.md";
@@ -57,8 +58,8 @@ console.log("pid " + process.pid);`;
 
 /** Follows the page's steps in `folder`, adds a compiler, and returns the shop's folder. */
 export async function install(folder: string): Promise<string> {
-  await new Shell(checkout).output(`deno task pack ${folder}/conveyor
-    cp -r docs ${folder}/conveyor
+  await packInto(`${folder}/conveyor`);
+  await new Shell(checkout).output(`cp -r docs ${folder}/conveyor
     npm install -g --no-audit --prefix ${folder} ${folder}/conveyor/conveyor-grpc-*.tgz`);
   const shop = `${folder}/shop`;
   await Deno.mkdir(shop);
