@@ -5,7 +5,11 @@
  */
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
-import { assertSays, ctlProcess, withRouter } from "../fixtures/process/ctl.ts";
+import {
+  assertSays,
+  ctlFromSources,
+  withRouter,
+} from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 
@@ -111,7 +115,7 @@ Deno.test("ctl applies none of several files if one is invalid, and reports all 
 Deno.test("ctl checks a file without a router, with permission to read only that file", () =>
   inFolder(async (folder) => {
     await Deno.writeTextFile(`${folder}/orders.yaml`, orders);
-    const ended = await ctlProcess(
+    const ended = await ctlFromSources(
       ["apply", "--dry-run", "-f", "orders.yaml"],
       {
         cwd: folder,
@@ -134,7 +138,7 @@ Deno.test("ctl names all missing permissions", () =>
         [["apply", "-f", "orders.yaml"], "--allow-read=orders.yaml"],
       ] as const
     ) {
-      const ended = await ctlProcess(args, { cwd: folder, deno });
+      const ended = await ctlFromSources(args, { cwd: folder, deno });
       assertEquals(ended, { code: 77, stdout: "", stderr: said(needs) });
     }
   }));
@@ -150,7 +154,7 @@ Deno.test("ctl works with exactly the permissions that it names", () =>
     ];
     const args = ["apply", "-f", "orders.yaml", "--router", router];
     assertSays(
-      await ctlProcess(args, { cwd: folder, deno }),
+      await ctlFromSources(args, { cwd: folder, deno }),
       'pipeline "orders" created\n',
       archiveMissing,
     );
@@ -199,7 +203,7 @@ Deno.test("ctl refuses input that is not UTF-8, too large, or a folder without p
         ],
       ] as const
     ) {
-      const ended = await ctlProcess([...dry, file], { cwd });
+      const ended = await ctlFromSources([...dry, file], { cwd });
       assertEquals(ended, { code: 64, stdout: "", stderr: says });
     }
   }));
@@ -235,8 +239,13 @@ Deno.test("ctl sends its certificate to a router that requires one", () =>
       "--tls-key",
       `${tls}client.key`,
     ];
-    assertSays(await ctlProcess(["list", "-o", "yaml", ...own], { env }), "");
-    const refused = await ctlProcess(["list", "--timeout-ms", "1000"], { env });
+    assertSays(
+      await ctlFromSources(["list", "-o", "yaml", ...own], { env }),
+      "",
+    );
+    const refused = await ctlFromSources(["list", "--timeout-ms", "1000"], {
+      env,
+    });
     assertEquals([refused.code, refused.stdout], [69, ""], refused.stderr);
   }));
 
@@ -300,7 +309,7 @@ for (
   ] as const
 ) {
   Deno.test(`ctl ${args.join(" ")} ends with ${code} and one sentence`, async () => {
-    const ended = await ctlProcess(args);
+    const ended = await ctlFromSources(args);
     assertEquals([ended.code, ended.stdout], [code, ""]);
     assertEquals(ended.stderr.trim().split("\n").length, 1, ended.stderr);
     assert(ended.stderr.includes(says), ended.stderr);
