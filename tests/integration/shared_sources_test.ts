@@ -255,9 +255,7 @@ test("the advised commands lose nothing", async (site) => {
   await load.assertWhole(abc);
 });
 
-test("pipelines with their own sources keep the way back", async (site) => {
-  const { load, admin } = site;
-  const mayGoBack = async () => (await admin.clusterStatus()).wayBack!.possible;
+test("pipelines with their own sources change without a warning", async ({ load }) => {
   const apart = [reader("a", ["pulled"]), reader("b", ["pushed"])];
   assertEquals(await load.apply(apart), "");
   for (const line of ["disable a", "disable a b", "enable b", "enable a b"]) {
@@ -266,7 +264,4 @@ test("pipelines with their own sources keep the way back", async (site) => {
   await load.assertWhole(["a"], ["pulled"]);
   await load.assertWhole(["b"], ["pushed"]);
   assertEquals(await load.run("delete", "a", "b", "--force"), "");
-  assertEquals(await mayGoBack(), true);
-  await load.apply(readers(abc));
-  assertEquals(await mayGoBack(), false);
 });

@@ -131,7 +131,7 @@ testOrSkip(
       const command = random() < 0.5 ? drawn : withLevelFields(drawn, random);
       const at = {
         atMs: 1_700_000_000_000 + n,
-        level: Math.min(n % 10, level),
+        level: n % (level + 1),
       };
       // The text of a refusal may change.
       const [found, wanted] = [own, old].map((state) => {

@@ -3,6 +3,7 @@ import {
   eighthRelease,
   fifthRelease,
   fourthRelease,
+  ninthRelease,
   secondRelease,
   seventhRelease,
   sixthRelease,
@@ -17,3 +18,4 @@ await testSettingLevels(fifthRelease, 5, "lib/connector");
 await testSettingLevels(sixthRelease, 6, "lib/builtin");
 await testSettingLevels(seventhRelease, 7, "lib/builtin");
 await testSettingLevels(eighthRelease, 8, "lib/builtin");
+await testSettingLevels(ninthRelease, 9, "lib/builtin");

@@ -14,6 +14,7 @@ import {
   secondRelease,
   seventhRelease,
   sixthRelease,
+  tenthRelease,
   thirdRelease,
 } from "../fixtures/releases/released_source.ts";
 import { bytesOf, sidecarNamed } from "../fixtures/state/machine.ts";
@@ -49,6 +50,7 @@ for (
     seventhRelease,
     eighthRelease,
     ninthRelease,
+    tenthRelease,
   ]
 ) {
   testOrSkip(

@@ -2,7 +2,7 @@
  * Goal: the commands for readers of one source work beside a release that cannot change them together. Method: the
  * release is the router, one router of a cluster, or the command.
  */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { AdminClient, SourceClient } from "@conveyor/grpc";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
@@ -11,8 +11,13 @@ import {
   packageOf,
   releaseMissing,
 } from "../fixtures/releases/released_source.ts";
+import { said } from "../fixtures/releases/watching.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
-import { readers, SharedLoad } from "../fixtures/routers/shared_load.ts";
+import {
+  reader,
+  readers,
+  SharedLoad,
+} from "../fixtures/routers/shared_load.ts";
 
 const missing = await releaseMissing(ninthRelease);
 const abc = ["a", "b", "c"];
@@ -82,3 +87,30 @@ for (const { name, size, oldId, isCommandOld } of mixes) {
     }
   });
 }
+
+testOrSkip(
+  missing,
+  "only a joint change keeps the release from the log",
+  async () => {
+    const old = { package: await packageOf(ninthRelease) };
+    await using cluster = await RouterCluster.start(1, {});
+    const node = cluster.nodes[0]!;
+    const apply = (pipelines: object[]) =>
+      cluster.apply(pipelines.map((it) => JSON.stringify(it)).join("\n---\n"));
+    await apply([reader("a", ["pulled"]), reader("b", ["pushed"])]);
+    const lines = ["disable a", "disable a b", "enable b", "enable a b"];
+    for (const line of [...lines, "delete a b --force"]) {
+      await said(cluster, ...line.split(" "));
+    }
+    for (const version of [old, {}]) {
+      assertEquals(await node.stop(), 0);
+      await cluster.restart([node], version);
+    }
+
+    await apply(readers(abc));
+    assertEquals(await node.stop(), 0);
+    node.start(old);
+    assertNotEquals(await node.process.ended(), 0);
+    assertMatch(node.process.lines.join("\n"), /a later version/);
+  },
+);

@@ -10,7 +10,7 @@
  * To add a kind or a field:
  * 1. Add it to proto/state.proto, under a number of its own. Put a new field directly into the
  *    command, not into a message within it.
- * 2. Add a row to `introduced`. Levels up to 9 are released, so the row needs level 10.
+ * 2. Add a row to `introduced`. Levels up to 10 are released, so the row needs level 11.
  *    tests/releases/last_levels_test.ts checks that, also for options.
  *
  * Nothing else is needed. Until every member knows the new kind, `ReplicatedState.change()` refuses
@@ -47,7 +47,7 @@ export type CommandPart =
   }[CommandKind];
 
 /** The highest level that this version supports. */
-export const commandLevel = 10;
+export const commandLevel = 11;
 
 /** A release, and the highest level that it supports. */
 export interface Release {
@@ -56,7 +56,7 @@ export interface Release {
 }
 
 /** A cluster can go back to this release until its log has an entry of a higher level. */
-export const previousRelease: Release = { commit: "dbc4ea43", level: 9 };
+export const previousRelease: Release = { commit: "39ed5f10", level: 10 };
 
 /** The level that introduced each kind or field. Kinds and fields without a row have level 0. */
 const introduced: Levels = {

@@ -53,7 +53,7 @@ Deno.test("levelsOf() is 0 for every command of the first release", () => {
   assertEquals(levelsOf(leave), { full: 0, least: 0 });
   assertEquals(levelsOf(join), { full: 0, least: 0 });
   assertEquals(decodeCommand(encodeCommand(join), 0), join);
-  assertEquals(commandLevel, 10);
+  assertEquals(commandLevel, 11);
 });
 
 Deno.test("levelsOf() is 1 for the registration of a source replica", () => {
