@@ -17,6 +17,7 @@ import {
   secondRelease,
   seventhRelease,
   sixthRelease,
+  tenthRelease,
   thirdRelease,
 } from "../fixtures/releases/released_source.ts";
 
@@ -47,6 +48,7 @@ for (
     [seventhRelease, "seventh_program.ts"],
     [eighthRelease, "eighth_program.ts"],
     [ninthRelease, "ninth_program.ts"],
+    [tenthRelease, "tenth_program.ts"],
   ] as const
 ) {
   const path = `${root}tests/releases/${program}`;

@@ -19,6 +19,7 @@ import {
   secondRelease,
   seventhRelease,
   sixthRelease,
+  tenthRelease,
   thirdRelease,
 } from "../../fixtures/releases/released_source.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
@@ -37,6 +38,7 @@ import { fourthChecks } from "./fourth_update.ts";
 import { secondChecks } from "./second_update.ts";
 import { seventhChecks } from "./seventh_update.ts";
 import { sixthChecks } from "./sixth_update.ts";
+import { tenthChecks } from "./tenth_update.ts";
 import { thirdChecks } from "./third_update.ts";
 import type { Update, UpdateChecks } from "./update_checks.ts";
 
@@ -52,6 +54,7 @@ const checksOf: Record<
   [seventhRelease]: seventhChecks,
   [eighthRelease]: eighthChecks,
   [ninthRelease]: ninthChecks,
+  [tenthRelease]: tenthChecks,
 };
 
 /** The numbers that are sent at a time. */
