@@ -2,7 +2,7 @@
  * Goal: a pipeline gives the results that it gave with the last release, unless those were wrong.
  * Method: both versions run the same cases, and the targets are read after each run. Then the sources migrate, and each
  * command runs again. The argument `long` also gives the first night to the fourth release,
- * to show that the comparison finds what the fifth has changed. The arguments `sixth`, `seventh` and `eighth`
+ * to show that the comparison finds what the fifth has changed. The arguments `sixth` to `ninth`
  * compare with that release in place of the last.
  */
 import { fileURLToPath } from "node:url";
@@ -19,7 +19,7 @@ import {
   fourthRelease,
   lastLevel,
   lastRelease,
-  packageOf,
+  ninthRelease,
   releaseMissing,
   seventhRelease,
   sixthRelease,
@@ -32,6 +32,7 @@ import {
   faultsOf,
   type Results,
 } from "./results/differences.ts";
+import { keptResultsOf } from "./results/kept_results.ts";
 import { resultsOf } from "./results/results.ts";
 import { bothNights, firstNight } from "./results/steps.ts";
 
@@ -42,6 +43,7 @@ const compared = [
   { name: "sixth", release: sixthRelease, level: 6 },
   { name: "seventh", release: seventhRelease, level: 7 },
   { name: "eighth", release: eighthRelease, level: 8 },
+  { name: "ninth", release: ninthRelease, level: 9 },
 ].find(({ name }) => Deno.args.includes(name)) ??
   { release: lastRelease, level: lastLevel };
 const missing = postgresMissing ?? await releaseMissing(compared.release);
@@ -54,8 +56,10 @@ async function run(
 ): Promise<Results[]> {
   await using server = await PostgresServer.start();
   const known = cases.filter(({ since = 4 }) => since <= level).map(stepsOf);
-  const homes = [...await Promise.all(releases.map(packageOf)), root];
-  return await Promise.all(homes.map((home) => resultsOf(home, known, server)));
+  return await Promise.all([
+    ...releases.map((release) => keptResultsOf(release, known, server)),
+    resultsOf(root, known, server),
+  ]);
 }
 
 function assertCorrected(release: string, old: Results, own: Results): void {
