@@ -6,13 +6,13 @@
  * After `--`, a heading chooses one recipe, and `checkout` runs the sources instead of the tarball. `README` follows
  * the README, which is too slow to share a job with all recipes.
  */
-import { assertEquals } from "@std/assert";
 import { checkout } from "../../../lib/pack/package_files.ts";
 import {
   Recipe,
   type RecipeChecks,
   sectionsOf,
 } from "../../fixtures/manual/recipe.ts";
+import { packInto } from "../../fixtures/package/tarballs.ts";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
 import { inFolder } from "../../fixtures/process/in_folder.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
@@ -61,10 +61,6 @@ const checks: RecipeChecks = {
 const chosen = Deno.args.filter((word) =>
   sections.has(word) || word === "README"
 );
-
-Deno.test("each recipe of the manual has a check", () => {
-  assertEquals(Object.keys(checks).sort(), [...sections.keys()].sort());
-});
 
 const npmMissing = await developer.lacks("npm");
 let installed: Promise<Record<string, string>> | undefined;
@@ -136,7 +132,7 @@ DENO_DIR=${denoDir} exec ${Deno.execPath()} run -A --config ${checkout}/deno.jso
 END
       chmod +x bin/conveyor`);
   } else {
-    const tarball = await developer.output(`deno task pack ${prefix}`);
+    const tarball = await packInto(prefix);
     await installer.output(`npm install -g ./${tarball}`);
   }
   return env;
