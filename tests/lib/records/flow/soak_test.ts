@@ -6,6 +6,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { Soak } from "../../../fixtures/flow/flow_soak.ts";
+import { testSeed } from "../../../fixtures/test_seed.ts";
 
 async function run(seed: number, steps: number): Promise<void> {
   const soak = new Soak(seed);
@@ -52,9 +53,9 @@ async function run(seed: number, steps: number): Promise<void> {
   assertEquals(world.time.timers, 0);
 }
 
-const newSeed = Date.now() % 1_000_000;
+const newSeed = testSeed + 2;
 for (const seed of [1, 2, newSeed]) {
-  const name = seed === newSeed ? "a new seed" : `seed ${seed}`;
+  const name = seed === newSeed ? "the seed of the run" : `seed ${seed}`;
   Deno.test(`Flow loses no record and frees all memory under random faults, ${name}`, async () => {
     try {
       await run(seed, 150);
