@@ -49,7 +49,10 @@ async function standbyOf(primary: PostgresServer): Promise<PostgresServer> {
   await until(async () => {
     await primary.sql`select pg_log_standby_snapshot()`;
     // With sync_replication_slots, the standby would do this after pauses of up to 30 s.
-    await standby.sql`select pg_sync_replication_slots()`;
+    await standby.sql`select pg_sync_replication_slots()`.catch((error) => {
+      // The mirror moves the slot on, so the standby can lack its WAL at any look.
+      if (!/ahead of the standby position/.test(error.message)) throw error;
+    });
     return (await standby
       .sql`select from pg_replication_slots where synced and not temporary`)
       .length > 0;
