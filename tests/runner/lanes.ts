@@ -34,6 +34,12 @@ export function laneCountOf(
   );
 }
 
+/** How many times as long a job takes, because the variable has set more lanes than the cores can serve. */
+export function slowdownOf(machine: Machine): number {
+  const usual = Math.ceil(machine.cores * lanesPerCore);
+  return Math.max(1, laneCountOf(machine) / usual);
+}
+
 /** The first waiting job that fits beside the running jobs. Each job fits if none is running. */
 export function nextJob<J extends Job>(
   waiting: readonly J[],

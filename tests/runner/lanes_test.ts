@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { parseJobs } from "./job_list.ts";
-import { laneCountOf, nextJob } from "./lanes.ts";
+import { laneCountOf, nextJob, slowdownOf } from "./lanes.ts";
 
 const gib = 1024 ** 3;
 
@@ -18,6 +18,12 @@ Deno.test("a variable sets the lanes, and a wrong value is refused", () => {
   for (const wrong of ["0", "1.5", "many"]) {
     assertThrows(() => lanes(wrong), Error, `above 0, not "${wrong}"`);
   }
+});
+
+Deno.test("only more lanes than the cores can serve give a job more time", () => {
+  const slowdown = (wantedLanes: string) =>
+    slowdownOf({ cores: 2, memoryBytes: 8 * gib, wantedLanes });
+  assertEquals(["", "1", "6"].map(slowdown), [1, 1, 2]);
 });
 
 /** The name of the job that starts next. Each name says how many lanes its job takes. */

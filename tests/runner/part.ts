@@ -4,10 +4,11 @@
  * test also gets a `timeout`, so that a hanging test fails with its name.
  */
 import { pathToFileURL } from "node:url";
+import { slowdownOf, thisMachine } from "./lanes.ts";
 import { jobSecondsMax } from "./limits.ts";
 
 /** Shorter than the limit of its job. */
-const testLimitMs = jobSecondsMax * 900;
+const testLimitMs = Math.round(jobSecondsMax * 900 * slowdownOf(thisMachine()));
 
 const register = Deno.test;
 

@@ -5,7 +5,7 @@
  */
 import { delimiter, dirname } from "node:path";
 import { serversFolder } from "../connectors/servers/server_program.ts";
-import { laneCountOf, nextJob, thisMachine } from "./lanes.ts";
+import { laneCountOf, nextJob, slowdownOf, thisMachine } from "./lanes.ts";
 import { jobSecondsMax } from "./limits.ts";
 import { isSkipped, type Result, resultLine, summaryOf } from "./report.ts";
 import {
@@ -34,7 +34,8 @@ export async function runQueue(
   jobs: readonly Runnable[],
   { seedOf, secondsMax = Infinity, logs, onResult }: QueueOptions,
 ): Promise<number> {
-  const laneCount = laneCountOf(thisMachine());
+  const machine = thisMachine();
+  const laneCount = laneCountOf(machine);
   if (!await install(new Set(jobs.flatMap(({ servers }) => servers)))) return 1;
   const startMs = performance.now();
   const elapsed = (): number => (performance.now() - startMs) / 1_000;
@@ -49,7 +50,8 @@ export async function runQueue(
       SEED: `${seed}`,
     };
     const log = `${logs ?? folder}/${job.name.replaceAll("/", "-")}.log`;
-    const limit = Math.max(jobSecondsMax, 2 * job.seconds);
+    const limit = Math.max(jobSecondsMax, 2 * job.seconds) *
+      slowdownOf(machine);
     const result = {
       name: job.name,
       seed,
