@@ -30,6 +30,8 @@ export interface Expression {
   readonly metadataKeys: ReadonlySet<string>;
   /** An integer literal outside the range of int, if any. No value equals it. */
   readonly hugeInteger: bigint | undefined;
+  /** The depth of its nested loops. */
+  readonly loops: number;
   /**
    * The value of the expression. Undefined if it fails on this record, or if its value is not a
    * boolean. The record learns of each failure, and of each equality of a text and another value.
@@ -96,10 +98,10 @@ function compile(source: string): ExpressionResult {
     record.failed({ source, error: texts.found ?? error }, !!texts.found);
     return typeof value === "boolean" ? value : undefined;
   };
-  const { reads, metadataKeys, hugeInteger } = tree;
+  const { reads, metadataKeys, hugeInteger, loops } = tree;
   return {
     kind: "compiled",
-    expression: { reads, metadataKeys, hugeInteger, test },
+    expression: { reads, metadataKeys, hugeInteger, loops, test },
   };
 }
 

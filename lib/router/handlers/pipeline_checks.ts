@@ -20,6 +20,7 @@ import { keyRivals } from "../../plan/related_plans.ts";
 import { removalWarnings } from "../../plan/removal_checks.ts";
 import { othersIn } from "../../plan/shared_uses.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
+import { loopWarnings } from "../../records/pipeline/loop_warnings.ts";
 import { nameWarnings } from "../../records/pipeline/name_warnings.ts";
 import { requireRoom } from "../../hosting/stages/hosted_bounds.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
@@ -80,6 +81,7 @@ export async function checkHosted(
     homes,
     warnings: [
       ...nameWarnings(shownConfig(config)),
+      ...loopWarnings(shownConfig(config)),
       ...keyWarnings(keyed, stored, others),
       ...removalWarnings(plan, others),
       ...warnings,
