@@ -3,9 +3,14 @@
 
 const mib = 1024 * 1024;
 
+/** If stuck sources have taken the room, a further source may still take this share of the reserve that is left. */
+export const floorShare = 1 / 128;
+/** A source that holds little may take this share for one batch. So large batches always leave room for smaller ones. */
+export const loneBatchShare = 1 / 4;
+
 export interface MemoryBounds {
   readonly limitBytes: number;
-  /** Records in the flow. The ports of sources can hold as much again. */
+  /** Records in the flow. Its reserve and the ports of sources can each hold as much again. */
   readonly bufferBytes: number;
   /** Pushed batches that wait for room in the flow, and gRPC messages that a server has not read. */
   readonly waitingBytes: number;

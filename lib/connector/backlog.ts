@@ -3,6 +3,7 @@
  * Counts what a source with a port has received and the flow does not have yet. The counts are in shared memory,
  * so that one bound holds for all Workers, and the router reports them without a call.
  */
+import { loneBatchShare } from "../base/memory_bounds.ts";
 import { backlogFreeBytes } from "./limits.ts";
 
 /** The part of a backlog that crosses to a Worker. Each array has bytes, then records. */
@@ -37,11 +38,14 @@ export class Backlog {
   /**
    * True if a request of `bytes` may join the `held` bytes of this source. As in the flow, a source takes at most half
    * of what the others leave, so a stuck one leaves room. The last request may exceed that, or a large one would starve.
+   * An idle source may take one request from a reserve of the same size as the bound.
    */
   fits(held: number, bytes: number): boolean {
     const { all, bytesMax } = this.counts;
     if (bytesMax === Infinity || held + bytes <= backlogFreeBytes) return true;
-    return 2 * held < bytesMax - (Number(Atomics.load(all, 0)) - this.bytes);
+    const free = bytesMax - (Number(Atomics.load(all, 0)) - this.bytes);
+    return 2 * held < free ||
+      held === 0 && bytes <= (free + bytesMax) * loneBatchShare;
   }
 
   /** Negative numbers take away. */

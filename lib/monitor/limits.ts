@@ -60,3 +60,5 @@ export const omissionStoreMs = 30_000;
 export const storedOmissionsMax = 20;
 /** The leader notes within this time that a pulled source has left. A push in that time counts as a later one. */
 export const absenceSeenMs = 5_000;
+/** Pipelines that a problem names as the holders of the room for records. */
+export const namedHoldersMax = 5;

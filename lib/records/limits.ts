@@ -231,6 +231,18 @@ export const blockBytesShare = 0.32;
 export const readAheadBytesMax = 8 * 1024 * 1024;
 /** Together, the readers of durable buffers may exceed the limits for all sources by this share. */
 export const readerReserve = 0.25;
+/** The outputs of stages may exceed the share of their source by this part of it. */
+export const outputShare = 0.5;
+/** The outputs that a record is expected to bring until its stage has had an answer. This is room for an embedding. */
+export const firstOutputBytes = 16 * 1024;
+/** If a source has no room for outputs, a call may still bring this share of the floor of a source. */
+export const leastCallShare = 1 / 8;
+/** Above their bound, waiting batches may take as much again. One source may take this share of what is left of that. */
+export const waitingSourceShare = 1 / 8;
+/** The used part of the reserve at which the room counts as short. */
+export const shortReserveShare = 0.5;
+/** A source whose stream was ended for lack of room counts as waiting for so long. Its client tries again sooner. */
+export const turnedAwayMs = 60_000;
 /** Parts of a source's limit at which the pressure level rises. */
 export const pressureThresholds: readonly number[] = [0.6, 0.8, 0.9, 0.95];
 /** How far the use must fall below a level before it ends. */
@@ -276,6 +288,8 @@ export const laneRecordsKept = 4_096;
 export const viewsKeptMax = 64;
 /** Bytes of records that wait before a stage. Above this, earlier stages wait. */
 export const stageQueueBytesMax = 64 * 1024 * 1024;
+/** The same as a share of the bytes of all sources, if that is less. */
+export const stageQueueShare = 0.25;
 /** Failures in a row after which a service counts as unavailable. */
 export const unavailableAfterFailures = 3;
 /** Pause before a stage looks again for room at instances that have their maximum of calls. */

@@ -21,6 +21,7 @@ import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
 import { cutoverMutants } from "./cutover.ts";
 import { mysqlCutoverMutants } from "./mysql_cutover.ts";
+import { neighbourMutants } from "./neighbours.ts";
 import { problemMutants } from "./problems.ts";
 import { raftMutants } from "./raft.ts";
 import { rateMutants } from "./rates.ts";
@@ -49,6 +50,7 @@ export const mutants: readonly Mutant[] = [
   ...earlierTargetMutants,
   ...editMutants,
   ...sharedSourceMutants,
+  ...neighbourMutants,
   ...leakMutants,
   ...leftoverMutants,
   ...alertMutants,

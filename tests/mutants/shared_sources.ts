@@ -43,8 +43,9 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   filter: "while the readers change",
   edits: [{
     file: "lib/records/pull/pull_attempt.ts",
-    from: "while (this.#session.isHeld)",
-    to: "while (false)",
+    from:
+      "while (!this.#session.mayRead) await this.#nextChange(signal);\n      if",
+    to: "if",
   }],
 }, {
   name: "shared sources: a sidecar takes an answer in several steps",

@@ -28,6 +28,8 @@ const backlog = [
   "records_rejected",
 ];
 const noInput = ["source_failing", "source_stalled", "lag_unknown"];
+const moreRoom =
+  "Repair the pipelines that hold the room. Or raise the memory limit, or --buffer-total-bytes and --buffer-total-records";
 
 /** The worst kind is first. */
 const kinds = {
@@ -78,7 +80,7 @@ const kinds = {
   dead_letters_full: {
     severity: "critical",
     opensAfterMs: secondLookMs,
-    explains: [...backlog, "stage_hanging"],
+    explains: [...backlog, "stage_hanging", "source_starved"],
     advice:
       'Run "conveyor letters --pipeline PIPELINE" to see the errors. Repair their cause and replay until none is left, or discard them. ' +
       'If the pipeline is at its own limit, you can also raise "dead_letter.max_records"',
@@ -92,14 +94,20 @@ const kinds = {
   stage_waiting: {
     severity: "critical",
     opensAfterMs: secondLookMs,
-    explains: [...backlog, "stage_hanging"],
+    explains: [...backlog, "stage_hanging", "source_starved"],
     advice:
       `Start or repair its service or server, or apply a corrected pipeline. ${editRepeats}`,
   },
   stage_hanging: {
     severity: "critical",
-    explains: backlog,
+    explains: [...backlog, "source_starved"],
     advice: "Check whether its service or server hangs, or waits for a lock",
+  },
+  source_starved: {
+    severity: "critical",
+    opensAfterMs: 10_000,
+    explains: ["source_behind", "source_stalled"],
+    advice: moreRoom,
   },
   table_left_out: {
     severity: "critical",
@@ -123,6 +131,12 @@ const kinds = {
     explains: ["source_behind", "source_stalled", "lag_unknown"],
     advice:
       "Repair what the error names at the source, or apply a corrected pipeline",
+  },
+  room_short: {
+    severity: "warning",
+    opensAfterMs: 10_000,
+    endsAfterMs: 5_000,
+    advice: moreRoom,
   },
   no_news: {
     severity: "warning",

@@ -11,6 +11,8 @@ import {
   refusedHoldMs,
   sourceBytesMax,
   sourceRecordsMax,
+  stageQueueBytesMax,
+  stageQueueShare,
 } from "../limits.ts";
 import type { BudgetLimits } from "./acks/budget.ts";
 import { invalidArgument } from "../../base/errors.ts";
@@ -26,7 +28,10 @@ import {
 export interface FlowOptions {
   /** Unsettled records of all sources. @default 1000000, or less under a memory limit */
   readonly bufferRecordsMax?: number;
-  /** Bytes of these records, and of the records made of them. @default 536870912, or less under a memory limit */
+  /**
+   * Bytes of these records, and of the records made of them. If stuck sources hold both totals, the others share a
+   * reserve of at most the same size. @default 536870912, or less under a memory limit
+   */
   readonly bufferBytesMax?: number;
   /**
    * Unsettled records of one source. At most bufferRecordsMax. @default 100000, or bufferRecordsMax if that is lower
@@ -67,6 +72,8 @@ export interface ResolvedFlowOptions {
   /** Infinity without a memory limit. */
   readonly waitingBytesMax: number;
   readonly batchBytesMax: number;
+  /** Bytes of the records that wait before one stage. */
+  readonly queueBytesMax: number;
   /** Fresh partitions that are kept after their producers have left. Infinity without a memory limit. */
   readonly leftProducersMax: number;
   readonly creditWindowRecords: number;
@@ -124,9 +131,15 @@ export function resolveFlowOptions(
     batchBytesMax: isShort && bytesMax < sourceBytesMax
       ? Math.ceil(bytesMax / 8)
       : Infinity,
+    queueBytesMax: Math.min(
+      stageQueueBytesMax,
+      Math.ceil(bytesMax * stageQueueShare),
+    ),
     bounds: {
       recordsMax,
       bytesMax,
+      reserveRecords: Math.min(recordsMax, bufferRecordsMax),
+      reserveBytes: Math.min(bytesMax, bufferBytesMax, memory.bufferBytes),
       sourceRecordsMax: within(
         "sourceRecordsMax",
         sourceRecordsMax,

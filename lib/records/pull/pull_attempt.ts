@@ -50,7 +50,7 @@ export type PullSession =
     SourceSession,
     "accept" | "awaitsAcks" | "close" | "inFlight" | "mayRead"
   >
-  & Partial<Pick<SourceSession, "giveUp" | "isHeld">>;
+  & Partial<Pick<SourceSession, "expect" | "giveUp">>;
 
 /** Gets the results of a session in another process. */
 export type PullListener = Pick<
@@ -219,7 +219,10 @@ export class PullAttempt implements Attempt, SourceListener {
     const batches = channels.stream(url, pullRecords, request, signal);
     this.#openedMs = systemClock.monotonicMs();
     for await (const batch of batches) {
-      while (this.#session.isHeld) await this.#waitForRoom(signal);
+      // The room can have shrunk since the last batch, and a rejection would end the stream.
+      this.#session.expect?.(this.#batchRecords, batch.length);
+      // No turn may pass between this check and `accept`.
+      while (!this.#session.mayRead) await this.#nextChange(signal);
       if (signal.aborted) return;
       this.#session.accept(batch);
       // A pulled batch never waits in the session, so its rejections are known here.

@@ -1,4 +1,5 @@
-/** Bounds the memory of Push calls that wait outside the flow. A stuck source leaves half of the room to the others. */
+/** Bounds the memory of Push calls that wait outside the flow. A stuck source leaves half of the room to the others, and each has a floor. */
+import { floorShare } from "../../base/memory_bounds.ts";
 import { memoryBounds } from "../../base/memory_limit.ts";
 import { tooManyWait } from "../../records/flow/failure.ts";
 import { pushCallBytes, waitingPushBytesMax } from "../limits.ts";
@@ -14,8 +15,10 @@ export class WaitingRoom {
   /** Counts a call until the returned function is called. Throws Unavailable if too many wait. */
   enter(sourceId: string, messageBytes: number): () => void {
     const own = this.#bySource.get(sourceId) ?? 0;
-    if (own >= this.#bytesMax - this.#bytes) throw tooManyWait();
     const bytes = messageBytes + pushCallBytes;
+    const free = this.#bytesMax - this.#bytes;
+    const floor = (free + this.#bytesMax) * floorShare;
+    if (own >= free && own + bytes > floor) throw tooManyWait();
     this.#add(sourceId, bytes);
     return () => this.#add(sourceId, -bytes);
   }

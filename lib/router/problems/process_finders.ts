@@ -13,11 +13,15 @@ import type { Guard } from "../../net/access/guard.ts";
 import { expiresSoon } from "../../net/tls/expiry.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
 import type { PullTroubles } from "../flow_activity.ts";
+import { roomFindings } from "./room_finder.ts";
 import { stageFinder } from "./stage_finder.ts";
 
 export interface ProcessParts {
   readonly clock: Clock;
-  readonly flow: Pick<Flow, "usedRuns" | "counters" | "entriesOfSource">;
+  readonly flow: Pick<
+    Flow,
+    "usedRuns" | "counters" | "entriesOfSource" | "crowding"
+  >;
   readonly pulls: Pick<PullTroubles, "troubles">;
   readonly guard: Pick<Guard, "expiries" | "callsWithoutRole">;
   readonly process: Pick<ProcessMetrics, "usualLagMs">;
@@ -27,6 +31,7 @@ export function processFinders(parts: ProcessParts): Finder[] {
   return [
     stageFinder(parts.flow, parts.clock),
     () => failingSources(parts),
+    () => roomFindings(parts.flow.crowding),
     refusalFinder(parts),
     () => certificates(parts),
     () => overload(parts),

@@ -7,7 +7,7 @@
 import { grown } from "../../../../proto/record_ids.ts";
 import { slotsAtFirst } from "../../limits.ts";
 import { invariant } from "../../../base/invariant.ts";
-import type { Budget } from "./budget.ts";
+import type { Budget, SourceAccount } from "./budget.ts";
 import type { Fence } from "./fence.ts";
 import {
   type BatchSender,
@@ -109,6 +109,12 @@ export class AckTracker implements EntryOwner {
       place: this.#placeOf[slot]!,
       window: this.#windowOf[slot],
     };
+  }
+
+  /** The account for all that stages make of a record in flight. */
+  accountOf(slot: number): SourceAccount {
+    return this.#windowOf[slot]?.account ??
+      this.#batches[this.#batchOf[slot]!]!.account!;
   }
 
   senderOf(slot: number): BatchSender {

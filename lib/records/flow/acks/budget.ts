@@ -1,16 +1,24 @@
 // Pure: no I/O, no clock, no randomness.
 /**
  * Counts the records and bytes in flight, for each source and for all together, against their limits. This bounds the
- * memory of the router. A source that is stuck leaves room for the others, as one source can use at most as much as
- * is free beside it.
+ * memory of the router. A source may use half of the room that the others leave. Halving soon reaches nothing, so a
+ * reserve above the total gives each source a floor. With a total of 64 MiB, and as large a reserve:
+ *
+ *   A lone source may take 32 MiB. Its sink goes down, and so do four more. They hold 62 MiB.
+ *   The next source may take 1 MiB, which is half of the rest.
+ *   Beside 90 MiB of stuck sources, 38 MiB are free with the reserve. A source may take 1/128 of that, 304 KiB.
+ *   If it has nothing in flight, it may send one larger batch, up to a quarter of the 38 MiB.
  */
 import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
 import { invariant } from "../../../base/invariant.ts";
+import { floorShare, loneBatchShare } from "../../../base/memory_bounds.ts";
 import {
   creditRecordsMin,
+  outputShare,
   pressureHysteresis,
   pressureThresholds,
   readerReserve,
+  shortReserveShare,
 } from "../../limits.ts";
 import { readerSuffix } from "../../pipeline/buffer_stages.ts";
 
@@ -22,44 +30,98 @@ export interface BudgetLimits {
   readonly recordsMax: number;
   /** Bytes of these records, and of the records that transforms made of them. */
   readonly bytesMax: number;
-  /** The same limits for one source. */
+  /** Unsettled records of one source, and the bytes of its batches. */
   readonly sourceRecordsMax: number;
   readonly sourceBytesMax: number;
+  /** Room above the limits for all, from which each source gets its floor. */
+  readonly reserveRecords: number;
+  readonly reserveBytes: number;
 }
 
 /** What one source has in flight. Only Budget changes it. */
 export class SourceAccount {
   readonly sourceId: string;
   /**
-   * True for the reader of a durable buffer, which may use a reserve above the limits for all. Sources that wait for a
-   * full buffer can hold all other room, and only the reader can end their wait.
+   * True for the reader of a durable buffer, which may use room above that of all other sources. Sources that wait for
+   * a full buffer can hold all of theirs, and only the reader can end their wait.
    */
-  readonly hasReserve: boolean;
+  readonly isReader: boolean;
   /** Unsettled records. */
   records = 0;
   /** Bytes of batches that the router still needs. */
   bytes = 0;
+  /** Bytes that stages have made of them: outputs, and dead letters that are not stored yet. */
+  outputBytes = 0;
+  /** Bytes of the outputs that open calls will bring. */
+  expectedBytes = 0;
+  /** Bytes of batches that wait for room. */
+  waitingBytes = 0;
 
   constructor(sourceId: string) {
     this.sourceId = sourceId;
-    this.hasReserve = sourceId.endsWith(readerSuffix);
+    this.isReader = sourceId.endsWith(readerSuffix);
+  }
+
+  get heldBytes(): number {
+    return this.bytes + this.outputBytes;
+  }
+
+  get isIdle(): boolean {
+    return this.records === 0 && this.heldBytes === 0;
   }
 }
 
-/** What all sources have in flight. */
+/** The limits of records, or those of bytes. */
+class Room {
+  readonly #total: number;
+  readonly #reserve: number;
+
+  constructor(total: number, reserve: number) {
+    this.#total = total;
+    this.#reserve = reserve;
+  }
+
+  /** What a source may have in flight, if the other sources have so much. */
+  shareOf(account: SourceAccount, others: number): number {
+    const free = this.#free(account, others);
+    const floor = (free + this.#reserve) * floorShare;
+    return Math.floor(Math.max(0, free / 2, floor));
+  }
+
+  /** The largest batch of a source that has nothing in flight. */
+  loneBatchOf(account: SourceAccount, others: number): number {
+    const free = this.#free(account, others);
+    const share = account.isReader ? 1 : loneBatchShare;
+    return Math.floor(Math.max(0, free, (free + this.#reserve) * share));
+  }
+
+  usedReserve(all: number): number {
+    return fractionOf(Math.max(0, all - this.#total), this.#reserve);
+  }
+
+  /** Negative if the reserve is in use. */
+  #free({ isReader }: SourceAccount, others: number): number {
+    const more = isReader ? Math.ceil(this.#total * readerReserve) : 0;
+    return this.#total + more - others;
+  }
+}
+
+/** What all sources have in flight. Each count is the sum of the same count of all accounts. */
 export class Budget {
   readonly bounds: BudgetLimits;
   records = 0;
-  bytes = 0;
-  /** The part of `bytes` that transforms and lookups made. */
-  derivedBytes = 0;
-  /** Bytes of batches that wait for room. */
+  heldBytes = 0;
+  expectedBytes = 0;
   waitingBytes = 0;
   /** Records that sources have credit for but have not sent. */
   promisedRecords = 0;
+  readonly #recordRoom: Room;
+  readonly #byteRoom: Room;
 
   constructor(bounds: BudgetLimits) {
     this.bounds = bounds;
+    this.#recordRoom = new Room(bounds.recordsMax, bounds.reserveRecords);
+    this.#byteRoom = new Room(bounds.bytesMax, bounds.reserveBytes);
   }
 
   /** Number of records that the router can accept from a source now. */
@@ -69,27 +131,65 @@ export class Budget {
 
   /** Number of bytes that the router can accept from a source now. */
   byteRoom(account: SourceAccount): number {
-    return Math.max(0, this.#bytesMax(account) - account.bytes);
+    const own = this.bounds.sourceBytesMax - account.bytes;
+    const shared = this.#byteShare(account) - account.heldBytes;
+    return Math.max(0, Math.min(own, shared));
   }
 
   /**
-   * True if the router can accept a batch of this size now. A source with nothing in flight may exceed its own limit,
-   * but not the limit for all. Otherwise a source with large batches could never send one.
+   * Number of bytes that stages may still make of a source's records. A part of that room is for outputs alone.
+   * Otherwise a source whose batches fill its share would wait for itself.
+   */
+  outputRoom(account: SourceAccount): number {
+    const share = this.#byteShare(account);
+    const batches = Math.min(account.bytes, share);
+    return share * (1 + outputShare) - batches - account.outputBytes;
+  }
+
+  /** The floor of a source's share, in bytes. */
+  get floorBytes(): number {
+    const { bytesMax, reserveBytes } = this.bounds;
+    const free = bytesMax + reserveBytes - this.heldBytes;
+    return Math.max(0, Math.min(free, reserveBytes) * floorShare);
+  }
+
+  /**
+   * True if the router can accept a batch of this size now. A source that holds little may exceed its share, and an
+   * idle one its own limit too. Otherwise a source with large batches could never send one.
    */
   fits(account: SourceAccount, bytes: number): boolean {
     if (bytes <= this.byteRoom(account)) return true;
-    return account.records === 0 && account.bytes === 0 &&
-      bytes <= limitFor(account, this.bounds.bytesMax) - this.bytes;
+    const holdsLittle = account.heldBytes < this.floorBytes &&
+      account.bytes + bytes <= this.bounds.sourceBytesMax;
+    return (holdsLittle || account.isIdle) &&
+      this.#fitsAlone(account, account.heldBytes + bytes);
   }
 
-  /**
-   * Number of records of one batch that the router can accept now. As with bytes, a source with nothing in flight may
-   * exceed its own limit.
-   */
+  /** Number of records of one batch that the router can accept now. As with bytes, an idle source may exceed its share. */
   recordsNow(account: SourceAccount): number {
     return account.records === 0
-      ? Math.max(0, limitFor(account, this.bounds.recordsMax) - this.records)
+      ? this.#recordRoom.loneBatchOf(account, this.records)
       : this.recordRoom(account);
+  }
+
+  /** True if other sources leave no room for this batch, however many of the source's own records settle. */
+  isCrowdedOut(
+    account: SourceAccount,
+    records: number,
+    bytes: number,
+  ): boolean {
+    const others = this.records - account.records;
+    return records > this.#recordRoom.loneBatchOf(account, others) ||
+      !this.#fitsAlone(account, bytes);
+  }
+
+  /** True if only a part of the reserve, or of the room for waiting batches, is left for further sources. */
+  get isShort(): boolean {
+    return shortReserveShare <= Math.max(
+      this.#recordRoom.usedReserve(this.records),
+      this.#byteRoom.usedReserve(this.heldBytes),
+      this.waitingBytes / this.bounds.bytesMax,
+    );
   }
 
   /**
@@ -105,16 +205,17 @@ export class Budget {
     return Math.min(room, Math.max(Math.floor(free / 2), min));
   }
 
-  /** True if the router can read another batch from any source. */
-  get mayRead(): boolean {
-    return this.bytes + this.waitingBytes < this.bounds.bytesMax;
+  /** True if the router can read a batch that may have to wait. */
+  get mayReadAhead(): boolean {
+    return this.waitingBytes < this.bounds.bytesMax;
   }
 
   /** The used part of a source's limit, for records or bytes, whichever is higher. */
   fraction(account: SourceAccount): number {
     return Math.max(
       fractionOf(account.records, this.#recordsMax(account)),
-      fractionOf(account.bytes, this.#bytesMax(account)),
+      fractionOf(account.bytes, this.bounds.sourceBytesMax),
+      fractionOf(account.heldBytes, this.#byteShare(account)),
     );
   }
 
@@ -134,45 +235,59 @@ export class Budget {
 
   addBytes(account: SourceAccount, bytes: number): void {
     account.bytes += bytes;
-    this.bytes += bytes;
+    this.heldBytes += bytes;
   }
 
   removeBytes(account: SourceAccount, bytes: number): void {
-    account.bytes -= bytes;
-    this.bytes -= bytes;
+    this.addBytes(account, -bytes);
     invariant(
       account.bytes >= 0,
       "the number of bytes of a source is negative",
     );
   }
 
-  addDerived(bytes: number): void {
-    this.bytes += bytes;
-    this.derivedBytes += bytes;
+  addOutputs(account: SourceAccount, bytes: number): void {
+    account.outputBytes += bytes;
+    this.heldBytes += bytes;
   }
 
-  removeDerived(bytes: number): void {
-    this.bytes -= bytes;
-    this.derivedBytes -= bytes;
-    invariant(this.derivedBytes >= 0, "the number of bytes is negative");
+  removeOutputs(account: SourceAccount, bytes: number): void {
+    this.addOutputs(account, -bytes);
+    invariant(account.outputBytes >= 0, "the outputs of a source are negative");
+  }
+
+  /** Negative numbers take away. */
+  addExpected(account: SourceAccount, bytes: number): void {
+    account.expectedBytes += bytes;
+    this.expectedBytes += bytes;
+  }
+
+  /**
+   * Negative numbers take away. Waiting batches have their own bound, and take no room from other batches. Otherwise
+   * two large ones could wait for each other.
+   */
+  addWaiting(account: SourceAccount, bytes: number): void {
+    account.waitingBytes += bytes;
+    this.waitingBytes += bytes;
+  }
+
+  #fitsAlone(account: SourceAccount, bytes: number): boolean {
+    const others = this.heldBytes - account.heldBytes;
+    return bytes <= this.#byteRoom.loneBatchOf(account, others);
   }
 
   #recordsMax(account: SourceAccount): number {
-    const { recordsMax, sourceRecordsMax } = this.bounds;
-    const free = limitFor(account, recordsMax) -
-      (this.records - account.records);
-    return Math.min(sourceRecordsMax, Math.floor(free / 2));
+    return Math.min(
+      this.bounds.sourceRecordsMax,
+      this.#recordRoom.shareOf(account, this.records - account.records),
+    );
   }
 
-  #bytesMax(account: SourceAccount): number {
-    const { bytesMax, sourceBytesMax } = this.bounds;
-    const free = limitFor(account, bytesMax) - (this.bytes - account.bytes);
-    return Math.min(sourceBytesMax, Math.floor(free / 2));
+  #byteShare(account: SourceAccount): number {
+    const own = account.heldBytes + account.expectedBytes;
+    const all = this.heldBytes + this.expectedBytes;
+    return this.#byteRoom.shareOf(account, all - own);
   }
-}
-
-function limitFor({ hasReserve }: SourceAccount, limit: number): number {
-  return hasReserve ? Math.ceil(limit * (1 + readerReserve)) : limit;
 }
 
 function fractionOf(used: number, bound: number): number {

@@ -149,6 +149,11 @@ export class InboundBatch {
     return { borders, count, refused };
   }
 
+  /** The account of its bytes. Undefined if no record was accepted. */
+  get account(): SourceAccount | undefined {
+    return this.#account;
+  }
+
   /** Counts the bytes for an account, as records were accepted. */
   countBytes(account: SourceAccount, bytes: number): void {
     this.#account = account;

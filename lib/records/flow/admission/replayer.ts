@@ -2,9 +2,9 @@
  * Replays dead letters, at the stage where they failed or from the start of their pipeline. A dead letter that fails
  * again keeps its id and history.
  *
- * A batch takes several kB, so dead letters share one, whatever their stages. Take the dead letters a, b, c and d, of
- * which c names a deleted stage. The first call starts a and b as one batch, the second refuses c, and the third
- * starts d. If the sink of a is down, b still gets its outcome.
+ * A batch takes several kB, so dead letters of a pipeline share one, whatever their stages. Take the dead letters a,
+ * b, c and d, of which c names a deleted stage. The first call starts a and b as one batch, the second refuses c, and
+ * the third starts d. If the sink of a is down, b still gets its outcome.
  */
 import { readerSuffix } from "../../pipeline/buffer_stages.ts";
 import type { Goal } from "../../pipeline/replay_routes.ts";
@@ -77,7 +77,8 @@ export class Replayer {
   readonly #context: FlowContext;
   readonly #pipelines: Pipelines;
   readonly #entry: StageEntry;
-  readonly #account: SourceAccount = new SourceAccount("");
+  /** The replays of each pipeline count as one source, so a stuck pipeline leaves room for those of others. */
+  readonly #accounts: WeakMap<PipelineRun, SourceAccount> = new WeakMap();
 
   constructor(
     context: FlowContext,
@@ -114,7 +115,8 @@ export class Replayer {
       }
       const total = bytes + replay.record.length;
       if (running.length > 0 && total > bytesMax) break;
-      if (!this.#hasRoom(running.length + 1, total)) break;
+      if (running.length > 0 && start.run !== running[0]!.run) break;
+      if (!this.#hasRoom(start.run, running.length + 1, total)) break;
       bytes = total;
       const { promise, resolve } = Promise.withResolvers<ReplayOutcome>();
       running.push(runningOf(replay, start, resolve));
@@ -127,11 +129,18 @@ export class Replayer {
   }
 
   /** Only a single record may exceed the room of an empty account. */
-  #hasRoom(records: number, bytes: number): boolean {
-    if (records === 1) return this.#entry.hasRoom(this.#account, 1, bytes);
+  #hasRoom(run: PipelineRun, records: number, bytes: number): boolean {
+    const account = this.#accountOf(run);
+    if (records === 1) return this.#entry.hasRoom(account, 1, bytes);
     const { budget } = this.#context;
-    return records <= budget.recordRoom(this.#account) &&
-      bytes <= budget.byteRoom(this.#account);
+    return records <= budget.recordRoom(account) &&
+      bytes <= budget.byteRoom(account);
+  }
+
+  #accountOf(run: PipelineRun): SourceAccount {
+    const account = this.#accounts.get(run) ?? new SourceAccount("");
+    this.#accounts.set(run, account);
+    return account;
   }
 
   /** Returns an error if the dead letter cannot be replayed. */
@@ -166,7 +175,7 @@ export class Replayer {
     this.#entry.enter({
       view: this.#batchOf(replays, bytes),
       bytes,
-      account: this.#account,
+      account: this.#accountOf(running[0]!.run),
       lineage: Float64Array.from(replays, ({ lineage }) => lineage),
       send: (buffer) => this.#send(running, buffer),
       acked: ({ fresh, freshCount, outcomes }) => {

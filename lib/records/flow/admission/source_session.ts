@@ -7,7 +7,7 @@ import {
   InboundBatch,
   type Repair,
 } from "../acks/inbound_batch.ts";
-import { pauses, pressureLevel } from "../acks/budget.ts";
+import { pauses, pressureLevel, SourceAccount } from "../acks/budget.ts";
 import type { Fence } from "../acks/fence.ts";
 import { Rejection } from "../acks/rejection.ts";
 import {
@@ -39,6 +39,8 @@ import {
   type WaitingBatch,
   WaitingBatches,
 } from "./waiting_batches.ts";
+import type { Crowding } from "./crowding.ts";
+import { NextBatch } from "./next_batch.ts";
 import type { SourceHolds } from "./source_holds.ts";
 import { SessionLink } from "./session_link.ts";
 import { awaitedAcksIn, SenderWindow } from "./sender_window.ts";
@@ -79,6 +81,7 @@ export interface SessionHost {
   readonly pipelines: Pipelines;
   readonly turns: NotedTurns;
   readonly holds: SourceHolds;
+  readonly crowding: Crowding;
   /** The one pipeline that gets the records. Empty if all pipelines of the source do. */
   readonly pipelineId: string;
   /** Commits the refused records that hold offsets back. Resolves with false if the commit failed. */
@@ -106,16 +109,14 @@ export class SourceSession implements BatchSender {
   readonly #host: SessionHost;
   readonly #listener: SourceListener;
   readonly #pulledFrom: string | undefined;
-  readonly #window: PulledSource["window"];
   readonly #credit: StreamCredit;
   readonly #batches: WaitingBatches;
+  readonly #next: NextBatch;
   readonly #sender: SenderWindow;
   readonly #wait: SessionWait;
   /** The source of the latest batch. */
   #source: Source | undefined;
   #inFlight = 0;
-  #largestRecords = 1;
-  #largestBytes = 1;
   #level: BackpressureLevel = 0;
   /** Defined if the source sends refused records again. */
   readonly #order: ResendOrder | undefined;
@@ -150,12 +151,11 @@ export class SourceSession implements BatchSender {
     this.#wait = new SessionWait(this, host.pipelines, host.context.tracker);
     this.turns = pulled ? undefined : new StreamTurns(host, this, listener);
     this.#pulledFrom = pulled?.sourceId;
-    this.#window = pulled?.window;
+    this.#next = new NextBatch(host.context.budget, pulled);
     this.fence = pulled?.fence;
     this.repair = pulled?.repair;
     if (pulled) {
       this.#source = host.sources.get(pulled.sourceId, host.pipelineId);
-      this.#largestRecords = pulled.batchRecords;
     }
     this.#grant();
   }
@@ -186,6 +186,16 @@ export class SourceSession implements BatchSender {
     return this.#credit.lackFor(sender.batchRecords, inFlight, account);
   }
 
+  /** True if the source waits for room that other sources hold. */
+  get isCrowdedOut(): boolean {
+    const [batch] = this.#batches.all;
+    const account = this.#source?.account;
+    if (account === undefined || this.lack !== "room") return false;
+    if (batch === undefined) return this.#next.isCrowdedOut(account);
+    const { budget } = this.#host.context;
+    return budget.isCrowdedOut(account, batch.credit, batch.bytes);
+  }
+
   /** Notes that the source sends no more while so many of its records have no ack. */
   awaitsAcks(records: number | undefined): void {
     this.#sender.awaits(records);
@@ -204,13 +214,7 @@ export class SourceSession implements BatchSender {
 
   /** Sets the size of the next batch for `mayRead`, which otherwise expects the largest one so far. */
   expect(records: number, bytes: number): void {
-    this.#largestRecords = records;
-    this.#largestBytes = bytes;
-  }
-
-  /** True while pipelines change. A pushed batch then waits here, but a pulled one must wait for `mayRead`. */
-  get isHeld(): boolean {
-    return this.#host.holds.holdsAll;
+    this.#next.expect(records, bytes);
   }
 
   /** True if the router can read another batch from the stream. */
@@ -269,7 +273,15 @@ export class SourceSession implements BatchSender {
       : count;
     this.#isSilent = false;
     const arrivedMs = context.ports.clock.monotonicMs();
-    this.#batches.add({ view, badTexts, bytes: size, credit, arrivedMs });
+    const account = this.#source?.account ?? new SourceAccount("");
+    this.#batches.add({
+      view,
+      badTexts,
+      bytes: size,
+      account,
+      credit,
+      arrivedMs,
+    });
     this.#inFlight += count;
     if (count > 0) this.#sender.sent(count);
     this.update();
@@ -295,7 +307,7 @@ export class SourceSession implements BatchSender {
   #take(waiting: WaitingBatch): void {
     const { view, badTexts, bytes, credit, rivals, arrivedMs } = waiting;
     const { context, sources, pipelines, pipelineId } = this.#host;
-    const { tracker, budget } = context;
+    const { tracker } = context;
     const nowMs = context.ports.clock.nowMs();
     setIngestionTime(view, nowMs, badTexts);
     const batch = new InboundBatch(this, view, context);
@@ -320,11 +332,7 @@ export class SourceSession implements BatchSender {
       batch,
       slots,
     );
-    this.#largestRecords = Math.max(this.#largestRecords, batch.count);
-    // A batch above the limit of the router is rejected, so it must not raise the size to wait for.
-    if (bytes <= budget.bounds.bytesMax) {
-      this.#largestBytes = Math.max(this.#largestBytes, bytes);
-    }
+    this.#next.taken(batch.count, bytes);
     if (admitted.length > 0) {
       batch.arrival = arrivalOf(arrivedMs, admitted);
       batch.countBytes(admitted[0]!.source.account, bytes);
@@ -475,26 +483,15 @@ export class SourceSession implements BatchSender {
 
   #hasRoom(): boolean {
     if (!this.#batches.isEmpty || this.#ignoresPause) return false;
-    if (this.#pulledFrom !== undefined && this.isHeld) return false;
+    // While pipelines change, a pushed batch waits here, but a pulled one must wait for `mayRead`.
+    const isPulled = this.#pulledFrom !== undefined;
+    if (isPulled && this.#host.holds.holdsAll) return false;
     return this.#fitsNext();
   }
 
   #fitsNext(): boolean {
-    const { budget, options } = this.#host.context;
-    if (this.isUnary && this.#inFlight >= options.creditWindowRecords) {
-      return false;
-    }
-    if (this.#source === undefined) return budget.mayRead;
-    const { account } = this.#source;
-    const records = account.records === 0 ? 1 : this.#largestRecords;
-    const window = this.#window;
-    if (
-      window &&
-      (account.records + records > window.records ||
-        account.bytes >= window.bytes)
-    ) return false;
-    return (budget.mayRead || account.hasReserve) &&
-      budget.recordRoom(account) >= records &&
-      budget.fits(account, this.#largestBytes);
+    const { creditWindowRecords } = this.#host.context.options;
+    if (this.isUnary && this.#inFlight >= creditWindowRecords) return false;
+    return this.#next.fits(this.#source?.account);
   }
 }

@@ -75,6 +75,10 @@ export class Sources {
     return this.#windows;
   }
 
+  all(): Iterable<Source> {
+    return this.#byId.values();
+  }
+
   /** The source with this progress name, if it is tracked. */
   find(name: string): Source | undefined {
     return this.#byId.get(name);

@@ -7,6 +7,8 @@ import type { PartitionWindow } from "../acks/partition_window.ts";
 import { type BadTexts, isBadText } from "../../../../proto/bad_texts.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { WireWriter } from "../../../../proto/wire_writer.ts";
+import { waitingSourceShare } from "../../limits.ts";
+import type { SourceAccount } from "../acks/budget.ts";
 import { tooManyWait } from "../failure.ts";
 import type { Producer, ProducersPort } from "../flow_context.ts";
 import type { SessionHost, SourceSession } from "./source_session.ts";
@@ -21,6 +23,8 @@ export interface WaitingBatch {
   /** Records with text that is not UTF-8. */
   readonly badTexts: BadTexts;
   readonly bytes: number;
+  /** The account that these bytes count for while they wait. */
+  readonly account: SourceAccount;
   /** When the batch was read, by the monotonic clock. */
   readonly arrivedMs: number;
   /** Number of records with credit. These are the first ones of the batch. */
@@ -56,15 +60,20 @@ export class WaitingBatches {
     return this.#batches;
   }
 
-  /** Throws Unavailable if a pushed batch would have to wait, and too many bytes wait already. */
+  /**
+   * Throws Unavailable if a pushed batch would have to wait, and too many bytes wait already. Stuck sources can keep
+   * it so for hours, so a few bytes of each source may still wait.
+   */
   requireRoom(view: RecordView, bytes: number): void {
-    const { context, sources, pipelineId } = this.#host;
-    const { budget, options, releaseBatch } = context;
-    if (this.#isPulled || budget.waitingBytes <= options.waitingBytesMax) {
-      return;
-    }
+    const { context, sources, pipelineId, crowding } = this.#host;
+    const { budget, options: { waitingBytesMax }, releaseBatch } = context;
+    if (this.#isPulled || budget.waitingBytes <= waitingBytesMax) return;
     const source = sources.get(view.ids.firstSourceId, pipelineId);
     if (source === undefined || budget.fits(source.account, bytes)) return;
+    const left = 2 * waitingBytesMax - budget.waitingBytes;
+    const own = source.account.waitingBytes + bytes;
+    if (own <= left * waitingSourceShare) return;
+    crowding.turnedAway(source, bytes);
     releaseBatch(view);
     throw tooManyWait();
   }
@@ -72,7 +81,7 @@ export class WaitingBatches {
   add(batch: WaitingBatch): void {
     for (const part of this.#partsOf(batch)) {
       this.#batches.push(part);
-      this.#host.context.budget.waitingBytes += part.bytes;
+      this.#host.context.budget.addWaiting(part.account, part.bytes);
     }
   }
 
@@ -102,7 +111,7 @@ export class WaitingBatches {
       return undefined;
     }
     this.#batches.shift();
-    this.#host.context.budget.waitingBytes -= batch.bytes;
+    this.#host.context.budget.addWaiting(batch.account, -batch.bytes);
     return batch;
   }
 
@@ -110,9 +119,9 @@ export class WaitingBatches {
   clear(): number {
     const { budget, releaseBatch } = this.#host.context;
     let records = 0;
-    for (const { view, bytes } of this.#batches.splice(0)) {
+    for (const { view, bytes, account } of this.#batches.splice(0)) {
       records += view.count;
-      budget.waitingBytes -= bytes;
+      budget.addWaiting(account, -bytes);
       releaseBatch(view);
     }
     return records;

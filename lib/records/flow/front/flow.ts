@@ -28,6 +28,7 @@ import { OpenWrites } from "../open_writes.ts";
 import { Repairer } from "../admission/repairer.ts";
 import type { CreditAnswer } from "../admission/credits.ts";
 import { grantCredits } from "../admission/credit_requests.ts";
+import { Crowding } from "../admission/crowding.ts";
 import { heldPartitions } from "../admission/held_partitions.ts";
 import { NotedTurns } from "../admission/noted_turns.ts";
 import { type Handover, Receiver } from "../admission/receiver.ts";
@@ -58,6 +59,7 @@ export class Flow implements AsyncDisposable {
   readonly taps: FlowContext["taps"] = new Set();
   readonly repairer: Repairer;
   readonly turns: NotedTurns;
+  readonly crowding: Crowding;
   readonly #context: FlowContext;
   readonly #sources: Sources;
   readonly #pipelines: Pipelines;
@@ -110,6 +112,12 @@ export class Flow implements AsyncDisposable {
     this.#replayer = new Replayer(this.#context, this.#pipelines, entry);
     this.#receiver = new Receiver(this.#context, this.#pipelines, entry);
     this.repairer = new Repairer(this.#context, this.#pipelines);
+    this.crowding = new Crowding({
+      context: this.#context,
+      sources: this.#sources,
+      pipelines: this.#pipelines,
+      sessions: this.#sessions,
+    });
     this.#host = this.#sessionHost("");
     this.#cancelTick = this.#tickLater();
   }
@@ -120,9 +128,9 @@ export class Flow implements AsyncDisposable {
     readonly bytes: number;
     readonly partitions: number;
   } {
-    const { records, bytes, waitingBytes } = this.#context.budget;
+    const { records, heldBytes, waitingBytes } = this.#context.budget;
     const { partitions } = this.#sources;
-    return { records, bytes: bytes + waitingBytes, partitions };
+    return { records, bytes: heldBytes + waitingBytes, partitions };
   }
 
   /** True once the flow accepts no more records. */
@@ -442,6 +450,7 @@ export class Flow implements AsyncDisposable {
       pipelines: this.#pipelines,
       turns: this.turns,
       holds: this.#holds,
+      crowding: this.crowding,
       pipelineId,
       held: () => this.#committer.commitRaised(),
       sessionClosed: async (session) => {
@@ -462,7 +471,11 @@ export class Flow implements AsyncDisposable {
       this.#pipelines.checkProgress();
       this.#sources.closeResets();
       this.#sources.forgetFresh();
+      this.crowding.forgetTurnedAway();
       void this.turns.update();
+      for (const { stages } of this.usedRuns) {
+        for (const stage of stages) if (stage.lacksOutputRoom) stage.wake();
+      }
       this.#flushAcks();
       for (const session of this.#sessions) session.update();
       this.#cancelTick = this.#tickLater();

@@ -4,7 +4,6 @@ import type { MadeRecords, WrittenRecords } from "../calls/stage_call.ts";
 import { countEnded } from "./ended_records.ts";
 import type { NextStep } from "./retries.ts";
 import type { LaneStage } from "./lane_stage.ts";
-import { outputBuffer } from "./output_buffer.ts";
 
 export class BatchOutcomes {
   readonly #stage: LaneStage;
@@ -15,10 +14,15 @@ export class BatchOutcomes {
     this.#batch = batch;
   }
 
-  /** Keeps the records that a service made until they are forwarded. Settles records that end here. */
-  keep({ outputs, split, filtered, dropped, missed = 0 }: MadeRecords): void {
+  /** Keeps what a service made of so many records until it is forwarded. Settles records that end here. */
+  keep(
+    { outputs, split, filtered, dropped, missed = 0 }: MadeRecords,
+    records: number,
+  ): void {
     const { run } = this.#stage;
-    if (outputs) this.#batch.addOutputs(outputBuffer(run.context, outputs));
+    if (outputs) {
+      this.#batch.addOutputs(this.#stage.outputs.bufferOf(outputs, records));
+    }
     for (const { slot, more } of split) run.addBranches(slot, more);
     this.#stage.counters.missed += missed;
     this.#end(filtered, "filtered");

@@ -340,8 +340,9 @@ export class BatchRun {
         batch.positionsWith(call.positions, RecordStatus.Failed).length;
     }
     if (result.spent) ports.release(result.spent);
-    if (result.kind === "made") this.#outcomes.keep(result);
-    else {
+    if (result.kind === "made") {
+      this.#outcomes.keep(result, call.positions.length - batch.refused);
+    } else {
       this.#outcomes.settleWritten(result, call.positions);
       if (result.left) return notAllTaken(this.#calling, result.left, ended);
     }

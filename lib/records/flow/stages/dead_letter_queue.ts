@@ -9,6 +9,7 @@
  *   b fails in two parts, and the second finds no room. Its replay is refused, and the original stays.
  *   c passes, and x gets its room.
  */
+import type { SourceAccount } from "../acks/budget.ts";
 import { type Failure, failureOf } from "../failure.ts";
 import { sourceLineage } from "../lineage.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
@@ -38,6 +39,7 @@ interface Waiting {
   /** True if the record counts as processed only when it is stored. Until then it would pass for a written one. */
   readonly isUncounted: boolean;
   readonly slot: number;
+  readonly account: SourceAccount;
   readonly sinceMs: number | undefined;
   readonly deadLetter: FailedRecord;
 }
@@ -118,11 +120,12 @@ export class DeadLetterQueue {
       replayOf: replay?.letterId,
     };
     this.#bytes += bytesOf(deadLetter);
-    run.context.budget.addDerived(bytesOf(deadLetter));
+    const account = run.context.tracker.accountOf(slot);
+    run.context.budget.addOutputs(account, bytesOf(deadLetter));
     const isUncounted = tried !== undefined && settings.kind !== "relay";
     const sinceMs = buffer.queuedMs;
     const queue = replay ? this.#replayed : this.#waiting;
-    queue.push({ slot, sinceMs, deadLetter, isUncounted });
+    queue.push({ slot, account, sinceMs, deadLetter, isUncounted });
     if (replay && queue.length === 1) this.tryNow();
     else this.#put();
   }
@@ -237,9 +240,9 @@ export class DeadLetterQueue {
   #remove(queue: Waiting[], count: number): readonly Waiting[] {
     const batch = queue.splice(0, count);
     const { budget } = this.#stage.run.context;
-    for (const { deadLetter } of batch) {
+    for (const { account, deadLetter } of batch) {
       this.#bytes -= bytesOf(deadLetter);
-      budget.removeDerived(bytesOf(deadLetter));
+      budget.removeOutputs(account, bytesOf(deadLetter));
     }
     return batch;
   }

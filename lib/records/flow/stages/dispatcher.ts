@@ -173,10 +173,10 @@ export class Dispatcher {
 
   /** Returns false if the records stay in their queue. */
   #begin(lane: Lane, nowMs: number): boolean {
-    const stage = this.#stage, { queue, holder } = lane;
+    const stage = this.#stage, { queue, holder, account } = lane;
     const { records, share } = this.#offerOf(lane);
     // A choice without a call would move the turn of the replicas on.
-    if (stage.takeable(Math.min(records, this.#lacking || 1)) === 0) {
+    if (stage.takeable(Math.min(records, this.#lacking || 1), account) === 0) {
       return false;
     }
     const allowed = this.#allowedByRate(nowMs);
@@ -192,7 +192,7 @@ export class Dispatcher {
       if (waitMs !== undefined) return this.#keep(lane, waitMs);
     }
     const size = chosen ? this.#sizeFor(chosen.records, share) : records;
-    const count = stage.takeable(Math.min(size, records, allowed));
+    const count = stage.takeable(Math.min(size, records, allowed), account);
     this.#lacking = count === 0 ? size : 0;
     if (count === 0) return false;
     if (chosen && this.#isFarBehind(lane, chosen)) this.lanes.divide();

@@ -4,7 +4,6 @@ import {
   functionAheadBytesMax,
   functionEndingMsMax,
   givenUpInARowMax,
-  stageQueueBytesMax,
 } from "../../limits.ts";
 import type { Fence } from "../acks/fence.ts";
 import { RecordStatus } from "../calls/lane_batch.ts";
@@ -83,6 +82,6 @@ function mayGrow({ stage, batch }: CallingBatch): boolean {
     bytes += size;
     if (batch.statuses[at] !== RecordStatus.Done) openBytes += size;
   }
-  return bytes * parallelism < stageQueueBytesMax &&
+  return bytes * parallelism < stage.run.context.options.queueBytesMax &&
     openBytes * parallelism < functionAheadBytesMax;
 }

@@ -6,7 +6,8 @@
  *   B finishes, and waits. D takes 301-400 in its place.
  *   A finishes. The lane forwards 1-200.
  */
-import { stageQueueBytesMax, windowBatchesMax } from "../../limits.ts";
+import { windowBatchesMax } from "../../limits.ts";
+import type { SourceAccount } from "../acks/budget.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import { type BatchLane, BatchRun, type Callee } from "./batch_run.ts";
 import { watchTaken } from "./fenced_call.ts";
@@ -60,11 +61,19 @@ export class Lane implements BatchLane {
     return this.#window.length;
   }
 
-  /** False if no batch may begin until the finished ones have gone on. */
+  /** The source of the next record. The queue must not be empty. */
+  get account(): SourceAccount {
+    const [{ slots }, index] = this.queue.first;
+    return this.#stage.run.context.tracker.accountOf(slots[index]!);
+  }
+
+  /** False if no batch may begin until the finished ones have gone on. The queue must not be empty. */
   get hasRoom(): boolean {
     if (this.open === this.working) return true;
+    const { budget, options } = this.#stage.run.context;
     return this.open < windowBatchesMax &&
-      this.#heldBytes < stageQueueBytesMax &&
+      this.#heldBytes < options.queueBytesMax &&
+      (this.#heldBytes === 0 || budget.outputRoom(this.account) > 0) &&
       this.#records < this.#stage.windowRecords;
   }
 
@@ -104,14 +113,15 @@ export class Lane implements BatchLane {
       this.queue.count,
       this.isShared ? rest + 1 : Infinity,
     );
-    const more = this.#stage.takeableInDoubt(count, rest);
+    if (count === 0) return false;
+    const more = this.#stage.takeableInDoubt(count, this.account, rest);
     if (more > 0) this.#take(run, more);
     return more > 0;
   }
 
   extend(run: BatchRun): boolean {
     const { count } = this.queue;
-    const more = count > 0 ? this.#stage.takeable(count) : 0;
+    const more = count > 0 ? this.#stage.takeable(count, this.account) : 0;
     if (more > 0) this.#take(run, more);
     return more > 0;
   }
@@ -162,11 +172,12 @@ export class Lane implements BatchLane {
 
   #take(run: BatchRun, records: number): void {
     const { batch } = run, from = batch.count;
+    const { account } = this;
     this.queue.take(batch, records);
     this.#window.push({ run, end: batch.count });
     this.#records += batch.count - from;
     run.plan(from);
-    this.#stage.taken(batch.count - from);
+    this.#stage.taken(batch.count - from, account);
     watchTaken(this.#stage, batch, from);
   }
 }

@@ -1,9 +1,12 @@
 /** The parts of a stage that its lanes use. */
+import type { SourceAccount } from "../acks/budget.ts";
 import type { DeadLetterQueue } from "./dead_letter_queue.ts";
 import type { FlushedStage, SinkFlusher } from "./sink_flusher.ts";
+import type { StageOutputs } from "./stage_outputs.ts";
 
 export interface LaneStage extends FlushedStage {
   readonly deadLetters: DeadLetterQueue;
+  readonly outputs: StageOutputs;
   /** Defined for a sink stage. */
   readonly flusher: SinkFlusher | undefined;
   /** Records that no service has processed yet. */
@@ -14,17 +17,17 @@ export interface LaneStage extends FlushedStage {
   readonly windowRecords: number;
   /** True while the stage begins no batch, as before a stop. */
   readonly isHeld: boolean;
-  /** Returns how many of `count` queued records the lane can take now. 0 if it must wait. */
-  takeable(count: number): number;
+  /** Returns how many of `count` queued records of this source the lane can take now. 0 if it must wait. */
+  takeable(count: number, account: SourceAccount): number;
   /**
    * As `takeable`, but for a batch that needs more records to find out which ones fail. It has `rest` records behind
    * the failed ones.
    */
-  takeableInDoubt(count: number, rest: number): number;
+  takeableInDoubt(count: number, account: SourceAccount, rest: number): number;
   /** False while the next stages have no room for the rest of a batch. */
   mayContinue(): boolean;
   /** Notes that records were taken from a queue. */
-  taken(count: number): void;
+  taken(count: number, account: SourceAccount): void;
   /** Ends the records of closed fences. */
   withdraw(): void;
   /** Notes that a batch is finished. */

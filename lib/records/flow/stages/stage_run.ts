@@ -5,7 +5,8 @@
  */
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
-import { othersAskedMax, stageQueueBytesMax } from "../../limits.ts";
+import type { SourceAccount } from "../acks/budget.ts";
+import { othersAskedMax } from "../../limits.ts";
 import { haveSamePolicies } from "../../pipeline/failure_policies.ts";
 import { targetsOf } from "../../pipeline/route.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
@@ -21,6 +22,7 @@ import type { LaneStage } from "./lane_stage.ts";
 import { sharesKeyless } from "./lane_rules.ts";
 import { everySlot, oldestMsIn } from "./oldest_record.ts";
 import type { FlushedStage, SinkFlusher } from "./sink_flusher.ts";
+import { StageOutputs } from "./stage_outputs.ts";
 import type { PipelineScope } from "./stage_scope.ts";
 import { type Workers, workersOf } from "./stage_workers.ts";
 import { adoptRate } from "./within_rate.ts";
@@ -32,6 +34,7 @@ export class StageRun implements LaneStage, FlushedStage {
   settings: CompiledStage;
   readonly counters: StageCounters;
   readonly deadLetters: DeadLetterQueue;
+  readonly outputs: StageOutputs;
   /** Defined for a sink stage. */
   readonly flusher: SinkFlusher | undefined;
   readonly hasTimeout: boolean;
@@ -42,6 +45,8 @@ export class StageRun implements LaneStage, FlushedStage {
   conditionFailures = 0;
   /** True while the stage must begin no new batch. Call `wake` after clearing it. */
   isHeld = false;
+  /** True if the source of its next records had no room for outputs. Other sources can free that room. */
+  lacksOutputRoom = false;
   /** Defined for a dedupe stage, which has no lanes. */
   readonly #dedupe: DedupeRun | undefined;
   readonly #service: Workers["service"];
@@ -74,6 +79,7 @@ export class StageRun implements LaneStage, FlushedStage {
     this.hasTimeout = settings.kind !== "relay" &&
       !(settings.kind === "sink" && settings.delivery === "pull");
     this.deadLetters = new DeadLetterQueue(this);
+    this.outputs = new StageOutputs(run.context);
     const { service, flusher, dedupe, dispatcher, isCached } = workersOf(this);
     adoptRate(this);
     this.isCached = isCached;
@@ -204,17 +210,25 @@ export class StageRun implements LaneStage, FlushedStage {
     );
   }
 
-  takeable(count: number): number {
+  takeable(count: number, account: SourceAccount): number {
     if (this.isHeld) return 0;
     if (this.deadLetters.blocks || this.flusher?.blocks) return 0;
+    // Without room for outputs, only an empty queue takes more. So the source never waits for itself.
+    this.lacksOutputRoom = this.run.context.budget.outputRoom(account) <= 0;
+    if (this.lacksOutputRoom && this.flusher?.count) return 0;
+    if (this.#targets.length === 0) {
+      return Math.min(count, this.settings.batch.recordsMax);
+    }
     // The stage waits for room for a full batch, as small batches cost more calls.
     const takeable = Math.min(
       count,
       this.settings.batch.recordsMax,
       this.#roomBehind,
+      this.outputs.recordsMax(account, this.#working.length),
     );
     for (const target of this.#targets) {
-      if (target.#hasRoom(takeable)) continue;
+      const isCrowded = this.lacksOutputRoom && target.#waiting > 0;
+      if (!isCrowded && target.#hasRoom(takeable)) continue;
       target.#blocked.add(this);
       target.#checkQueueSoon();
       return 0;
@@ -226,10 +240,11 @@ export class StageRun implements LaneStage, FlushedStage {
    * Starts with a few records, as these may fail too and would fill the next stages. A few records are taken even if
    * there is no room, as the stage would otherwise stop forever.
    */
-  takeableInDoubt(count: number, rest: number): number {
+  takeableInDoubt(count: number, account: SourceAccount, rest: number): number {
     if (this.deadLetters.blocks || this.flusher?.blocks) return 0;
     const few = Math.min(count, othersAskedMax);
-    return this.takeable(Math.min(count, Math.max(few, 2 * rest))) || few;
+    return this.takeable(Math.min(count, Math.max(few, 2 * rest)), account) ||
+      few;
   }
 
   /** Checks only bytes. There is room for all records of the batch, but their outputs may be large. */
@@ -241,7 +256,8 @@ export class StageRun implements LaneStage, FlushedStage {
     return false;
   }
 
-  taken(count: number): void {
+  taken(count: number, account: SourceAccount): void {
+    if (this.#targets.length > 0) this.outputs.taken(account, count);
     this.#wasFull = this.#isFull;
     this.#waiting -= count;
     for (const target of this.#targets) target.#expected += count;
@@ -264,6 +280,7 @@ export class StageRun implements LaneStage, FlushedStage {
   }
 
   finished(count: number): void {
+    this.outputs.finished(count);
     this.#checkQueueSoon();
     for (const target of this.#targets) {
       target.#expected -= count;
@@ -361,6 +378,7 @@ export class StageRun implements LaneStage, FlushedStage {
   takeUnfinished(each: (slot: number) => void): void {
     this.#dedupe?.takeUnfinished(each);
     this.#dispatcher?.close();
+    this.outputs.close();
     for (const { queue } of this.#lanes) {
       queue.clear(({ slots }, indexes) =>
         indexes.forEach((at) => each(slots[at]!))
@@ -375,6 +393,7 @@ export class StageRun implements LaneStage, FlushedStage {
   /** Stops at once. The records get no outcome. */
   close(): void {
     this.#dispatcher?.close();
+    this.outputs.close();
     this.deadLetters.close();
     this.flusher?.close();
     this.#dedupe?.close();
@@ -419,7 +438,7 @@ export class StageRun implements LaneStage, FlushedStage {
   get #hasByteRoom(): boolean {
     let bytes = 0;
     for (const { queue } of this.#lanes) bytes += queue.bytes;
-    return bytes < stageQueueBytesMax;
+    return bytes < this.run.context.options.queueBytesMax;
   }
 
   /** A queue can be too full for the batch of an earlier stage before any of its own batches is full. */

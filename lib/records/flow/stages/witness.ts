@@ -10,12 +10,11 @@ import {
 import { unreadableAnswer } from "../failure.ts";
 import type { ServiceInstance } from "../ports.ts";
 import type { Callee } from "./batch_run.ts";
-import { outputBuffer } from "./output_buffer.ts";
-import type { StageScope } from "./stage_scope.ts";
+import type { LaneStage } from "./lane_stage.ts";
 import type { Held } from "./target_keys.ts";
 
 export function callWitness(
-  { run: { context } }: StageScope,
+  { run: { context }, outputs }: LaneStage,
   { service, planTest }: Callee,
   instance: ServiceInstance,
   [buffer, index]: Held,
@@ -31,7 +30,7 @@ export function callWitness(
       const result = call.decode(answer, nowMs);
       if (result.spent) context.ports.release(result.spent);
       if (result.kind === "made" && result.outputs) {
-        batch.addOutputs(outputBuffer(context, result.outputs));
+        batch.addOutputs(outputs.bufferOf(result.outputs, 1));
       }
     } catch (error) {
       unreadableAnswer(error);

@@ -86,6 +86,11 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
     slowSink(world, 15 * minuteMs, 10);
     world.source().push(orders(1, 1));
   },
+  // The tests of neighbours cover the finder of these two.
+  source_starved: ({ is }) =>
+    is.finder = () => [{ kind: "source_starved", text: "It has no room" }],
+  room_short: ({ is }) =>
+    is.finder = () => [{ kind: "room_short", text: "Little is left" }],
   table_left_out: (world) => world.storeTables({ ...table, phase: "left out" }),
   table_waiting: (world) => world.storeTables({ ...table, phase: "queued" }),
   table_unfollowed: (world) => {

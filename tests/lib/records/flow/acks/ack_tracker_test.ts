@@ -25,6 +25,8 @@ import { testSeeds } from "../../../../fixtures/test_seed.ts";
 class Setup {
   readonly account = new SourceAccount("orders");
   readonly buffer = new Budget({
+    reserveRecords: 0,
+    reserveBytes: 0,
     recordsMax: 1e6,
     bytesMax: 1e9,
     sourceRecordsMax: 1e6,

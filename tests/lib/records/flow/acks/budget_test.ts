@@ -1,16 +1,20 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import {
   Budget,
   pauses,
   pressureLevel,
   SourceAccount,
 } from "../../../../../lib/records/flow/acks/budget.ts";
+import { boundsWithin } from "../../../../../lib/base/memory_bounds.ts";
+import { resolveFlowOptions } from "../../../../../lib/records/flow/flow_options.ts";
 
 const bounds = {
   recordsMax: 100,
   bytesMax: 1_000,
   sourceRecordsMax: 30,
   sourceBytesMax: 400,
+  reserveRecords: 0,
+  reserveBytes: 0,
 };
 
 Deno.test("Budget returns the room of a source, and the used part of its limit", () => {
@@ -44,12 +48,16 @@ Deno.test("Budget leaves room for new sources beside stuck ones", () => {
   assertEquals(budget.records <= bounds.recordsMax, true);
 });
 
-Deno.test("Budget counts the outputs of stages in the total bytes", () => {
+Deno.test("Budget counts the outputs of stages for their source, but not against its own limit", () => {
   const budget = new Budget(bounds);
-  budget.addDerived(800);
-  assertEquals(budget.byteRoom(new SourceAccount("a")), 100);
-  budget.removeDerived(800);
-  assertEquals([budget.bytes, budget.derivedBytes], [0, 0]);
+  const account = new SourceAccount("a");
+  budget.addOutputs(account, 50);
+  assertEquals(budget.byteRoom(account), 400);
+  budget.addOutputs(account, 750);
+  assertEquals(budget.byteRoom(account), 0);
+  assertEquals(budget.byteRoom(new SourceAccount("b")), 100);
+  budget.removeOutputs(account, 800);
+  assertEquals([budget.heldBytes, account.heldBytes], [0, 0]);
 });
 
 Deno.test("Budget throws if a count becomes negative", () => {
@@ -59,7 +67,7 @@ Deno.test("Budget throws if a count becomes negative", () => {
   budget.removeRecords(account, 1);
   assertThrows(() => budget.removeRecords(account, 1));
   assertThrows(() => budget.removeBytes(account, 1));
-  assertThrows(() => budget.removeDerived(1));
+  assertThrows(() => budget.removeOutputs(account, 1));
 });
 
 Deno.test("Budget lets a source with nothing in flight exceed its own limit, but not the total", () => {
@@ -72,7 +80,7 @@ Deno.test("Budget lets a source with nothing in flight exceed its own limit, but
     true,
     false,
   ]);
-  budget.addDerived(100);
+  budget.addOutputs(new SourceAccount("b"), 100);
   assertEquals([fits(900), fits(901)], [true, false]);
   budget.addRecords(account, 1);
   budget.addBytes(account, 10);
@@ -123,4 +131,37 @@ Deno.test("Budget keeps a bounded reserve for the readers of durable buffers", (
   budget.addRecords(reader, 25);
   budget.addBytes(reader, 250);
   assertEquals(roomOf("returns/shop.from-buffer"), [0, false]);
+});
+
+const mib = 2 ** 20;
+
+/** A source sends full batches. At worst, small ones have nearly filled its floor, and a stage enlarges them all. */
+function getStuck(budget: Budget, isWorst: boolean): void {
+  const account = new SourceAccount("stuck");
+  if (isWorst) budget.addBytes(account, Math.floor(budget.floorBytes * 0.98));
+  while (budget.fits(account, mib)) budget.addBytes(account, mib);
+  if (isWorst) {
+    budget.addOutputs(account, Math.ceil(budget.outputRoom(account)));
+  }
+  budget.addRecords(account, Math.max(500, budget.recordRoom(account)));
+}
+
+Deno.test("Budget warns, and still has room, beside the stuck sources that the manual states", () => {
+  const page = Deno.readTextFileSync("docs/reference/limits.md");
+  const [row] = /^\| stuck sources.*/m.exec(page.replace(/ +/g, " "))!;
+  const stated = row.match(/(?<=\| |limit, )\d+/g)!.map(Number);
+  const limits = [256, 512, 1_024, Infinity];
+  assertEquals(stated.length, limits.length);
+  for (const [at, limit] of limits.entries()) {
+    const { bounds } = resolveFlowOptions({}, boundsWithin(limit * mib));
+    for (const isWorst of [false, true]) {
+      const budget = new Budget(bounds);
+      for (let n = 1; n < stated[at]!; n++) getStuck(budget, isWorst);
+      assert(budget.isShort, `no warning under ${limit} MiB`);
+      getStuck(budget, isWorst);
+      const healthy = new SourceAccount("healthy");
+      assert(budget.fits(healthy, mib), `no room under ${limit} MiB`);
+      assert(budget.recordsNow(healthy) >= 2_000);
+    }
+  }
 });

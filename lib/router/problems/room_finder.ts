@@ -1,0 +1,32 @@
+/** Finds the sources that wait for the room of other pipelines, and warns before all sources do. */
+import { namedHoldersMax } from "../../monitor/limits.ts";
+import type { Finding } from "../../monitor/problems/finding.ts";
+import type { Crowding } from "../../records/flow/admission/crowding.ts";
+
+export function* roomFindings(crowding: Crowding): Iterable<Finding> {
+  const { starved, isShort } = crowding;
+  if (starved.length === 0 && !isShort) return;
+  const { holders } = crowding;
+  if (isShort) {
+    const text =
+      "Little room for records is left, so all sources may soon wait";
+    yield { kind: "room_short", text, detail: heldBy(holders) };
+  }
+  for (const { run: { pipeline }, stage } of starved) {
+    const others = holders.filter((id) => id !== pipeline.id);
+    if (others.length === 0) continue;
+    yield {
+      kind: "source_starved",
+      pipeline: pipeline.id,
+      stage: pipeline.stages[stage]!.id,
+      text: "The source waits for room that other pipelines hold",
+      detail: heldBy(others),
+    };
+  }
+}
+
+function heldBy(ids: readonly string[]): string {
+  const named = ids.slice(0, namedHoldersMax).join(", ");
+  const more = ids.length - namedHoldersMax;
+  return `held by ${named}${more > 0 ? ` and ${more} more` : ""}`;
+}

@@ -1,0 +1,122 @@
+/** Bugs that let a stuck pipeline stop another, or take memory without bound. */
+import type { Mutant } from "./mutant.ts";
+
+export const neighbourMutants: readonly Mutant[] = [{
+  name: "neighbours: a source has no floor",
+  job: "lib/records/flow/neighbours",
+  filter: "floor of several",
+  edits: [{
+    file: "lib/base/memory_bounds.ts",
+    from: "floorShare = 1 / 128",
+    to: "floorShare = 0",
+  }],
+}, {
+  name: "neighbours: outputs may take any room",
+  job: "lib/records/flow/neighbours",
+  filter: "stay within",
+  edits: [{
+    file: "lib/records/flow/stages/stage_run.ts",
+    from: "const isCrowded = this.lacksOutputRoom && target.#waiting > 0;",
+    to: "const isCrowded = false;",
+  }],
+}, {
+  name: "neighbours: a call is not cut to the room",
+  job: "lib/records/flow/neighbours",
+  filter: "begin together",
+  edits: [{
+    file: "lib/records/flow/stages/stage_run.ts",
+    from: "      this.outputs.recordsMax(account, this.#working.length),\n",
+    to: "",
+  }],
+}, {
+  name: "neighbours: open calls take no room",
+  job: "lib/records/flow/neighbours",
+  filter: "begin together",
+  edits: [{
+    file: "lib/records/flow/stages/stage_run.ts",
+    from: "this.outputs.taken(account, count);",
+    to: "this.outputs.taken(account, 0);",
+  }],
+}, {
+  name: "neighbours: batches leave no room for outputs",
+  job: "lib/records/flow/neighbours",
+  filter: "still makes outputs",
+  edits: [{
+    file: "lib/records/limits.ts",
+    from: "outputShare = 0.5",
+    to: "outputShare = 0",
+  }],
+}, {
+  name: "neighbours: an idle source waits for its largest batch",
+  job: "lib/records/flow/neighbours",
+  filter: "of the past",
+  edits: [{
+    file: "lib/records/flow/admission/next_batch.ts",
+    from: "!this.#isKnown && account.isIdle && budget.mayReadAhead",
+    to: "false",
+  }],
+}, {
+  name: "neighbours: a starved source looks idle",
+  job: "lib/records/flow/neighbours",
+  filter: "names the holders",
+  edits: [{
+    file: "lib/records/flow/admission/crowding.ts",
+    from: "it.isCrowdedOut)",
+    to: "it.closed)",
+  }],
+}, {
+  name: "neighbours: the reserve runs out without a warning",
+  job: "lib/records/flow/neighbours",
+  filter: "reported as short",
+  edits: [{
+    file: "lib/records/limits.ts",
+    from: "shortReserveShare = 0.5",
+    to: "shortReserveShare = 2",
+  }],
+}, {
+  name: "neighbours: all replays count as one source",
+  job: "lib/records/flow/neighbours",
+  filter: "replays",
+  edits: [{
+    file: "lib/records/flow/admission/replayer.ts",
+    from: "const account = this.#accounts.get(run) ??",
+    to:
+      "run = this.#pipelines as never;\nconst account = this.#accounts.get(run) ??",
+  }],
+}, {
+  name: "neighbours: a queue ignores the memory limit",
+  job: "lib/records/flow/neighbours",
+  filter: "a queue takes",
+  edits: [{
+    file: "lib/records/limits.ts",
+    from: "stageQueueShare = 0.25",
+    to: "stageQueueShare = 64",
+  }],
+}, {
+  name: "neighbours: an idle port has no reserve",
+  job: "lib/connector/backlog",
+  filter: "reserve",
+  edits: [{
+    file: "lib/connector/backlog.ts",
+    from: "held === 0 && bytes <= (free + bytesMax) * loneBatchShare",
+    to: "false",
+  }],
+}, {
+  name: "neighbours: waiting calls have no floor",
+  job: "lib/router/waiting_room",
+  filter: "floor",
+  edits: [{
+    file: "lib/router/events/waiting_room.ts",
+    from: "own >= free && own + bytes > floor",
+    to: "own >= free",
+  }],
+}, {
+  name: "neighbours: nested loops get no warning",
+  job: "lib/records/pipeline/loop_warnings",
+  filter: "advises",
+  edits: [{
+    file: "lib/records/pipeline/loop_warnings.ts",
+    from: "loops > 1",
+    to: "loops > 2",
+  }],
+}];
