@@ -29,7 +29,7 @@ const backlog = [
 ];
 const noInput = ["source_failing", "source_stalled", "lag_unknown"];
 const moreRoom =
-  "Repair the pipelines that hold the room. Or raise the memory limit, or --buffer-total-bytes and --buffer-total-records";
+  "Repair the pipelines that hold the room. So that each can hold less, lower --buffer-source-bytes and --buffer-source-records";
 
 /** The worst kind is first. */
 const kinds = {

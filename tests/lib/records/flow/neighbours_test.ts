@@ -109,6 +109,18 @@ Deno.test("a large record that waits names the holders of the room, until it has
   assertEquals(findings(world, "source_starved"), []);
 });
 
+Deno.test("a lower limit for each source leaves room for a large record, as the problem advises", () => {
+  const world = new FlowWorld({
+    bufferBytesMax: mib,
+    sourceBytesMax: mib / 32,
+  });
+  stuck(world, 8);
+  const shop = new Team(world, "shop", { recordBytes: 100, batchRecords: 1 });
+  shop.send(mib / 2);
+  world.time.pass(100);
+  shop.assertDelivered();
+});
+
 Deno.test("the room is reported as short before a healthy source has none", () => {
   const world = worldOf();
   const shop = new Team(world, "shop", plain);

@@ -14,6 +14,9 @@ const exempt: Partial<Record<AdviceName, string>> = {
   restore_loss: "a lost pipeline has no records",
   pipeline_invalid: "the pipeline takes no records",
   source_failing: "the records have not arrived",
+  source_starved:
+    "its flags change no pipeline, and the tests of neighbours try them",
+  room_short: "it has the same advice",
   file_refused: "it concerns a file, and no records",
   table_left_out: "its command only shows the tables of a mirror",
   table_waiting: "its command only shows the tables of a mirror",
