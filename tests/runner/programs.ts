@@ -32,6 +32,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       "mirror-memory": run("tests/bench/mirror_memory.ts"),
       models: run("tests/bench/models_bench.ts"),
       mysql: run("tests/bench/mysql_bench.ts"),
+      neighbours: run("tests/bench/neighbours_bench.ts"),
       once: run("tests/bench/once_bench.ts"),
       pairs: run("tests/bench/pairs_bench.ts"),
       parquet: run("tests/bench/parquet_bench.ts"),
