@@ -10,8 +10,10 @@ export const loneBatchShare = 1 / 4;
 
 export interface MemoryBounds {
   readonly limitBytes: number;
-  /** Records in the flow. Its reserve and the ports of sources can each hold as much again. */
+  /** Records in the flow. The ports of sources can hold as much again. */
   readonly bufferBytes: number;
+  /** Further records in the flow, if stuck sources hold those. */
+  readonly reserveBytes: number;
   /** Pushed batches that wait for room in the flow, and gRPC messages that a server has not read. */
   readonly waitingBytes: number;
   /** The heap of one Worker, and the memory of one function. */
@@ -30,6 +32,7 @@ export function boundsWithin(limitBytes: number): MemoryBounds {
   return {
     limitBytes,
     bufferBytes,
+    reserveBytes: Math.max(16, Math.floor(spareMib / 5)) * mib,
     waitingBytes: bufferBytes / 4,
     heapMib: Math.max(64, spareMib),
     workers: Math.max(1, Math.floor(limitBytes / (512 * mib))),

@@ -4,7 +4,7 @@
  * so that one bound holds for all Workers, and the router reports them without a call.
  */
 import { loneBatchShare } from "../base/memory_bounds.ts";
-import { backlogFreeBytes } from "./limits.ts";
+import { backlogFreeBytes, backlogReserveShare } from "./limits.ts";
 
 /** The part of a backlog that crosses to a Worker. Each array has bytes, then records. */
 export interface BacklogCounts {
@@ -38,14 +38,15 @@ export class Backlog {
   /**
    * True if a request of `bytes` may join the `held` bytes of this source. As in the flow, a source takes at most half
    * of what the others leave, so a stuck one leaves room. The last request may exceed that, or a large one would starve.
-   * An idle source may take one request from a reserve of the same size as the bound.
+   * An idle source may take one request from a reserve above the bound.
    */
   fits(held: number, bytes: number): boolean {
     const { all, bytesMax } = this.counts;
     if (bytesMax === Infinity || held + bytes <= backlogFreeBytes) return true;
     const free = bytesMax - (Number(Atomics.load(all, 0)) - this.bytes);
+    const reserve = bytesMax * backlogReserveShare;
     return 2 * held < free ||
-      held === 0 && bytes <= (free + bytesMax) * loneBatchShare;
+      held === 0 && bytes <= (free + reserve) * loneBatchShare;
   }
 
   /** Negative numbers take away. */

@@ -18,3 +18,5 @@ export const peekRecordsMax = 1_000;
 export const peekBytesMax = 16 * 1024 * 1024;
 /** Bytes that a source with a port may hold, even if other sources have all the room. Above them, senders must try again. */
 export const backlogFreeBytes = 256 * 1024;
+/** Single larger requests of idle sources may exceed the bound of all ports by this share. */
+export const backlogReserveShare = 0.5;

@@ -240,7 +240,7 @@ export const leastCallShare = 1 / 8;
 /** Above their bound, waiting batches may take as much again. One source may take this share of what is left of that. */
 export const waitingSourceShare = 1 / 8;
 /** The used part of the reserve at which the room counts as short. */
-export const shortReserveShare = 0.5;
+export const shortReserveShare = 0.35;
 /** A source whose stream was ended for lack of room counts as waiting for so long. Its client tries again sooner. */
 export const turnedAwayMs = 60_000;
 /** Parts of a source's limit at which the pressure level rises. */

@@ -35,7 +35,7 @@ import { NamingSink } from "../fixtures/services/naming_sink.ts";
 import { pushRaw } from "../fixtures/services/raw_push.ts";
 import { until } from "../fixtures/time/until.ts";
 
-const limitMib = 256;
+const limitMib = 320;
 const { bufferBytes, waitingBytes } = boundsWithin(limitMib * mib);
 /** A healthy source sends several batches, which together exceed its floor many times. */
 const healthyRecords = 2_000, healthyBytes = 1_000;

@@ -70,7 +70,7 @@ export const neighbourMutants: readonly Mutant[] = [{
   filter: "reported as short",
   edits: [{
     file: "lib/records/limits.ts",
-    from: "shortReserveShare = 0.5",
+    from: "shortReserveShare = 0.35",
     to: "shortReserveShare = 2",
   }],
 }, {
@@ -98,7 +98,7 @@ export const neighbourMutants: readonly Mutant[] = [{
   filter: "reserve",
   edits: [{
     file: "lib/connector/backlog.ts",
-    from: "held === 0 && bytes <= (free + bytesMax) * loneBatchShare",
+    from: "held === 0 && bytes <= (free + reserve) * loneBatchShare",
     to: "false",
   }],
 }, {

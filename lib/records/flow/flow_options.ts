@@ -139,7 +139,7 @@ export function resolveFlowOptions(
       recordsMax,
       bytesMax,
       reserveRecords: Math.min(recordsMax, bufferRecordsMax),
-      reserveBytes: Math.min(bytesMax, bufferBytesMax, memory.bufferBytes),
+      reserveBytes: Math.min(bytesMax, bufferBytesMax, memory.reserveBytes),
       sourceRecordsMax: within(
         "sourceRecordsMax",
         sourceRecordsMax,

@@ -17,7 +17,7 @@ import {
 import { NamingSink } from "../../fixtures/services/naming_sink.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 
-const limitMib = 256;
+const limitMib = 320;
 const records = 3_000;
 
 testOrSkip(

@@ -5,12 +5,12 @@ const mib = 2 ** 20;
 
 Deno.test("Backlog lets each stuck source take half of what the others leave, then one request from the reserve, and small requests pass", () => {
   const shared = { all: sharedCounts(), bytesMax: 16 * mib };
-  const taken = Array.from({ length: 19 }, () => {
+  const taken = Array.from({ length: 11 }, () => {
     const backlog = new Backlog(shared);
     while (backlog.fits(backlog.bytes, mib)) backlog.add(mib);
     return backlog.bytes / mib;
   });
-  assertEquals(taken, [8, 4, 2, ...Array(15).fill(1), 0]);
+  assertEquals(taken, [8, 4, 2, ...Array(7).fill(1), 0]);
   assert(new Backlog(shared).fits(1_000, 1_000));
   assert(new Backlog({ bytesMax: mib }).fits(0, 20 * mib), "a large request");
 });
