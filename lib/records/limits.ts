@@ -241,6 +241,8 @@ export const leastCallShare = 1 / 8;
 export const waitingSourceShare = 1 / 8;
 /** The used part of the reserve at which the room counts as short. */
 export const shortReserveShare = 0.35;
+/** The same for waiting batches, as a part of the total. At the total, new streams are not read. */
+export const shortWaitingShare = 0.75;
 /** A source whose stream was ended for lack of room counts as waiting for so long. Its client tries again sooner. */
 export const turnedAwayMs = 60_000;
 /** Parts of a source's limit at which the pressure level rises. */

@@ -16,8 +16,8 @@ export const neighbourMutants: readonly Mutant[] = [{
   filter: "stay within",
   edits: [{
     file: "lib/records/flow/stages/stage_run.ts",
-    from: "const isCrowded = this.lacksOutputRoom && target.#waiting > 0;",
-    to: "const isCrowded = false;",
+    from: "if (!this.lacksOutputRoom) return true;",
+    to: "if (account) return true;",
   }],
 }, {
   name: "neighbours: a call is not cut to the room",
@@ -25,17 +25,17 @@ export const neighbourMutants: readonly Mutant[] = [{
   filter: "begin together",
   edits: [{
     file: "lib/records/flow/stages/stage_run.ts",
-    from: "      this.outputs.recordsMax(account, this.#working.length),\n",
-    to: "",
+    from: "? this.outputs.recordsMax(account, this.#working.length)",
+    to: "? Infinity",
   }],
 }, {
   name: "neighbours: open calls take no room",
   job: "lib/records/flow/neighbours",
   filter: "begin together",
   edits: [{
-    file: "lib/records/flow/stages/stage_run.ts",
-    from: "this.outputs.taken(account, count);",
-    to: "this.outputs.taken(account, 0);",
+    file: "lib/records/flow/stages/batch_outcomes.ts",
+    from: "outputs.expectedOf(positions.length)",
+    to: "outputs.expectedOf(0)",
   }],
 }, {
   name: "neighbours: batches leave no room for outputs",
@@ -118,5 +118,23 @@ export const neighbourMutants: readonly Mutant[] = [{
     file: "lib/records/pipeline/loop_warnings.ts",
     from: "loops > 1",
     to: "loops > 2",
+  }],
+}, {
+  name: "neighbours: each test of a dead sink brings more outputs",
+  job: "lib/records/flow/neighbours",
+  filter: "an hour",
+  edits: [{
+    file: "lib/records/flow/stages/stage_run.ts",
+    from: " || target.unfinished > 1",
+    to: "",
+  }],
+}, {
+  name: "neighbours: the batch of a transform's outage is not cut",
+  job: "lib/records/flow/neighbours",
+  filter: "comes back",
+  edits: [{
+    file: "lib/records/flow/stages/next_call.ts",
+    from: "recordsMax, fitting)",
+    to: "recordsMax, Math.max(fitting, 1e6))",
   }],
 }];

@@ -10,7 +10,11 @@ export function* roomFindings(crowding: Crowding): Iterable<Finding> {
   if (isShort) {
     const text =
       "Little room for records is left, so all sources may soon wait";
-    yield { kind: "room_short", text, detail: heldBy(holders) };
+    yield {
+      kind: "room_short",
+      text,
+      detail: holders.length > 0 ? heldBy(holders) : undefined,
+    };
   }
   for (const { run: { pipeline }, stage } of starved) {
     const others = holders.filter((id) => id !== pipeline.id);

@@ -19,6 +19,7 @@ import {
   pressureThresholds,
   readerReserve,
   shortReserveShare,
+  shortWaitingShare,
 } from "../../limits.ts";
 import { readerSuffix } from "../../pipeline/buffer_stages.ts";
 
@@ -185,11 +186,12 @@ export class Budget {
 
   /** True if only a part of the reserve, or of the room for waiting batches, is left for further sources. */
   get isShort(): boolean {
-    return shortReserveShare <= Math.max(
+    const used = Math.max(
       this.#recordRoom.usedReserve(this.records),
       this.#byteRoom.usedReserve(this.heldBytes),
-      this.waitingBytes / this.bounds.bytesMax,
     );
+    return used >= shortReserveShare ||
+      this.waitingBytes >= this.bounds.bytesMax * shortWaitingShare;
   }
 
   /**

@@ -42,9 +42,9 @@ export class Crowding {
     return [...sources].flatMap((source) => pipelines.entriesFor(source));
   }
 
-  /** The ids of the pipelines with records in flight. Those that wait for a service come first, then the largest. */
+  /** The ids of the pipelines that wait for a service, and then of those that hold more than a floor. The largest is first. */
   get holders(): readonly string[] {
-    const { sources, pipelines } = this.#parts;
+    const { context: { budget }, sources, pipelines } = this.#parts;
     const bytes = new Map<PipelineRun, number>();
     for (const { account, entries } of sources.all()) {
       for (const { run } of entries) {
@@ -52,6 +52,9 @@ export class Crowding {
       }
     }
     const ranked = pipelines.usedRuns.filter(({ branches }) => branches > 0)
+      .filter((run) =>
+        run.isWaiting || (bytes.get(run) ?? 0) > budget.floorBytes
+      )
       .sort((a, b) =>
         Number(b.isWaiting) - Number(a.isWaiting) ||
         (bytes.get(b) ?? 0) - (bytes.get(a) ?? 0)

@@ -1,4 +1,5 @@
 /** Carries out the outcomes of a lane's records: keeps their outputs, settles them, or makes dead letters. */
+import type { SourceAccount } from "../acks/budget.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 import type { MadeRecords, WrittenRecords } from "../calls/stage_call.ts";
 import { countEnded } from "./ended_records.ts";
@@ -8,10 +9,31 @@ import type { LaneStage } from "./lane_stage.ts";
 export class BatchOutcomes {
   readonly #stage: LaneStage;
   readonly #batch: LaneBatch;
+  /** The source of the first record of the latest call, and the bytes that this call will bring while it is open. */
+  #account: SourceAccount | undefined;
+  #expectedBytes = 0;
 
   constructor(stage: LaneStage, batch: LaneBatch) {
     this.#stage = stage;
     this.#batch = batch;
+  }
+
+  /** Keeps room for the outputs of a call, until `endCall`. */
+  beginCall(positions: Uint32Array): void {
+    const { run: { context }, outputs, makesOutputs } = this.#stage;
+    if (!makesOutputs) return;
+    const slot = this.#batch.slots[positions[0]!]!;
+    this.#account = context.tracker.accountOf(slot);
+    this.#expectedBytes = outputs.expectedOf(positions.length);
+    context.budget.addExpected(this.#account, this.#expectedBytes);
+  }
+
+  /** Idempotent. */
+  endCall(): void {
+    if (this.#expectedBytes === 0) return;
+    const { budget } = this.#stage.run.context;
+    budget.addExpected(this.#account!, -this.#expectedBytes);
+    this.#expectedBytes = 0;
   }
 
   /** Keeps what a service made of so many records until it is forwarded. Settles records that end here. */
@@ -21,7 +43,9 @@ export class BatchOutcomes {
   ): void {
     const { run } = this.#stage;
     if (outputs) {
-      this.#batch.addOutputs(this.#stage.outputs.bufferOf(outputs, records));
+      this.#batch.addOutputs(
+        this.#stage.outputs.bufferOf(outputs, this.#account!, records),
+      );
     }
     for (const { slot, more } of split) run.addBranches(slot, more);
     this.#stage.counters.missed += missed;

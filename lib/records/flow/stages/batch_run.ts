@@ -18,6 +18,7 @@ import { CallQueue } from "./call_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import {
   type CallingBatch,
+  nextAccount,
   type NextCall,
   nextCall,
   unaccepted,
@@ -144,7 +145,7 @@ export class BatchRun {
       const { endMs = nowMs } = this.#pause ?? {};
       if (endMs > nowMs) return endMs - nowMs;
       this.#pause = undefined;
-      if (this.#stage.run.isPaused || !this.#stage.mayContinue()) break;
+      if (this.#stage.run.isPaused || !this.#mayContinue) break;
       if (this.#awaitsFlush) return this.#awaitOthers();
       const waitMs = this.#step(nowMs, chosen);
       if (waitMs !== undefined) return waitMs;
@@ -197,12 +198,17 @@ export class BatchRun {
   /** Stops at once. Later answers are ignored. */
   close(): void {
     this.#state = "closed";
+    this.#outcomes.endCall();
   }
 
   /** A batch that waits for other calls must not hold them back. */
   #awaitOthers(): number {
     this.#callee.service.isolation.release(this.batch);
     return Infinity;
+  }
+
+  get #mayContinue(): boolean {
+    return this.#stage.mayContinue(nextAccount(this.#calling));
   }
 
   get #awaitsFlush(): boolean {
@@ -274,7 +280,9 @@ export class BatchRun {
     invariant(!this.busy, "a batch has one call at a time");
     const request = call.encode(service.nextBatchId(), nowMs);
     this.#state = "calling";
+    this.#outcomes.beginCall(call.positions);
     if (request === undefined) {
+      this.#outcomes.endCall();
       const cached = service.cachedCall(instance, nowMs);
       return this.#follow(this.#read(undefined, call, cached));
     }
@@ -291,6 +299,7 @@ export class BatchRun {
       held: () => this.batch.unfinished(),
       mayLeave: this.#lane.isShared && !this.#retries,
       answered: (answer, ended) => {
+        this.#outcomes.endCall();
         if (!this.busy) return;
         const isExtended = this.batch.count > count;
         const step = this.#read(answer, call, ended, feed !== undefined);
@@ -298,6 +307,7 @@ export class BatchRun {
         this.#ended(step, feed !== undefined && this.#stage.isHeld);
       },
       failed: (error, ended) => {
+        this.#outcomes.endCall();
         call.failed?.(error);
         if (!this.busy) return;
         if (fences.some(isClosed)) {

@@ -8,7 +8,7 @@ import {
 import type { Fence } from "../acks/fence.ts";
 import { RecordStatus } from "../calls/lane_batch.ts";
 import type { Feed } from "../ports.ts";
-import type { CallingBatch } from "./next_call.ts";
+import { type CallingBatch, nextAccount } from "./next_call.ts";
 
 /** `take` adds one batch of queued records, and returns false if it cannot. Undefined for all other stages. */
 export function feedOf(
@@ -23,6 +23,7 @@ export function feedOf(
   // A batch is split only after a failure, whose cause further records would hide.
   const isWhole = calls.count === calls.next.positions.length;
   const { tracker, ports: { clock } } = stage.run.context;
+  const account = nextAccount(calling);
   const lateMs = clock.monotonicMs() + functionEndingMsMax;
   const isLate = () => stage.run.endsSoon && clock.monotonicMs() > lateMs;
   // After an edit, the next call can go to another process.
@@ -47,7 +48,7 @@ export function feedOf(
     },
     goesOn: () =>
       !stage.run.isPaused && !stage.isHeld && !isLate() &&
-      !isEdited() && stage.mayContinue() &&
+      !isEdited() && stage.mayContinue(account) &&
       !fences.some(({ isClosed }) => isClosed),
     takeMore: () => {
       const { count } = batch;

@@ -113,8 +113,7 @@ export class Lane implements BatchLane {
       this.queue.count,
       this.isShared ? rest + 1 : Infinity,
     );
-    if (count === 0) return false;
-    const more = this.#stage.takeableInDoubt(count, this.account, rest);
+    const more = this.#stage.takeableInDoubt(count, rest);
     if (more > 0) this.#take(run, more);
     return more > 0;
   }
@@ -172,12 +171,11 @@ export class Lane implements BatchLane {
 
   #take(run: BatchRun, records: number): void {
     const { batch } = run, from = batch.count;
-    const { account } = this;
     this.queue.take(batch, records);
     this.#window.push({ run, end: batch.count });
     this.#records += batch.count - from;
     run.plan(from);
-    this.#stage.taken(batch.count - from, account);
+    this.#stage.taken(batch.count - from);
     watchTaken(this.#stage, batch, from);
   }
 }

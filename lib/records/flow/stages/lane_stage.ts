@@ -7,6 +7,8 @@ import type { StageOutputs } from "./stage_outputs.ts";
 export interface LaneStage extends FlushedStage {
   readonly deadLetters: DeadLetterQueue;
   readonly outputs: StageOutputs;
+  /** True for a transform or a lookup. */
+  readonly makesOutputs: boolean;
   /** Defined for a sink stage. */
   readonly flusher: SinkFlusher | undefined;
   /** Records that no service has processed yet. */
@@ -23,11 +25,13 @@ export interface LaneStage extends FlushedStage {
    * As `takeable`, but for a batch that needs more records to find out which ones fail. It has `rest` records behind
    * the failed ones.
    */
-  takeableInDoubt(count: number, account: SourceAccount, rest: number): number;
-  /** False while the next stages have no room for the rest of a batch. */
-  mayContinue(): boolean;
+  takeableInDoubt(count: number, rest: number): number;
+  /** False while the next stages have no room for the rest of a batch of this source. */
+  mayContinue(account: SourceAccount): boolean;
+  /** The most records of this source for whose outputs a call has room. */
+  callRecordsMax(account: SourceAccount): number;
   /** Notes that records were taken from a queue. */
-  taken(count: number, account: SourceAccount): void;
+  taken(count: number): void;
   /** Ends the records of closed fences. */
   withdraw(): void;
   /** Notes that a batch is finished. */

@@ -1,6 +1,7 @@
 /** Asks the scheduler for the next call of a batch, and cuts the call to the records that its replica takes. */
 import { quote } from "../../../base/errors.ts";
 import { busyPauseMs } from "../../limits.ts";
+import type { SourceAccount } from "../acks/budget.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 import type { Choice, ChosenCall } from "../scheduling/scheduler.ts";
@@ -91,15 +92,25 @@ export function nextCall(
   return choice;
 }
 
+/** The source of the first record of the next call. */
+export function nextAccount(
+  { stage, batch, calls }: CallingBatch,
+): SourceAccount {
+  const slot = batch.slots[calls.next.positions[0]!]!;
+  return stage.run.context.tracker.accountOf(slot);
+}
+
 /** How many of the planned records the call gets. 0 if the `rate` of the stage allows none. */
 function countFor(
-  { stage, service: { bytesMax, partitions }, batch, calls }: CallingBatch,
+  calling: CallingBatch,
   { instance: { recordsMax = Infinity, accepts }, records }: ChosenCall,
   nowMs: number,
 ): number {
+  const { stage, service: { bytesMax, partitions }, batch, calls } = calling;
   const { positions } = calls.next, { rate } = stage;
   const isCached = batch.isTest ? undefined : stage.isCached;
-  let count = Math.min(positions.length, recordsMax);
+  const fitting = stage.callRecordsMax(nextAccount(calling));
+  let count = Math.min(positions.length, recordsMax, fitting);
   const sentMax = Math.min(records, rate?.allowed(nowMs) ?? Infinity);
   // Records with a cached answer are not sent, so they are free.
   for (let n = 0, sent = 0; sentMax < count && n < count; n++) {

@@ -35,6 +35,7 @@ export class StageRun implements LaneStage, FlushedStage {
   readonly counters: StageCounters;
   readonly deadLetters: DeadLetterQueue;
   readonly outputs: StageOutputs;
+  readonly makesOutputs: boolean;
   /** Defined for a sink stage. */
   readonly flusher: SinkFlusher | undefined;
   readonly hasTimeout: boolean;
@@ -80,6 +81,8 @@ export class StageRun implements LaneStage, FlushedStage {
       !(settings.kind === "sink" && settings.delivery === "pull");
     this.deadLetters = new DeadLetterQueue(this);
     this.outputs = new StageOutputs(run.context);
+    this.makesOutputs = settings.kind === "transform" ||
+      settings.kind === "lookup";
     const { service, flusher, dedupe, dispatcher, isCached } = workersOf(this);
     adoptRate(this);
     this.isCached = isCached;
@@ -211,53 +214,36 @@ export class StageRun implements LaneStage, FlushedStage {
   }
 
   takeable(count: number, account: SourceAccount): number {
-    if (this.isHeld) return 0;
-    if (this.deadLetters.blocks || this.flusher?.blocks) return 0;
-    // Without room for outputs, only an empty queue takes more. So the source never waits for itself.
-    this.lacksOutputRoom = this.run.context.budget.outputRoom(account) <= 0;
+    if (!this.#mayMakeMore(account)) return 0;
+    // Pending records keep their bytes until the flush.
     if (this.lacksOutputRoom && this.flusher?.count) return 0;
-    if (this.#targets.length === 0) {
-      return Math.min(count, this.settings.batch.recordsMax);
-    }
-    // The stage waits for room for a full batch, as small batches cost more calls.
-    const takeable = Math.min(
-      count,
-      this.settings.batch.recordsMax,
-      this.#roomBehind,
-      this.outputs.recordsMax(account, this.#working.length),
-    );
-    for (const target of this.#targets) {
-      const isCrowded = this.lacksOutputRoom && target.#waiting > 0;
-      if (!isCrowded && target.#hasRoom(takeable)) continue;
-      target.#blocked.add(this);
-      target.#checkQueueSoon();
-      return 0;
-    }
-    return takeable;
+    return this.#fitting(Math.min(count, this.callRecordsMax(account)));
   }
 
   /**
    * Starts with a few records, as these may fail too and would fill the next stages. A few records are taken even if
    * there is no room, as the stage would otherwise stop forever.
    */
-  takeableInDoubt(count: number, account: SourceAccount, rest: number): number {
+  takeableInDoubt(count: number, rest: number): number {
     if (this.deadLetters.blocks || this.flusher?.blocks) return 0;
     const few = Math.min(count, othersAskedMax);
-    return this.takeable(Math.min(count, Math.max(few, 2 * rest)), account) ||
-      few;
+    return this.#fitting(Math.min(count, Math.max(few, 2 * rest))) || few;
+  }
+
+  callRecordsMax(account: SourceAccount): number {
+    return this.makesOutputs
+      ? this.outputs.recordsMax(account, this.#working.length)
+      : Infinity;
   }
 
   /** Checks only bytes. There is room for all records of the batch, but their outputs may be large. */
-  mayContinue(): boolean {
+  mayContinue(account: SourceAccount): boolean {
     const full = this.#targets.find((target) => !target.#hasByteRoom);
-    if (full === undefined) return true;
-    full.#blocked.add(this);
-    full.#checkQueueSoon();
-    return false;
+    if (full !== undefined) this.#waitFor(full);
+    return full === undefined && this.#mayMakeMore(account);
   }
 
-  taken(count: number, account: SourceAccount): void {
-    if (this.#targets.length > 0) this.outputs.taken(account, count);
+  taken(count: number): void {
     this.#wasFull = this.#isFull;
     this.#waiting -= count;
     for (const target of this.#targets) target.#expected += count;
@@ -280,8 +266,10 @@ export class StageRun implements LaneStage, FlushedStage {
   }
 
   finished(count: number): void {
-    this.outputs.finished(count);
     this.#checkQueueSoon();
+    const isAwaited = this.#blocked.size > 0 &&
+      this.#blocked.values().some((stage) => stage.lacksOutputRoom);
+    if (isAwaited) this.#unblock();
     for (const target of this.#targets) {
       target.#expected -= count;
       target.#unblock();
@@ -378,7 +366,6 @@ export class StageRun implements LaneStage, FlushedStage {
   takeUnfinished(each: (slot: number) => void): void {
     this.#dedupe?.takeUnfinished(each);
     this.#dispatcher?.close();
-    this.outputs.close();
     for (const { queue } of this.#lanes) {
       queue.clear(({ slots }, indexes) =>
         indexes.forEach((at) => each(slots[at]!))
@@ -393,7 +380,6 @@ export class StageRun implements LaneStage, FlushedStage {
   /** Stops at once. The records get no outcome. */
   close(): void {
     this.#dispatcher?.close();
-    this.outputs.close();
     this.deadLetters.close();
     this.flusher?.close();
     this.#dedupe?.close();
@@ -422,6 +408,40 @@ export class StageRun implements LaneStage, FlushedStage {
     this.#unblock();
     for (const run of [...this.#working]) run.skip(slots);
     this.wake();
+  }
+
+  /** How many of these records have room in the queues behind. */
+  #fitting(count: number): number {
+    if (this.isHeld) return 0;
+    if (this.deadLetters.blocks || this.flusher?.blocks) return 0;
+    // The stage waits for room for a full batch, as small batches cost more calls.
+    const takeable = Math.min(
+      count,
+      this.settings.batch.recordsMax,
+      this.#roomBehind,
+    );
+    const full = this.#targets.find((target) => !target.#hasRoom(takeable));
+    if (full !== undefined) this.#waitFor(full);
+    return full === undefined ? takeable : 0;
+  }
+
+  /**
+   * Without room for outputs, the stage goes on only if the next stages have finished their records. So a source never
+   * waits for itself. One record may be left there, because only a further one can show that it is bad.
+   */
+  #mayMakeMore(account: SourceAccount): boolean {
+    this.lacksOutputRoom = this.run.context.budget.outputRoom(account) <= 0;
+    if (!this.lacksOutputRoom) return true;
+    const busy = this.#targets.find((target) =>
+      target.#waiting > 0 || target.unfinished > 1
+    );
+    if (busy !== undefined) this.#waitFor(busy);
+    return busy === undefined;
+  }
+
+  #waitFor(target: StageRun): void {
+    target.#blocked.add(this);
+    target.#checkQueueSoon();
   }
 
   #hasRoom(records: number): boolean {

@@ -2,6 +2,7 @@
  * Sends a record again that has passed already, only to see whether the service works. Calls that are free of order
  * can have finished all good records of a file. No other record is then left to show that the rest is bad.
  */
+import { SourceAccount } from "../acks/budget.ts";
 import {
   firstPositions,
   LaneBatch,
@@ -21,6 +22,8 @@ export function callWitness(
   ended: (hasPassed: boolean) => void,
 ): void {
   const batch = new LaneBatch(), nowMs = context.ports.clock.monotonicMs();
+  // The record can be settled already, and its outputs are dropped at once.
+  const account = new SourceAccount("");
   batch.isTest = true;
   batch.addBuffer(buffer);
   batch.addRange("all", index, index + 1);
@@ -30,7 +33,7 @@ export function callWitness(
       const result = call.decode(answer, nowMs);
       if (result.spent) context.ports.release(result.spent);
       if (result.kind === "made" && result.outputs) {
-        batch.addOutputs(outputs.bufferOf(result.outputs, 1));
+        batch.addOutputs(outputs.bufferOf(result.outputs, account, 1));
       }
     } catch (error) {
       unreadableAnswer(error);

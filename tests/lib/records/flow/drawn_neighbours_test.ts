@@ -70,6 +70,8 @@ function run(seed: number): void {
     checkFlows(early);
     checkBytes();
   }
+  time.pass(300_000);
+  checkBytes();
   const late = team("late");
   checkFlows(late);
   const starved = flow.crowding.starved.map(({ run }) => run.pipeline.id);
@@ -82,6 +84,7 @@ function run(seed: number): void {
   }
   for (const each of neighbours) each.assertDelivered();
   assertEquals([flow.inFlight.records, flow.inFlight.bytes], [0, 0]);
+  assertEquals(flow.usedRuns[0]!.context.budget.expectedBytes, 0);
   assertEquals(world.letters, []);
   void flow.close();
 }

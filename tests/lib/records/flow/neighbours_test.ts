@@ -48,6 +48,45 @@ Deno.test("the outputs of a stuck pipeline stay within the share of its source",
   assert(bytes < 1.75 * mib, `${bytes} bytes`);
 });
 
+Deno.test("an outage of an hour takes no more room than one of a minute", () => {
+  const world = worldOf();
+  stuck(world, 1, embeds);
+  world.time.pass(60_000);
+  const { bytes } = world.flow.inFlight;
+  world.time.pass(3_600_000);
+  assert(world.flow.inFlight.bytes < 1.05 * bytes);
+  assert(bytes < 0.8 * mib, `${bytes} bytes`);
+});
+
+Deno.test("a transform that comes back before a dead sink makes only the outputs that have room", () => {
+  const world = worldOf();
+  stuck(world, 8);
+  const team = new Team(world, "team", { ...embeds, batchRecords: 200 });
+  team.outage = "refuses";
+  team.areTransformsDown = true;
+  team.flood();
+  world.time.pass(600_000);
+  const before = world.flow.inFlight.bytes;
+  team.areTransformsDown = false;
+  world.time.pass(600_000);
+  const made = world.flow.inFlight.bytes - before;
+  assert(made > 0 && made < mib / 64, `${made} bytes`);
+  team.outage = undefined;
+  world.time.pass(60_000);
+  team.assertDelivered();
+});
+
+Deno.test("a bad record whose output exceeds the room becomes a dead letter", () => {
+  const world = worldOf();
+  stuck(world, 8);
+  const shape = { recordBytes: 20, batchRecords: 10, outputBytes: [30_000] };
+  const shop = new Team(world, "shop", shape);
+  shop.bad.add(3);
+  shop.send();
+  world.time.pass(120_000);
+  assertEquals([shop.stored.size, world.deadSequences], [9, [3]]);
+});
+
 Deno.test("a queue takes only a part of a small total", () => {
   const world = worldOf();
   const stage = { parallelism: 1, ...batches(10, 0) };
