@@ -7,6 +7,7 @@ import { appendFile, open, rename, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { standardInput, systemReasonOf } from "../base/platform.ts";
+import { typedText } from "../base/typed_text.ts";
 import type { BinaryInput } from "../formats/binary_format.ts";
 import { pipelineFileBytesMax } from "../../clients/limits.ts";
 import { requirePermissions } from "./require_permissions.ts";
@@ -29,7 +30,7 @@ async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
     }
     read.push(piece);
   }
-  return decoded(Buffer.concat(read));
+  return typedText(Buffer.concat(read));
 }
 
 /** Reads a text file whose path is relative to `file`. */
@@ -38,27 +39,9 @@ export function readBeside(file: string, name: string): string {
   requirePermissions({ read: [path] });
   const found = statSync(path);
   if (found.isFile() && found.size <= pipelineFileBytesMax) {
-    return decoded(readFileSync(path));
+    return typedText(readFileSync(path));
   }
   throw new Error(`It is not a file of at most ${pipelineFileBytesMax} bytes`);
-}
-
-function decoded(bytes: Uint8Array): string {
-  const encoding = encodingOf(bytes);
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch (cause) {
-    throw new Error(`It is not valid ${encoding.toUpperCase()} text`, {
-      cause,
-    });
-  }
-}
-
-/** Files of Windows may be UTF-16 with a byte order mark. All others are UTF-8. */
-function encodingOf([first, second]: Uint8Array): string {
-  if (first === 0xff && second === 0xfe) return "utf-16le";
-  if (first === 0xfe && second === 0xff) return "utf-16be";
-  return "utf-8";
 }
 
 export async function* readBytes(path: string): AsyncGenerator<Uint8Array> {

@@ -20,6 +20,7 @@ import {
   invalidArgument,
   messageOf,
 } from "../base/errors.ts";
+import { withoutLoneCr } from "../base/typed_text.ts";
 import { mayImportOnlyTypes, needsBundle } from "./function_imports.ts";
 import { type Plan, planOf } from "../plan/plan.ts";
 import type {
@@ -140,8 +141,7 @@ export function readPipelines(
   requireGrant?: RequireGrant,
 ): FilePipeline[] {
   const lines = new LineCounter();
-  // A lone CR ends a line in YAML, but the library reads it as part of the line.
-  const documents = parseAllDocuments(text.replace(/\r(?!\n)/g, "\n"), {
+  const documents = parseAllDocuments(withoutLoneCr(text), {
     lineCounter: lines,
     // Without it, integers above 2^53 would be rounded.
     intAsBigInt: true,

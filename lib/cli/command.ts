@@ -186,19 +186,23 @@ export async function configured(
     return new Configuration(settings, [flags, environment]);
   }
   const place = file === undefined ? configVariable : "--config";
-  const text = await readText(named, place);
-  const { readConfigFile } = await import("./config_file.ts");
-  const values = readConfigFile(settings, named, text);
+  const bytes = await readBytes(named, place);
+  const { decodeConfigFile } = await import("./config_file.ts");
+  const overridden = new Set([...flags.keys(), ...environment.keys()]);
+  const values = decodeConfigFile(settings, named, bytes, overridden);
   return new Configuration(settings, [flags, environment, values]);
 }
 
 /** Reads the file that a setting names. */
 function readerOf(config: Configuration): (key: string) => Promise<string> {
-  return (key) => readText(config.text(key) ?? "", config.placeOf(key));
+  return async (key) => {
+    const bytes = await readBytes(config.text(key) ?? "", config.placeOf(key));
+    return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+  };
 }
 
-/** Reads a text file. `place` is the flag, variable or key that named it. */
-async function readText(path: string, place: string): Promise<string> {
+/** Reads a file. `place` is the flag, variable or key that named it. */
+async function readBytes(path: string, place: string): Promise<Uint8Array> {
   if (!processPermits.query({ name: "read", path })) {
     throw new ConveyorError(
       Code.PermissionDenied,
@@ -207,7 +211,7 @@ async function readText(path: string, place: string): Promise<string> {
     );
   }
   try {
-    return await Deno.readTextFile(path);
+    return await Deno.readFile(path);
   } catch (error) {
     throw invalidArgument(
       place,
