@@ -30,7 +30,7 @@ COLUMNS = [
     pa.field("total", pa.decimal128(18, 2)),
 ]
 REMEMBERED_ROWS = 1_000_000  # A repeat of an older row is stored again.
-KEPT_SNAPSHOTS = 100  # With None, the sink expires no snapshot.
+KEPT_SNAPSHOTS = 100  # With None, or if the table has its own rule, the sink expires no snapshot.
 
 KEY_COLUMNS = pa.schema({"_key": pa.large_binary(), "_row": pa.int64()})
 NEXT_ROW = "conveyor.next-row"
@@ -188,14 +188,24 @@ def new_rows(records, stored_keys, read_row, next_row):
     return rows, misfits
 
 
+def has_own_retention(table):
+    """True if the table or one of its branches says how long snapshots stay."""
+    return (
+        table.properties.get("gc.enabled", "true").lower() != "true"
+        or any(name.startswith("history.expire.") for name in table.properties)
+        or any(ref.max_snapshot_age_ms or ref.min_snapshots_to_keep for ref in table.refs().values())
+    )
+
+
 def expire_snapshots(table):
     """Each commit writes the list of all snapshots again, so that list must stay short."""
     named = {ref.snapshot_id for ref in table.refs().values()}
     snapshots = sorted(table.snapshots(), key=lambda each: (each.sequence_number, each.timestamp_ms))
     unnamed = [each.snapshot_id for each in snapshots if each.snapshot_id not in named]
-    if KEPT_SNAPSHOTS is None or len(unnamed) < 2 * KEPT_SNAPSHOTS:
+    if KEPT_SNAPSHOTS is None or len(unnamed) < 2 * KEPT_SNAPSHOTS or has_own_retention(table):
         return
     try:
         table.maintenance.expire_snapshots().by_ids(unnamed[:-KEPT_SNAPSHOTS]).commit()
+        log.info("Snapshots expired: %d", len(unnamed) - KEPT_SNAPSHOTS)
     except Exception as error:
         log.warning("Snapshots not expired, trying again after the next commit: %r", error)

@@ -118,3 +118,33 @@ class Commits(SinkCase):
         self.write(orders(6))
         self.assertEqual([each.sequence_number for each in other.refresh().snapshots()], [1, 5, 6, 7])
         self.assertEqual(self.column(), list(range(7)))
+
+    def count_snapshots(self, change):
+        """Makes four commits to a new table. `change` gets the table after the first."""
+        self.new_table(KEPT_SNAPSHOTS=1)
+        self.write(orders(1))
+        change(table.open_table())
+        for id in 2, 3, 4:
+            self.write(orders(id))
+        return len(table.open_table().snapshots())
+
+    def test_a_table_with_its_own_rule_keeps_its_snapshots(self):
+        for properties, count in [
+            ({"history.expire.max-snapshot-age-ms": "2592000000"}, 4),
+            ({"history.expire.min-snapshots-to-keep": "500"}, 4),
+            ({"gc.enabled": "False"}, 4),
+            ({"gc.enabled": "true"}, 2),
+        ]:
+
+            def set_rule(other):
+                other.transaction().set_properties(properties).commit_transaction()
+
+            self.assertEqual(self.count_snapshots(set_rule), count, properties)
+
+    def test_a_branch_with_its_own_rule_keeps_the_snapshots(self):
+        for rule, count in ({"max_snapshot_age_ms": 2592000000}, 4), ({"min_snapshots_to_keep": 500}, 4), ({}, 3):
+
+            def add_branch(other):
+                other.manage_snapshots().create_branch(other.current_snapshot().snapshot_id, "audit", **rule).commit()
+
+            self.assertEqual(self.count_snapshots(add_branch), count, rule)

@@ -4,6 +4,8 @@
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import { until } from "../../fixtures/time/until.ts";
 import { icebergMissing } from "../servers/iceberg.ts";
 import { seaweedMissing, SeaweedServer } from "../servers/seaweedfs.ts";
 import { IcebergProject } from "./project.ts";
@@ -36,5 +38,30 @@ testOrSkip(
     await using project = await IcebergProject.create();
     project.useCatalog(server);
     await assertPasses(project, "commit_cases");
+  },
+);
+
+testOrSkip(
+  icebergMissing,
+  "a router with follow reads later lines",
+  async () => {
+    await using project = await IcebergProject.create();
+    const { folder } = project;
+    await project.startSink();
+    await using router = await HostedRouter.start({
+      cwd: folder.path,
+      args: ["--connector-dirs", folder.path],
+    });
+    await router.apply(
+      folder.lines("iceberg.yaml").join("\n")
+        .replace("orders.jsonl", "orders.jsonl, follow: true")
+        .replace("linger: 30s", "linger: 200ms"),
+    );
+    const written = async () =>
+      (await router.stage("iceberg", "lake"))?.recordsProcessed;
+    await until(async () => await written() === 3n);
+    folder.write("orders.jsonl", '{"id":4}\n', true);
+    await until(async () => await written() === 4n);
+    assertEquals(await project.query("select count(*) from lake"), [[4]]);
   },
 );
