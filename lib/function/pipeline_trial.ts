@@ -53,6 +53,7 @@ export type TrialEvent =
       readonly reason: string;
     }
     | { readonly kind: "undecided"; readonly reason: string }
+    | { readonly kind: "emptyAsZero"; readonly reason: string }
   );
 
 export interface TrialOptions extends Pick<FunctionHost, "readSecrets"> {
@@ -138,6 +139,9 @@ export class PipelineTrial implements AsyncDisposable {
       const old = before.get(stage)!, now = after.get(stage)!;
       if (now.conditionFailures > old.conditionFailures) {
         yield { kind: "undecided", stage, reason: now.conditionFailure! };
+      }
+      if (now.emptyAsZero?.batches !== old.emptyAsZero?.batches) {
+        yield { kind: "emptyAsZero", stage, reason: now.emptyAsZero!.reason };
       }
       yield* ended.get(stage) ?? [];
       const filtered = now.filtered + now.dropped - old.filtered - old.dropped;

@@ -124,6 +124,8 @@ export const lazyReadsMax = 16;
 export const spareMembersMax = 1_024;
 /** Cached regular expressions from records' data. When there are more, all are removed. */
 export const cachedRegexesMax = 256;
+/** Cached formatters of time zones, with room for all zones of the world. When there are more, all are removed. */
+export const cachedZonesMax = 640;
 
 /** Cached answers of a regular expression. When there are more, all are removed. */
 export const rememberedTextsMax = 256;

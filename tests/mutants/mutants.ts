@@ -3,6 +3,7 @@
  * `.ci/run all` must catch each of them.
  */
 import { alertMutants } from "./alerts.ts";
+import { conditionInputMutants } from "./condition_inputs.ts";
 import { conditionMutants } from "./conditions.ts";
 import { connectorMutants } from "./connectors.ts";
 import { cornerMutants } from "./corners.ts";
@@ -56,6 +57,7 @@ export const mutants: readonly Mutant[] = [
   ...alertMutants,
   ...problemMutants,
   ...conditionMutants,
+  ...conditionInputMutants,
   ...connectorMutants,
   ...mirrorMutants,
   ...cornerMutants,

@@ -52,6 +52,12 @@ export function findingsOf(
       failures === 1 ? "once" : `${failures} times`
     }, and counted as false: ${reason}`
   );
+  for (const { stage, emptyAsZero } of stages) {
+    if (emptyAsZero === undefined) continue;
+    warnings.push(
+      `In a condition behind ${quote(stage)}, ${emptyAsZero.reason}`,
+    );
+  }
   for (const { planned, stage, dropped, missed, processed } of stages) {
     if (dropped > 0 && dropsInOutage(planned)) {
       warnings.push(`Records dropped by ${dropText(planned)}: ${dropped}`);

@@ -188,6 +188,10 @@ const kinds = {
     severity: "warning",
     advice: "Correct the condition, so that it allows for such records",
   },
+  empty_as_zero: {
+    severity: "warning",
+    advice: "Let the condition test for an empty text before it converts it",
+  },
   file_refused: {
     severity: "warning",
     advice: "Correct the file. Without --watch, then send SIGHUP to the router",

@@ -11,6 +11,7 @@ import {
   nestedLoopValuesMax,
   payloadValuesMax,
 } from "../limits.ts";
+import { EmptyTexts } from "./empty_texts.ts";
 import { environment, replacedPrefix } from "./expression_environment.ts";
 import {
   ExpressionExcess,
@@ -75,14 +76,27 @@ function compile(source: string): ExpressionResult {
   ][tree.loops]!;
   installSteps(program.ast);
   const texts = new TextMismatches(program.ast);
+  const empties = new EmptyTexts(program.ast);
+  const noteEmptyText = (record: ExpressionRecord): void => {
+    if (record.readsValues || record.emptyAsZero !== undefined) return;
+    const { excess } = record;
+    if (empties.needsZero(() => program(record.variables))) {
+      record.emptyAsZero = empties.found;
+    }
+    record.excess = excess;
+  };
   const test = (record: ExpressionRecord): boolean | undefined => {
     record.valuesMax = valuesMax;
     record.excess = undefined;
     texts.begin(record.readsValues);
+    empties.begin();
     let value: unknown;
     try {
       value = program(record.variables);
-      if (typeof value === "boolean" && !texts.isSilent) return value;
+      if (typeof value === "boolean" && !texts.isSilent) {
+        if (empties.found !== undefined) noteEmptyText(record);
+        return value;
+      }
     } catch (thrown) {
       value = thrown;
     }

@@ -27,8 +27,13 @@ import {
   recordFields,
 } from "./expression_record.ts";
 import { textFunctionNames, textFunctions } from "./expression_texts.ts";
+import {
+  durationType as duration,
+  timeFunctionNames,
+  timeFunctions,
+  timestampType as timestamp,
+} from "./expression_times.ts";
 import { cachedRegex } from "./regex.ts";
-import { dateMsMax, dateMsMin } from "./timestamp_date.ts";
 
 /** The functions and methods that an expression can call. */
 export const functionNames: ReadonlySet<string> = new Set([
@@ -58,10 +63,9 @@ export const replacedPrefix = "conveyor_";
 export const replacedNames: ReadonlySet<string> = new Set([
   "matches",
   ...textFunctionNames,
+  ...timeFunctionNames,
 ]);
 
-const timestamp = "google.protobuf.Timestamp";
-const duration = "google.protobuf.Duration";
 const int64Max = 2 ** 63;
 
 /** A node in the tree of an expression. */
@@ -94,11 +98,9 @@ function newEnvironment(): Environment {
       sync,
     )
     .registerFunction("int(uint): int", uintToInt, sync)
-    .registerFunction(`timestamp(double): ${timestamp}`, secondsDate, sync)
     .registerFunction(`int(${timestamp}): int`, timestampSeconds, sync)
     .registerFunction(`string(${timestamp}): string`, timestampText, sync)
     .registerFunction(`string(${duration}): string`, durationText, sync)
-    .registerFunction(`timestamp(${timestamp}): ${timestamp}`, same, sync)
     .registerFunction(`duration(${duration}): ${duration}`, same, sync)
     .registerOperator("bytes < bytes", (a, b) => bytesOrder(a, b) < 0)
     .registerOperator("bytes <= bytes", (a, b) => bytesOrder(a, b) <= 0)
@@ -110,6 +112,9 @@ function newEnvironment(): Environment {
       call,
       sync,
     );
+  }
+  for (const [signature, call] of timeFunctions(replacedPrefix)) {
+    environment.registerFunction(signature, call, sync);
   }
   registerJsonNumbers(environment);
   return environment;
@@ -129,13 +134,6 @@ function matchesRegex(text: string, pattern: string): boolean {
 function uintToInt(value: UnsignedInt): bigint {
   if (value.value >= int64Max) throw new Error("int overflow");
   return value.value;
-}
-
-/** Converts seconds since the epoch, as in JSON, to a date. */
-function secondsDate(seconds: number): Date {
-  const date = new Date(seconds * 1000);
-  if (date.getTime() >= dateMsMin && date.getTime() <= dateMsMax) return date;
-  throw new Error("timestamp out of range");
 }
 
 function timestampSeconds(time: { getTime(): number }): bigint {

@@ -58,6 +58,8 @@ export class ExpressionRecord {
   failure: ExpressionFailure | undefined;
   /** The first failure on the current record that a text caused. */
   mismatch: ExpressionFailure | undefined;
+  /** Describes the first empty text since the batch was opened that has decided an expression as 0. */
+  emptyAsZero: string | undefined;
   readonly #reader: RecordReader;
   readonly #metadata: ExpressionMetadata;
   #payloadTurn = -1;
@@ -155,7 +157,7 @@ export class ExpressionRecord {
     this.#metadata.forget();
     this.#json.close();
     this.#payload = this.#lazyPayload = undefined;
-    this.failure = this.mismatch = undefined;
+    this.failure = this.mismatch = this.emptyAsZero = undefined;
   }
 
   #checkCount(field: string, count: number): void {

@@ -3,6 +3,7 @@
  * it calls, the depth of its loops, and whether its regular expressions are valid. Also renames the
  * calls of replaced functions, and encodes byte literals as UTF-8.
  */
+import { quote } from "../../base/errors.ts";
 import {
   environment,
   type ExpressionNode,
@@ -149,4 +150,9 @@ export function childrenOf(node: ExpressionNode): ExpressionNode[] {
   };
   collect(node.args);
   return found;
+}
+
+/** The text of a node, for a message. */
+export function sourceOf({ input, start, end }: ExpressionNode): string {
+  return quote(input.slice(start, end)).slice(1, -1).replaceAll('\\"', "'");
 }

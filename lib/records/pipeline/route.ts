@@ -30,6 +30,8 @@ export interface Routed {
   readonly failures: number;
   /** The reason of one of these failures. */
   readonly failure?: string | undefined;
+  /** Describes an empty text that an expression has read as 0. That is no failure. */
+  readonly emptyAsZero?: string;
 }
 
 /** The records for the stage with index `stage`. There is at least one. */
@@ -83,12 +85,14 @@ export class Router {
     const targets = routes.kind === "edges"
       ? this.#followEdges(routes.edges, records, count)
       : this.#followRules(routes.rules, records, count);
-    const { failures, expressionRecord: { failure } } = this.#reader;
+    const { failures, expressionRecord: { failure, emptyAsZero } } =
+      this.#reader;
     const mismatches = this.#mismatches;
     this.#mismatches = undefined;
     this.#reader.close();
     return {
       ...mismatches && { mismatches },
+      ...emptyAsZero && { emptyAsZero },
       targets: targets.filter(({ records }) => records !== noRecords),
       unrouted: this.#unrouted.take(records, count),
       failures,

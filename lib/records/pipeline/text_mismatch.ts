@@ -2,10 +2,9 @@
  * Notices when an expression uses a text as a number, a boolean or a time. CEL then fails, or finds
  * `"1" == 1` false, and the condition looks like a filter. Each cell of CSV is such a text.
  */
-import { quote } from "../../base/errors.ts";
 import { type ExpressionNode, loopNames } from "./expression_environment.ts";
 import { wrap } from "./expression_library.ts";
-import { childrenOf } from "./expression_tree.ts";
+import { childrenOf, sourceOf } from "./expression_tree.ts";
 
 type Kind = "number" | "boolean" | "time";
 
@@ -212,10 +211,6 @@ function valueOf(text: string, kind: Kind): unknown {
   }
   const value = kind === "time" ? new Date(text) : Number(text);
   return text.trim() === "" || Number.isNaN(Number(value)) ? undefined : value;
-}
-
-function sourceOf({ input, start, end }: ExpressionNode): string {
-  return quote(input.slice(start, end)).slice(1, -1).replaceAll('\\"', "'");
 }
 
 const converters = { number: "double", boolean: "bool", time: "timestamp" };

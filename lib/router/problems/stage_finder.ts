@@ -34,6 +34,7 @@ export function stageFinder(
 ): Finder {
   const attempts = new Growth(clock, idleFailureMs);
   const conditions = new Growth(clock, eventLastsMs);
+  const empties = new Growth(clock, eventLastsMs);
   const letters = new Growth(clock, eventLastsMs);
   const drops = new Growth(clock, eventLastsMs);
   // Only the next record can show that a service is back, and an idle night has none.
@@ -50,6 +51,9 @@ export function stageFinder(
         const { trouble, counters } = stage;
         if (conditions.isRecent(stage, stage.conditionFailures)) {
           yield failedCondition(stage);
+        }
+        if (empties.isRecent(stage, stage.emptyAsZero?.batches ?? 0)) {
+          yield emptyAsZero(stage);
         }
         if (letters.isRecent(counters, counters.deadLettered)) {
           yield* sentLetters(stage);
@@ -137,6 +141,15 @@ function failedCondition(stage: StageRun): Finding {
       message: "Condition failed on a record and counts as false",
       fields: { ...ids, reason },
     },
+  };
+}
+
+function emptyAsZero(stage: StageRun): Finding {
+  return {
+    ...idsOf(stage),
+    kind: "empty_as_zero",
+    text: "A condition reads an empty text as 0",
+    detail: stage.emptyAsZero?.reason,
   };
 }
 

@@ -209,6 +209,7 @@ export class PipelineRun implements PipelineScope {
     const routed = this.#route(stage, buffer, records);
     const { targets, unrouted, unreadable, failures, failure } = routed;
     if (failures > 0) this.stages[stage]!.conditionsFailed(failures, failure!);
+    if (routed.emptyAsZero) this.stages[stage]!.readAsZero(routed.emptyAsZero);
     const loose = buffer.countOf(unrouted);
     if (targets.length !== 1 || loose > 0) {
       if (targets.length > 0) this.#branch(buffer, records, routed);

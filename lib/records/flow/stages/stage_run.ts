@@ -44,6 +44,10 @@ export class StageRun implements LaneStage, FlushedStage {
   conditionFailure: string | undefined;
   /** Failed conditions of this version. A newer version may have corrected them. */
   conditionFailures = 0;
+  /** The batches in which a condition behind the stage has read an empty text as 0, and the latest reason. */
+  emptyAsZero:
+    | { readonly batches: number; readonly reason: string }
+    | undefined;
   /** True while the stage must begin no new batch. Call `wake` after clearing it. */
   isHeld = false;
   /** True if the source of its next records had no room for outputs. Other sources can free that room. */
@@ -302,6 +306,12 @@ export class StageRun implements LaneStage, FlushedStage {
   conditionsFailed(failures: number, reason: string): void {
     this.conditionFailure ??= reason;
     this.conditionFailures += failures;
+  }
+
+  /** Counts a batch in which a condition behind the stage has read an empty text as 0. */
+  readAsZero(reason: string): void {
+    const batches = (this.emptyAsZero?.batches ?? 0) + 1;
+    this.emptyAsZero = { batches, reason };
   }
 
   /** The queues that wait for more records. */

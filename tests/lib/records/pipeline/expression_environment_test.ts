@@ -2,7 +2,16 @@
  * Goal: expressions mean what the CEL specification says. Method: expressions over one record, with their
  * values from the specification, or `fails`.
  */
+import { assertEquals } from "@std/assert";
+import { readSource } from "../../../../lib/pack/package_files.ts";
+import { functionNames } from "../../../../lib/records/pipeline/expression_environment.ts";
 import { checkExpressions as check } from "../../../fixtures/flow/expressions.ts";
+
+Deno.test("the manual lists the functions that exist", () => {
+  const page = readSource("docs/reference/pipelines.md");
+  const [, list] = /Only these functions exist:([^.]+)/.exec(page)!;
+  assertEquals(list!.match(/\w+/g)!.sort(), [...functionNames].sort());
+});
 
 Deno.test("expressions read texts as CEL specifies", () => {
   check(true, [

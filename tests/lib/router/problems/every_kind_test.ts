@@ -136,6 +136,15 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
     world.flow.setPipeline(straight({}, { edges }));
     world.time.after(5 * minuteMs, () => world.source().push(orders(1, 1)));
   },
+  empty_as_zero: (world) => {
+    const edges = [
+      edge("orders", "archive", {
+        expression: "int(record.type.substring(0, 0)) > 1",
+      }),
+    ];
+    world.flow.setPipeline(straight({}, { edges }));
+    world.time.after(5 * minuteMs, () => world.source().push(orders(1, 1)));
+  },
   file_refused: ({ is }) => is.errors = secret,
   stage_slow: (world) => {
     slowSink(world, 20_000, 20);

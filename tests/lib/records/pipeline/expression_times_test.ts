@@ -1,0 +1,185 @@
+import { assert, assertEquals } from "@std/assert";
+import { cachedZonesMax } from "../../../../lib/records/limits.ts";
+import { environment } from "../../../../lib/records/pipeline/expression_environment.ts";
+import { inspectExpression } from "../../../../lib/records/pipeline/expression_tree.ts";
+import { checkExpressions as check } from "../../../fixtures/flow/expressions.ts";
+
+/** The value or the error of an expression. With `isReplaced` false, the library's own functions give it. */
+function valueOf(source: string, isReplaced = true): string {
+  const program = environment.parse(source);
+  if (isReplaced) inspectExpression(program.ast);
+  try {
+    const value = program();
+    return value instanceof Date ? value.toISOString() : `${value}`;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+function onMachineIn(zone: string, test: () => void): void {
+  const before = process.env["TZ"];
+  const ownZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  // Unlike Deno.env, process.env also resets the zone that V8 has cached.
+  process.env["TZ"] = zone;
+  try {
+    assertEquals(new Intl.DateTimeFormat().resolvedOptions().timeZone, zone);
+    test();
+  } finally {
+    process.env["TZ"] = before ?? ownZone;
+    if (before === undefined) delete process.env["TZ"];
+  }
+}
+
+const getters: Record<string, (time: Temporal.ZonedDateTime) => number> = {
+  getFullYear: (time) => time.year,
+  getMonth: (time) => time.month - 1,
+  getDate: (time) => time.day,
+  getDayOfMonth: (time) => time.day - 1,
+  getDayOfWeek: (time) => time.dayOfWeek % 7,
+  getDayOfYear: (time) => time.dayOfYear - 1,
+  getHours: (time) => time.hour,
+  getMinutes: (time) => time.minute,
+  getSeconds: (time) => time.second,
+  getMilliseconds: (time) => time.millisecond,
+};
+const zones = [
+  "UTC",
+  "Europe/Berlin",
+  "America/New_York",
+  "Australia/Lord_Howe",
+  "Pacific/Kiritimati",
+];
+const times = [
+  "2026-07-31T23:00:00.123Z",
+  "2024-12-31T23:59:59.999Z",
+  "2024-02-29T12:00:00Z",
+  // Berlin's clocks skip the hour that these have in UTC and in New York.
+  "2026-03-29T02:30:00Z",
+  "2026-03-29T06:30:00Z",
+  "2026-03-29T00:59:59Z",
+  "2026-03-29T01:00:00Z",
+  // New York's clocks skip this hour, and Berlin's repeat the next.
+  "2026-03-08T02:30:00Z",
+  "2026-10-25T00:30:00Z",
+  "2026-10-25T01:30:00Z",
+  // Offsets had seconds.
+  "1880-01-01T00:00:00.500Z",
+  "0050-06-01T00:00:00Z",
+  "9999-12-31T00:00:00Z",
+];
+
+/** Each getter on each time, without a zone and in each zone, with Temporal's value. */
+function getterCalls(): [string, string][] {
+  return times.flatMap((time) =>
+    [undefined, ...zones, "+05:45", "-00:30"].flatMap((zone) => {
+      const local = Temporal.Instant.from(time)
+        .toZonedDateTimeISO(zone ?? "UTC");
+      return Object.entries(getters).map(([name, get]): [string, string] => [
+        `timestamp('${time}').${name}(${zone ? `'${zone}'` : ""})`,
+        `${get(local)}`,
+      ]);
+    })
+  );
+}
+
+Deno.test("no getter of times depends on the machine's zone", () => {
+  const calls = getterCalls();
+  for (const zone of zones) {
+    onMachineIn(zone, () => {
+      for (const [source, value] of calls) {
+        assertEquals(valueOf(source), value, `${source} with TZ=${zone}`);
+      }
+    });
+  }
+});
+
+Deno.test("the functions for times keep the library's values and errors", () => {
+  const time = "timestamp('2026-07-31T23:00:00Z')";
+  const operands = [
+    ..."0 -1 253402300799 253402300800 -62135596801 9223372036854775807"
+      .split(" "),
+    "'2026-06-01'",
+    "'2026-06-01T00:00:00'",
+    "'2026-07-31T08:00:00.123456789Z'",
+    "'2026-07-31 08:00:00.123456+02'",
+    "'Fri, 31 Jul 2026 08:00:00 GMT'",
+    "'2026-07-31T08:00:00.123456 is no time'",
+    "'0000-01-01T00:00:00Z'",
+  ];
+  const sources = [
+    ...operands.map((operand) => `timestamp(${operand})`),
+    ...Object.keys(getters).flatMap((name) =>
+      ["''", "'Mars/Olympus'", "'02:00'", "'europe/berlin'", "dyn('CET')"]
+        .map((zone) => `dyn(${time}).${name}(${zone})`)
+    ),
+    ...["Hours", "Minutes", "Seconds", "Milliseconds"].flatMap((unit) =>
+      ["3723.5s", "-3723.5s"].map((text) => `duration('${text}').get${unit}()`)
+    ),
+  ];
+  onMachineIn("UTC", () => {
+    for (const source of sources) {
+      assertEquals(valueOf(source), valueOf(source, false), source);
+    }
+  });
+});
+
+Deno.test("timestamp() reads a long fraction with an offset, and keeps milliseconds", () => {
+  const texts = [
+    "2026-07-31T08:00:00.012999+00:00",
+    "2026-07-31T08:00:00.01299+00:00",
+    "2026-07-31T10:00:00.012999999+02:00",
+    "2026-07-31T01:00:00.0120000-07:00",
+    "2026-07-31 13:30:00.012345+05:30",
+    "2026-07-31T10:00:00.012345+0200",
+    "2026-07-31T08:00:00.012345678901Z",
+  ];
+  const expected = "timestamp('2026-07-31T08:00:00.012Z')";
+  onMachineIn("Europe/Berlin", () =>
+    check(
+      true,
+      texts.flatMap((text) => [
+        `timestamp('${text}') == ${expected}`,
+        `['${text}'].all(x, timestamp(dyn(x)) == ${expected})`,
+      ]),
+    ));
+});
+
+Deno.test("timestamp() has the limits that the manual states", () => {
+  check("fails", ["timestamp('2026-06-01') < record.event_time"]);
+  check(true, ["timestamp('2026-06-01T00:00:00Z') > record.event_time"]);
+  onMachineIn("Europe/Berlin", () =>
+    assertEquals(
+      valueOf("timestamp('01/08/2026 08:00:00.000')"),
+      "2026-01-08T07:00:00.000Z",
+    ));
+});
+
+/** The number of formatters that `getHours` makes for these zones. */
+function formattersFor(zones: readonly string[]): number {
+  const { DateTimeFormat } = Intl;
+  let made = 0;
+  Intl.DateTimeFormat = new Proxy(DateTimeFormat, {
+    construct: (target, args) => {
+      made++;
+      return new target(...args);
+    },
+  });
+  try {
+    for (const zone of zones) valueOf(`timestamp(0).getHours('${zone}')`);
+  } finally {
+    Intl.DateTimeFormat = DateTimeFormat;
+  }
+  return made;
+}
+
+Deno.test("a zone has one formatter, until there are too many zones", () => {
+  assertEquals(formattersFor(Array(50).fill("Asia/Tokyo")), 1);
+  assert(Intl.supportedValuesOf("timeZone").length < cachedZonesMax);
+  const offsets = Array.from(
+    { length: cachedZonesMax },
+    (_, minutes) =>
+      `+${new Date(minutes * 60_000).toISOString().slice(11, 16)}`,
+  );
+  formattersFor(offsets);
+  assertEquals(formattersFor(["Asia/Tokyo"]), 1);
+});
