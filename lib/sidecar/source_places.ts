@@ -30,6 +30,7 @@ export interface SourcePlacesParts {
     Flow,
     | "commitOffsets"
     | "giveUpPipeline"
+    | "holdRestarts"
     | "holdSources"
     | "inFlightOf"
     | "troubledIds"
@@ -138,7 +139,23 @@ export class SourcePlaces {
     }
     // This does not wait for the answer: no record may enter a new version that cannot run here.
     for (const source of used) if (source.asked) this.#decide(source);
-    if (used.size > 0) void this.#ask([...used]);
+    if (used.size > 0) this.#holdRestarts([...used], this.#ask([...used]));
+  }
+
+  /**
+   * A branch can move to a pipeline that cannot run here. If the producer is no service of the pod, this sidecar may
+   * not even get that pipeline. So records start again only when it is clear that their source stays.
+   */
+  #holdRestarts(sources: readonly Source[], asking: Promise<void>): void {
+    const { flow, assigned } = this.#parts;
+    const unsure = sources.filter(({ sourceId, pipelineId, moving }) =>
+      pipelineId === "" && flow.inFlightOf(sourceId) > 0 &&
+      (moving || !assigned.hasOwnSource(sourceId))
+    );
+    if (unsure.length === 0) return;
+    const release = flow.holdRestarts();
+    void asking.then(() => Promise.all(unsure.map(({ moving }) => moving)))
+      .finally(release);
   }
 
   /** No source moves from now on. A sidecar that drains loses its assignments, and still finishes its records. */

@@ -30,6 +30,7 @@ function setUp() {
     },
     flow: {
       inFlightOf: () => facts.records,
+      holdRestarts: () => () => {},
       holdSources: () => {
         facts.holds++;
         return () => facts.holds--;

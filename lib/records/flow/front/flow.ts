@@ -189,13 +189,24 @@ export class Flow implements AsyncDisposable {
     this.#flushAcks(() => this.#pipelines.set(pipeline));
   }
 
-  /** No batch of any source enters until the result is called. With `sourceId`, only its pushed batches wait. */
+  /**
+   * No batch of any source enters until the result is called, and the changes of pipelines meanwhile are one command.
+   * With `sourceId`, only its pushed batches wait.
+   */
   holdSources(sourceId?: string): () => void {
+    const isCommand = sourceId === undefined;
     this.#holds.add(sourceId);
+    if (isCommand) this.#pipelines.beginCommand();
     return () => {
       this.#holds.remove(sourceId);
-      if (!this.#closed) this.#flushAcks();
+      if (this.#closed) return;
+      this.#flushAcks(() => isCommand && this.#pipelines.endCommand());
     };
+  }
+
+  /** No record starts again in a new version until the result is called. */
+  holdRestarts(): () => void {
+    return this.#pipelines.holdRestarts();
   }
 
   /** Stops accepting records for the pipeline. Resolves when its records are settled. */

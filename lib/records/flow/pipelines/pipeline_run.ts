@@ -47,6 +47,8 @@ export class PipelineRun implements PipelineScope {
   #hasSettled = false;
   #isOpen = false;
   #held: Held[] = [];
+  /** The first so many of `#held` are inherited. */
+  #inherited = 0;
   isPaused = false;
   #onIdle: (() => void) | undefined;
   readonly #onEmpty: (() => void)[] = [];
@@ -63,7 +65,7 @@ export class PipelineRun implements PipelineScope {
     this.context = context;
     this.pipeline = pipeline;
     this.hasLinger = pipeline.stages.some(({ batch }) => batch.lingerMs > 0);
-    this.repeats = new RestartRepeats(context.tracker);
+    this.repeats = new RestartRepeats(context.tracker, pipeline);
     this.#router = new Router(pipeline, context.ports.isOnce);
     const known = countersForVersion(counters, pipeline.stages);
     this.stages = pipeline.stages.map((stage, at) =>
@@ -156,6 +158,18 @@ export class PipelineRun implements PipelineScope {
     buffer.retain();
     this.#branches += buffer.countOf(records);
     this.#held.push({ stage, buffer, records });
+  }
+
+  /** As `enter`, for records that start again in another pipeline. They are older than the records that wait. */
+  inherit(stage: number, buffer: RecordBuffer, records: Records): void {
+    this.enter(stage, buffer, records);
+    if (this.#isOpen) return;
+    this.#held.splice(this.#inherited++, 0, this.#held.pop()!);
+  }
+
+  /** Removes the inherited records that still wait. Calls `each` with the slot and the stage of each branch. */
+  takeInherited(each: (slot: number, stage: number) => void): void {
+    this.#takeHeld(eachBranch(each), this.#inherited);
   }
 
   /** Sends records to the stages behind a source stage, before all records that wait. */
@@ -305,9 +319,7 @@ export class PipelineRun implements PipelineScope {
   /** Removes all records for good. Calls `each` with the slot and the stage of each branch. */
   takeUnfinished(each: (slot: number, stage: number) => void): void {
     this.#abortAll();
-    this.#takeHeld(({ stage, buffer, records }) =>
-      forEach(buffer, records, (i) => each(buffer.slots[i]!, stage))
-    );
+    this.#takeHeld(eachBranch(each));
     for (const stage of this.stages) {
       stage.takeUnfinished((slot) => each(slot, stage.settings.index));
     }
@@ -364,8 +376,9 @@ export class PipelineRun implements PipelineScope {
     for (const then of this.#onEmpty.splice(0)) then();
   }
 
-  #takeHeld(each: (held: Held) => void): void {
-    for (const held of this.#held.splice(0)) {
+  #takeHeld(each: (held: Held) => void, count = Infinity): void {
+    this.#inherited = 0;
+    for (const held of this.#held.splice(0, count)) {
       each(held);
       held.buffer.release();
     }
@@ -423,6 +436,13 @@ export class PipelineRun implements PipelineScope {
     counters.unrouted += filtered;
     if (filtered > 0) this.settle(slots.subarray(0, filtered));
   }
+}
+
+function eachBranch(
+  each: (slot: number, stage: number) => void,
+): (held: Held) => void {
+  return ({ stage, buffer, records }) =>
+    forEach(buffer, records, (i) => each(buffer.slots[i]!, stage));
 }
 
 function forEach(

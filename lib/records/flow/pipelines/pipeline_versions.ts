@@ -8,19 +8,25 @@
  *
  * An edit of the failure policies alone makes no version, so the healthy branches get nothing twice.
  */
-import { log } from "../../../base/log.ts";
 import { changesOnlyPolicies } from "../../pipeline/failure_policies.ts";
-import type { InboundBatch } from "../acks/inbound_batch.ts";
 import { replacedVersionMs } from "../../limits.ts";
 import type { CompiledPipeline } from "../../pipeline/types.ts";
 import type { PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { PipelineRun } from "./pipeline_run.ts";
-import type { WaitingBranch } from "./restart_repeats.ts";
+import { type Heirs, restartRecords } from "./record_restart.ts";
+
+/** What a pipeline needs to know of the others when its records start again. */
+export interface RestartScope {
+  /** True while the heirs may not be known yet. */
+  isHeld(): boolean;
+  heirsOf(run: PipelineRun): Heirs | undefined;
+}
 
 export class PipelineVersions {
   readonly #context: FlowContext;
   readonly #counters: PipelineCounters;
+  readonly #scope: RestartScope;
   /** Versions that accept or have records, the oldest first. */
   #runs: PipelineRun[] = [];
   /** The version that accepts records. It is the last one. Undefined if the pipeline is disabled. */
@@ -29,9 +35,14 @@ export class PipelineVersions {
   #replacedMs = 0;
 
   /** `counters` are shared by all versions. */
-  constructor(context: FlowContext, counters: PipelineCounters) {
+  constructor(
+    context: FlowContext,
+    counters: PipelineCounters,
+    scope: RestartScope,
+  ) {
     this.#context = context;
     this.#counters = counters;
+    this.#scope = scope;
   }
 
   /** The version that accepts records. */
@@ -73,6 +84,7 @@ export class PipelineVersions {
   restartIfStuck(): void {
     const [first] = this.#runs;
     if (!first || !this.#active || first === this.#active) return;
+    if (this.#scope.isHeld()) return;
     const { clock } = this.#context.ports;
     const isLate = clock.monotonicMs() - this.#replacedMs >= replacedVersionMs;
     if (first.isPaused || !isLate && !first.isWaiting) return;
@@ -88,8 +100,10 @@ export class PipelineVersions {
 
   /** Restarts all records in the newest version. The running version has no call in flight. */
   #restart(first: PipelineRun): void {
-    if (this.#active === undefined) return first.resume();
-    restartRecords(this.#context, this.#runs.slice(0, -1), this.#active);
+    const { isHeld, heirsOf } = this.#scope;
+    if (this.#active === undefined || isHeld()) return first.resume();
+    const replaced = this.#runs.slice(0, -1);
+    restartRecords(this.#context, replaced, this.#active, heirsOf);
     this.#context.flushAcks();
   }
 
@@ -105,114 +119,4 @@ export class PipelineVersions {
   #startTime(): void {
     this.#replacedMs = this.#context.ports.clock.monotonicMs();
   }
-}
-
-/** A branch of a record in a version. */
-interface Branch extends WaitingBranch {
-  readonly run: PipelineRun;
-}
-
-/**
- * Moves all records of `runs` to the start of `next`, in their original order. The runs must have no call in flight.
- * The sources still wait for the same acks. Records that did not come from a source, that `next` does not accept, or
- * that may lack values which it needs, are rejected.
- */
-function restartRecords(
-  context: FlowContext,
-  runs: readonly PipelineRun[],
-  next: PipelineRun,
-): void {
-  const branches: Branch[] = [];
-  for (const run of runs) {
-    run.takeUnfinished((slot, stage) => branches.push({ run, slot, stage }));
-    next.repeats.note(run.pipeline, branches.filter((it) => it.run === run));
-  }
-  const slots = new Set(
-    branches.filter((it) => !mayLackValues(context, it, next)).map(({ slot }) =>
-      slot
-    ),
-  );
-  const taken = new Set<number>();
-  for (const [batch, slotsOf] of byBatch(context, slots)) {
-    for (const slot of enter(context, batch, slotsOf, next)) taken.add(slot);
-  }
-  for (const { run, slot } of branches) {
-    if (taken.has(slot)) run.settle(Uint32Array.of(slot));
-    else run.abandon(slot);
-  }
-  if (branches.length === 0) return;
-  const { warn = log.warn } = context.ports;
-  warn(
-    "Records start again in the new version of their pipeline, so the stages that they had passed get them twice",
-    {
-      pipeline: next.pipeline.id,
-      records: new Set(branches.map(({ slot }) => slot)).size,
-    },
-  );
-}
-
-function mayLackValues(
-  { tracker }: FlowContext,
-  { run, slot }: Branch,
-  next: PipelineRun,
-): boolean {
-  const { batch, place } = tracker.originOf(slot);
-  const getsWholeRows = ({ pipeline }: PipelineRun) =>
-    pipeline.sources.some(({ selector, sendsWholeRows }) =>
-      sendsWholeRows && selector.serviceName === batch.ids.sourceIds[place]
-    );
-  return getsWholeRows(next) && !getsWholeRows(run);
-}
-
-/**
- * Groups the slots by the batches in which the records arrived, in order. Skips records that did not come from a
- * source.
- */
-function byBatch(
-  { tracker }: FlowContext,
-  slots: Iterable<number>,
-): readonly (readonly [InboundBatch, Uint32Array])[] {
-  const batches = new Map<InboundBatch, Uint32Array>();
-  for (const slot of slots) {
-    const { batch, place, window } = tracker.originOf(slot);
-    if (window === undefined) continue;
-    let slotsOf = batches.get(batch);
-    if (slotsOf === undefined) {
-      slotsOf = new Uint32Array(batch.count);
-      batches.set(batch, slotsOf);
-    }
-    slotsOf[place] = slot;
-  }
-  return [...batches].sort(([a], [b]) => a.order - b.order);
-}
-
-/** Sends the records of a batch that have a slot to `run`. Returns the slots of the accepted records. */
-function enter(
-  { tracker }: FlowContext,
-  batch: InboundBatch,
-  slots: Uint32Array,
-  run: PipelineRun,
-): readonly number[] {
-  const places = new Map<string, number[]>();
-  for (const [place, slot] of slots.entries()) {
-    if (slot === 0) continue;
-    const sourceId = batch.ids.sourceIds[place]!;
-    const placesOf = places.get(sourceId);
-    if (placesOf) placesOf.push(place);
-    else places.set(sourceId, [place]);
-  }
-  const buffer = batch.bufferOf(slots);
-  const taken: number[] = [];
-  for (const [sourceId, placesOf] of places) {
-    const stages = run.entriesOf(sourceId);
-    if (stages.length === 0) continue;
-    for (const place of placesOf) {
-      tracker.addBranches(slots[place]!, stages.length);
-      taken.push(slots[place]!);
-    }
-    const records = Uint32Array.from(placesOf);
-    for (const stage of stages) run.begin(stage, buffer, records);
-  }
-  buffer.release();
-  return taken;
 }

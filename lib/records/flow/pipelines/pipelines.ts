@@ -5,7 +5,9 @@ import type { PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { Lingers } from "./lingers.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
-import { PipelineVersions } from "./pipeline_versions.ts";
+import { PipelineVersions, type RestartScope } from "./pipeline_versions.ts";
+import type { Heirs } from "./record_restart.ts";
+import { Successions } from "./successions.ts";
 
 /** A source stage that accepts the records of a source. */
 export interface SourceEntry {
@@ -44,6 +46,14 @@ export class Pipelines {
   readonly #finishing: Set<string> = new Set();
   /** Increases when the entries of a source may have changed. */
   #version = 0;
+  readonly #successions: Successions = new Successions();
+  /** Commands that overlap count as one. */
+  #openCommands = 0;
+  #restartHolds = 0;
+  readonly #restarts: RestartScope = {
+    isHeld: () => this.#openCommands + this.#restartHolds > 0,
+    heirsOf: (run) => this.#heirsOf(run),
+  };
 
   constructor(context: FlowContext) {
     this.#context = context;
@@ -97,13 +107,35 @@ export class Pipelines {
     return this.#versions.get(pipelineId)?.runs.toReversed() ?? [];
   }
 
+  /** All changes until `endCommand` belong together. No record starts again before all of them are known. */
+  beginCommand(): void {
+    this.#openCommands++;
+  }
+
+  endCommand(): void {
+    if (--this.#openCommands > 0) return;
+    const changedIds = this.#successions.conclude(
+      () => this.#replaced(),
+      (id) => this.#readerOf(id),
+    );
+    for (const id of changedIds) this.#versions.get(id)?.restartIfStuck();
+  }
+
+  /** No record starts again until the result is called. */
+  holdRestarts(): () => void {
+    this.#restartHolds++;
+    return () => void this.#restartHolds--;
+  }
+
   /** Starts a pipeline, or a new version of it. */
   set(pipeline: CompiledPipeline): void {
+    this.#noteChange(pipeline.id);
     let versions = this.#versions.get(pipeline.id);
     if (versions === undefined) {
       versions = new PipelineVersions(
         this.#context,
         this.#countersOf(pipeline.id),
+        this.#restarts,
       );
       this.#versions.set(pipeline.id, versions);
     }
@@ -124,6 +156,7 @@ export class Pipelines {
   finish(pipelineId: string): void {
     const active = this.get(pipelineId);
     if (active === undefined) return;
+    this.#noteChange(pipelineId);
     this.#leaveSources(pipelineId, active);
     this.#finishing.add(pipelineId);
     this.#version++;
@@ -133,6 +166,7 @@ export class Pipelines {
   async remove(pipelineId: string): Promise<void> {
     const versions = this.#versions.get(pipelineId);
     if (versions === undefined) return;
+    this.#noteChange(pipelineId);
     this.#leaveSources(pipelineId, versions.active);
     this.#finishing.delete(pipelineId);
     this.#version++;
@@ -236,6 +270,32 @@ export class Pipelines {
       if (gone !== undefined) this.#counters.delete(gone);
     }
     return counters;
+  }
+
+  /** The version that accepts records from sources. */
+  #readerOf(pipelineId: string): PipelineRun | undefined {
+    return this.#finishing.has(pipelineId) ? undefined : this.get(pipelineId);
+  }
+
+  /** The versions that only finish their records. */
+  #replaced(): PipelineRun[] {
+    return [...this.#all()].filter((run) => run !== this.get(run.pipeline.id));
+  }
+
+  #noteChange(pipelineId: string): void {
+    if (this.#openCommands === 0) return;
+    this.#successions.note(pipelineId, {
+      run: this.runsOf(pipelineId)[0],
+      wasReading: this.#readerOf(pipelineId) !== undefined,
+    });
+  }
+
+  #heirsOf(run: PipelineRun): Heirs | undefined {
+    const succession = this.#successions.of(run);
+    if (succession === undefined) return undefined;
+    const runs = [...succession.heirIds].filter((id) => id !== run.pipeline.id)
+      .flatMap((id) => this.#readerOf(id) ?? []);
+    return { runs, served: succession.served };
   }
 
   #leaveSources(pipelineId: string, run: PipelineRun | undefined): void {

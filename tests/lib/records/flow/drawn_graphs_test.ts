@@ -2,11 +2,13 @@
  * Goal: pipelines and branches that share sources and a sink lose nothing, and repeat nothing without a reason.
  * Method: each seed draws graphs, outages and an operator's commands, and plays them in virtual time. A model checks
  * each write, each dead letter and each ack. At the end, the advised edits and replays must deliver every row.
+ * The second test draws commands that move branches, conditions and rules between the readers of a source.
  *
  * An argument sets the number of seeds: `SEED=7 deno task test FILE -- 1` plays seed 7 alone.
  */
 import { assert } from "@std/assert";
 import { DrawnRun } from "../../../fixtures/flow/drawn/drawn_run.ts";
+import { MovingRun } from "../../../fixtures/flow/drawn/moving_run.ts";
 import { testSeeds } from "../../../fixtures/test_seed.ts";
 
 Deno.test("Flow gives each sink of drawn graphs what the model says", async () => {
@@ -21,4 +23,14 @@ Deno.test("Flow gives each sink of drawn graphs what the model says", async () =
     rows += run.books.rows;
   }
   assert(rows > 10 * seeds.length, `the sinks got only ${rows} rows`);
+});
+
+Deno.test("Flow loses nothing when drawn commands move routes between readers", async () => {
+  for (const seed of testSeeds(Number(Deno.args[0]) || 15)) {
+    const run = new MovingRun(seed);
+    await run.play().catch((cause: Error) => {
+      const lines = [`SEED=${seed}: ${cause.message}`, ...run.story];
+      throw new Error(lines.join("\n"), { cause });
+    });
+  }
 });
