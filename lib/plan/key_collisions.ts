@@ -64,6 +64,25 @@ export function withServiceKeys(
   return withMarks(plan, marked);
 }
 
+/** The stages to which the router has given `own_keys` in `keyed`. Neither the file nor the stored version sets it. */
+export function markedStageIds(
+  plan: Plan,
+  before: Plan | undefined,
+  keyed: Plan,
+): readonly string[] {
+  const { stages } = withKeysOf(before?.config, plan.config);
+  return keyed.config.stages
+    .filter(({ ownKeys }, at) => ownKeys && !stages[at]!.ownKeys)
+    .map(({ id }) => id);
+}
+
+export function markWarning(stageId: string): string {
+  return `Stage ${quote(stageId)} gets "own_keys: true", ` +
+    "which changes its idempotency keys, because a record can reach its target in two ways. " +
+    "Write that into the file, or a new cluster can give other keys. " +
+    'If the target needs the original keys, or this pipeline replaces another one, set "own_keys: false"';
+}
+
 function withMarks(plan: Plan, marked: readonly { stage: Stage }[]): Plan {
   return plan.withStages(
     plan.config.stages.map((stage) =>

@@ -22,6 +22,7 @@ import { until } from "../fixtures/time/until.ts";
 const local = { address: "127.0.0.1:0", signals: false };
 const sides = ["credit", "debit"];
 const bothSides = ["credit 1", "credit 2", "debit 1", "debit 2"];
+const marked = /^Stage "out" gets "own_keys: true"[^"]*"own_keys: false"$/;
 const producerKeys = ["order-1", "order-2"];
 const entryOf = (recordType: string) => (record: Record) => ({
   ...record,
@@ -108,7 +109,8 @@ for (const ways of [[sides], sides.map((side) => [side])]) {
     await using setup = await RouterSetup.start();
     const { ledger, apply } = await booksOf(setup);
     const all = ways.map((way, at) => pipeline(`p${at}`, way));
-    assertEquals(await apply(...all, ...all), "");
+    assertMatch(await apply(...all), marked);
+    assertEquals(await apply(...all), "");
     const source = await setup.source();
     await source.push([...ordersFrom(1), ...ordersFrom(3)]);
     assertEquals([ledger.entries, ledger.writes], [bothSides, 8]);
@@ -185,7 +187,8 @@ Deno.test("the sink of a single run has both entries", async () => {
       { id: "out", sink: { url: book.url } },
     ],
   });
-  assertEquals([ledger.entries, warnings], [bothSides, []]);
+  assertEquals(ledger.entries, bothSides);
+  assertMatch(warnings.join(), marked);
 });
 
 Deno.test("a sink behind conditions gets the producer's keys", async () => {
@@ -244,6 +247,61 @@ Deno.test("a successor keeps the producer's keys, and its predecessor gets a war
   const outcomes = await admin.applyAll([next], { onWarning });
   assertEquals(outcomes, { next: "unchanged" });
   assertMatch(warnings.join(), /collide .* pipeline "old"/);
+});
+
+Deno.test("a new cluster gives the same keys if the file has the option that apply has named", async () => {
+  const first = pipeline("sales", ["debit"]);
+  const keysAfter = async (pipelines: Pipeline[], said: RegExp) => {
+    await using setup = await RouterSetup.start();
+    const { ledger, apply } = await booksOf(setup);
+    assertMatch(await apply(...pipelines), said);
+    await (await setup.source()).push(ordersFrom(1));
+    return [ledger.keys, ledger.entries];
+  };
+  const mended = pipeline("bonus", ["credit"], {
+    sink: "book",
+    own_keys: true,
+  });
+  assertEquals(
+    await keysAfter([mended, first], /^$/),
+    await keysAfter([first, pipeline("bonus", ["credit"])], marked),
+  );
+});
+
+Deno.test("--diff and --dry-run show own_keys before apply sets it", async () => {
+  await using setup = await RouterSetup.start();
+  const path = `${setup.dataDir}/pipelines.yaml`;
+  const router = ["--router", setup.url];
+  const run = async (pipelines: readonly object[], ...flags: string[]) => {
+    const texts = pipelines.map((each) => JSON.stringify(each));
+    Deno.writeTextFileSync(path, texts.join("\n---\n"));
+    const { code, stdout, stderr } = await ctl(["apply", "-f", path, ...flags]);
+    assertEquals(code, 0, stderr);
+    const notices = stderr.matchAll(
+      /pipeline "(\w+)": Stage "out" gets "own_/g,
+    );
+    const added = stdout.match(/^\+.*own_keys: true/gm) ?? [];
+    return [[...notices].map(([, id]) => id), added.length];
+  };
+  const [old, next] = [
+    pipeline("old", ["debit"]),
+    pipeline("next", ["credit"]),
+  ];
+  assertEquals(await run([old, next], "--dry-run"), [["next"], 0]);
+  assertEquals(await run([old, next], "--diff", ...router), [["next"], 1]);
+  await run([old], ...router);
+  assertEquals(await run([next], "--dry-run", ...router), [["next"], 0]);
+  assertEquals(await run([next], "--diff", "--short", ...router), [
+    ["next"],
+    1,
+  ]);
+  assertEquals(await run([next], "--diff", "--prune", ...router), [[], 0]);
+  const paused = { ...old, enabled: false };
+  assertEquals(await run([next, paused], "--diff", ...router), [[], 0]);
+  const renamed = { ...pipeline("new", sides), was: "old" };
+  assertEquals(await run([renamed], "--diff", ...router), [[], 0]);
+  await run([next], ...router);
+  assertEquals(await run([old, next], "--diff", ...router), [[], 0]);
 });
 
 type Written = ReturnType<typeof pipeline>;

@@ -31,6 +31,7 @@ import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
 import { groupMutants } from "./groups.ts";
 import { schedulingMutants } from "./scheduling.ts";
+import { movedBranchMutants } from "./moved_branches.ts";
 import { sharedSourceMutants } from "./shared_sources.ts";
 import { totalsMutants } from "./totals.ts";
 import { wholeMutants } from "./whole.ts";
@@ -51,6 +52,7 @@ export const mutants: readonly Mutant[] = [
   ...earlierTargetMutants,
   ...editMutants,
   ...sharedSourceMutants,
+  ...movedBranchMutants,
   ...neighbourMutants,
   ...leakMutants,
   ...leftoverMutants,

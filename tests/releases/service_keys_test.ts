@@ -40,7 +40,11 @@ for (const isMixed of [true, false]) {
         });
         const { stages } = (await admin.getPipeline(fork.id))!.config;
         assertEquals(stages[2]!.ownKeys ?? false, !isMixed);
-        assertEquals(warnings.some((it) => it.includes("own_keys")), isMixed);
+        const says = (text: string) => warnings.some((it) => it.includes(text));
+        assertEquals([says("can collide"), says('gets "own_keys')], [
+          isMixed,
+          !isMixed,
+        ]);
       }),
   );
 }

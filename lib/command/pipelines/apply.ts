@@ -7,6 +7,8 @@ import { denoVersion } from "../../base/platform.ts";
 import { hasDeno, runInDeno } from "../../cli/deno_launcher.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient } from "../../apply/admin_client.ts";
+import { withPreviewedKeys } from "../../apply/own_keys_preview.ts";
+import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import type { Call } from "../command.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
 import { textOf } from "../../apply/unchanged.ts";
@@ -16,7 +18,7 @@ import { dryRun } from "./dry_run.ts";
 import { noteMissingServices } from "./missing_services.ts";
 import { lineDiff } from "./line_diff.ts";
 import { confirmPrune, listPruned, prune } from "./prune.ts";
-import { noteEffects } from "./preview.ts";
+import { noteEffects, noteOwnKeys } from "./preview.ts";
 import { applyAll } from "./apply_all.ts";
 
 /** If any pipeline of any file is invalid, none is applied. */
@@ -39,13 +41,16 @@ export async function apply(call: Call): Promise<void> {
   const pipelines = await pipelinesIn(paths, call.read);
   if (isDry) await dryRun(call, pipelines);
   const configs = pipelines.map(({ config }) => config);
-  if (isDry && !isDiff && (isPrune || call.session.namesRouter)) {
-    await noteEffects(call, configs.map((config) => ({ config })));
+  if (isDry && !isDiff) {
+    const changes = configs.map((config) => ({ config }));
+    const hasRouter = (isPrune || call.session.namesRouter) &&
+      await noteEffects(call, changes);
+    await noteOwnKeys(call, pipelines, hasRouter);
   }
   if (isDry && !isDiff && !isPrune) return;
 
   await using admin = await call.session.admin();
-  if (isDiff) await showDiff(call, admin, configs);
+  if (isDiff) await showDiff(call, admin, pipelines);
   const pruned = isPrune ? await listPruned(call, admin, configs) : [];
   await noteEffects(call, pruned.map((pipelineId) => ({ pipelineId })));
   if (isDry || isDiff) return;
@@ -65,17 +70,19 @@ export async function apply(call: Call): Promise<void> {
 async function showDiff(
   call: Call,
   admin: AdminClient,
-  configs: readonly PipelineConfig[],
+  pipelines: readonly FilePipeline[],
 ): Promise<void> {
+  const preview = await noteOwnKeys(call, pipelines, true);
   const changed: PipelineConfig[] = [], renamed = new Set<string>();
   const write = call.flags.isSet("short") ? shortText : textOf;
   const present = async (id: string | undefined) =>
     id && !renamed.has(id) ? (await admin.getPipeline(id))?.config : undefined;
-  for (const config of configs) {
+  for (const { config } of pipelines) {
     const stored = await present(config.id) ?? await present(config.was);
     if (stored && stored.id !== config.id) renamed.add(stored.id);
     const before = stored ? escaped(write(stored)) : "";
-    const lines = lineDiff(before, escaped(write(withKeysOf(stored, config))));
+    const after = withKeysOf(stored, withPreviewedKeys(config, preview));
+    const lines = lineDiff(before, escaped(write(after)));
     const outcome = lines.length === 0
       ? "unchanged"
       : `would be ${stored ? "updated" : "created"}`;

@@ -12,6 +12,8 @@ import { pipelineBytesMax } from "../../metadata/limits.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import {
   keyWarnings,
+  markedStageIds,
+  markWarning,
   withOwnKeys,
   withServiceKeys,
 } from "../../plan/key_collisions.ts";
@@ -82,6 +84,7 @@ export async function checkHosted(
     warnings: [
       ...nameWarnings(shownConfig(config)),
       ...loopWarnings(shownConfig(config)),
+      ...markedStageIds(plan, before, keyed).map(markWarning),
       ...keyWarnings(keyed, stored, others),
       ...removalWarnings(plan, others),
       ...warnings,

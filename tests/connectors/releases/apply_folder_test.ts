@@ -79,8 +79,11 @@ testOrSkip(
   "a folder with conflicts and refusals is applied as if one by one",
   async () => {
     const found = await applied({});
+    // That release sets `own_keys` without a word.
+    const notice = /^Warning: Stage "[^"]+" gets "own_keys: true".*\n/m;
+    assertMatch(found.stderr, notice);
     assertEquals(
-      found,
+      { ...found, stderr: found.stderr.replace(notice, "") },
       await applied({ package: await packageOf(seventhRelease) }),
     );
     assertMatch(
