@@ -90,7 +90,7 @@ for (const { name, size, oldId, isCommandOld } of mixes) {
 
 testOrSkip(
   missing,
-  "only a joint change keeps the release from the log",
+  "only a joint change keeps the release from the log, and it restores a fresh backup",
   async () => {
     const old = { package: await packageOf(ninthRelease) };
     await using cluster = await RouterCluster.start(1, {});
@@ -108,9 +108,17 @@ testOrSkip(
     }
 
     await apply(readers(abc));
+    const file = `${cluster.folder}/fresh.snapshot`;
+    await said(cluster, "backup", "create", "fresh");
+    await said(cluster, "backup", "download", "fresh", file);
     assertEquals(await node.stop(), 0);
     node.start(old);
     assertNotEquals(await node.process.ended(), 0);
     assertMatch(node.process.lines.join("\n"), /a later version/);
+
+    await using restored = await RouterCluster.start(1, old);
+    await said(restored, "backup", "restore", "--file", file);
+    await using admin = await AdminClient.connect(restored.urls[0]!);
+    assertEquals((await admin.listPipelines()).map(({ id }) => id), abc);
   },
 );

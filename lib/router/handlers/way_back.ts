@@ -1,6 +1,7 @@
 /**
  * Decides whether the routers can be restarted with the previous release. That release refuses a log or
  * a snapshot above its own level, and the level of a log never falls. The pipelines only explain the answer.
+ * A backup has no log, so that release restores a fresh one unless a pipeline has a new setting.
  */
 import type { WayBack } from "../../../proto/messages/router.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
@@ -22,6 +23,7 @@ export function wayBack(
     .find((plan) => plan.level > level);
   const reason = newer
     ? `that release lacks a setting of pipeline "${shownId(newer.config)}"`
-    : "that release cannot read the cluster's log, which has a new command, or a new setting that has since been removed";
+    : "that release cannot read the cluster's log, which has a new command, or a new setting that has since been removed. " +
+      "No pipeline needs this version, so that release can also restore a fresh backup, which forgets nothing";
   return { release, possible: false, reason };
 }

@@ -35,6 +35,6 @@ Deno.test("wayBack() ends for good with the first setting that the release lacks
   await cluster.node(1).replicated.upToDate();
   assertMatch(
     wayBackText(answer()),
-    /needs a backup .* has since been removed/,
+    /needs a backup .* has since been removed. .* a fresh backup/,
   );
 });
