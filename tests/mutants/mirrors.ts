@@ -21,7 +21,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "an added function gets updates that have waited",
   job: "connectors/mirror/omitted_values",
   edits: [{
-    file: "lib/records/flow/pipelines/pipeline_versions.ts",
+    file: "lib/records/flow/pipelines/record_restart.ts",
     from: "return getsWholeRows(next)",
     to: "return false && getsWholeRows(next)",
   }],
