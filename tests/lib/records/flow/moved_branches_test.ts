@@ -129,6 +129,15 @@ for (const id of ["", "out="]) {
   });
 }
 
+Deno.test("a sink that is down gets its records after two readers have swapped their targets", async () => {
+  await using shop = new Shop(["index"], { a: ["out=bill"], b: ["out=index"] });
+  shop.push();
+  shop.apply({ a: ["out=index"], b: ["out=bill"] });
+  shop.recover();
+  assertEquals([shop.got("index"), shop.got("bill")], [all, twice]);
+  assertEquals(shop.repeats, { "b/out": 20 });
+});
+
 Deno.test("new targets for two readers repeat nothing in the healthy one", async () => {
   await using shop = new Shop(["index"], { a: ["out=bill"], b: ["out=index"] });
   shop.push();
