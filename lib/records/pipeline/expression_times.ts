@@ -20,6 +20,8 @@ const dayMs = 86_400_000;
 /** The lengths of the texts that `timestamp()` reads, after a long fraction is cut. */
 const timeCharsMin = 20;
 const timeCharsMax = 30;
+/** Python writes a time without a zone so if its fraction is 0. */
+const wholeSeconds = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d$/;
 
 const utcGetters: Readonly<Record<string, (time: Date) => number>> = {
   getFullYear: (time) => time.getUTCFullYear(),
@@ -78,7 +80,8 @@ function textDate(text: string): Date {
   const short = text.length > timeCharsMax
     ? text.replace(/(:\d\d\.\d{3})\d+/, "$1")
     : text;
-  if (short.length >= timeCharsMin && short.length <= timeCharsMax) {
+  const isLongEnough = short.length >= timeCharsMin || wholeSeconds.test(short);
+  if (isLongEnough && short.length <= timeCharsMax) {
     const date = new Date(short);
     if (isInRange(date)) return date;
   }

@@ -99,7 +99,7 @@ Deno.test("the functions for times keep the library's values and errors", () => 
     ..."0 -1 253402300799 253402300800 -62135596801 9223372036854775807"
       .split(" "),
     "'2026-06-01'",
-    "'2026-06-01T00:00:00'",
+    "'2026-06-01T00:00'",
     "'2026-07-31T08:00:00.123456789Z'",
     "'2026-07-31 08:00:00.123456+02'",
     "'Fri, 31 Jul 2026 08:00:00 GMT'",
@@ -182,4 +182,13 @@ Deno.test("a zone has one formatter, until there are too many zones", () => {
   );
   formattersFor(offsets);
   assertEquals(formattersFor(["Asia/Tokyo"]), 1);
+});
+
+Deno.test("timestamp() reads a time without a zone alike with and without a fraction", () => {
+  onMachineIn("Europe/Berlin", () => {
+    for (const time of ["T08:00:00", " 08:00:00", "T08:00:00.000000"]) {
+      const value = valueOf(`timestamp("2026-07-31${time}")`);
+      assertEquals(value, "2026-07-31T06:00:00.000Z");
+    }
+  });
 });
