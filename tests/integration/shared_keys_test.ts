@@ -278,7 +278,7 @@ Deno.test("--diff and --dry-run show own_keys before apply sets it", async () =>
     const { code, stdout, stderr } = await ctl(["apply", "-f", path, ...flags]);
     assertEquals(code, 0, stderr);
     const notices = stderr.matchAll(
-      /pipeline "(\w+)": Stage "out" gets "own_/g,
+      /pipeline "(\w+)"(?: in a new cluster)?: Stage "out" gets "own_/g,
     );
     const added = stdout.match(/^\+.*own_keys: true/gm) ?? [];
     return [[...notices].map(([, id]) => id), added.length];

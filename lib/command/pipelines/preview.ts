@@ -50,9 +50,10 @@ export async function noteOwnKeys(
     ? stored.map(({ id }) => id).filter((id) => !named.has(id))
     : [];
   const preview = previewOwnKeys(files, stored, prunedIds);
+  const place = asksRouter ? "" : " in a new cluster";
   for (const [id, stageIds] of preview) {
     for (const stageId of stageIds) {
-      call.note(`Warning: pipeline "${id}": ${markWarning(stageId)}`);
+      call.note(`Warning: pipeline "${id}"${place}: ${markWarning(stageId)}`);
     }
   }
   return preview;
