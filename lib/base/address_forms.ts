@@ -43,6 +43,17 @@ export function hostInUrl(host: string): string {
   return host.includes(":") && !host.startsWith("[") ? `[${host}]` : host;
 }
 
+/** The URL of a registered endpoint. */
+export function endpointUrl(
+  { host, port, useTls }: {
+    readonly host: string;
+    readonly port: number;
+    readonly useTls: boolean;
+  },
+): string {
+  return `${useTls ? "https" : "http"}://${hostInUrl(host)}:${port}`;
+}
+
 /** Formats a host without a URL, with an IPv6 address without brackets. */
 export function bareHost(host: string): string {
   return host.replace(/^\[(.+)\]$/, "$1");

@@ -1,6 +1,7 @@
 /** The headers of a call, as a handler reads them. */
 import { Buffer } from "node:buffer";
 import type { CallContext } from "../net/rpc/handler.ts";
+import { serviceHeader } from "../net/service_header.ts";
 
 /** What the kit adds to the context of a handler. */
 export interface CallHeaders {
@@ -11,9 +12,10 @@ export interface CallHeaders {
   readonly headers: { readonly [name: string]: string | undefined };
 }
 
+/** Leaves out the name of the service. If a handler passed it on, the next service would turn the call away. */
 export function headersOf({ metadata }: CallContext): CallHeaders["headers"] {
   return Object.fromEntries(
-    Object.entries(metadata).map((
+    Object.entries(metadata).filter(([name]) => name !== serviceHeader).map((
       [name, values],
     ) => [name, values.map(textOf).join(", ")]),
   );

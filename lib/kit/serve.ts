@@ -20,7 +20,7 @@ import {
 import { inTime } from "../base/pause.ts";
 import { onEndSignal } from "../base/platform.ts";
 import { drainTimeoutMs } from "../net/limits.ts";
-import type { Handlers } from "../net/rpc/handler.ts";
+import type { Handlers, ServiceHost } from "../net/rpc/handler.ts";
 import { Health } from "../net/rpc/health.ts";
 import {
   reflectionHandlers,
@@ -30,6 +30,7 @@ import { RpcServer } from "../net/rpc/server.ts";
 import type { RpcServerOptions } from "../net/rpc/server_options.ts";
 import { drainable } from "./drainable.ts";
 import { closeGraceMs, finishGraceMs, recordsAtOnceMax } from "./limits.ts";
+import { OwnCalls } from "./own_calls.ts";
 import { orderOption, type RecordOrder } from "./record_order.ts";
 import {
   type RegisterOptions,
@@ -166,8 +167,16 @@ export async function serveHandlers<
   const draining = new AbortController();
   const health = new Health([service.name]);
   const server = new RpcServer(options, report);
-  server.add(service, drainable(service, handlers, draining.signal, running));
-  health.addTo(server);
+  let registration: Registration | undefined;
+  const ownCalls = register && new OwnCalls(
+    server,
+    register.service.name,
+    () => registration?.registeredId,
+  );
+  const host: ServiceHost = ownCalls ?? server;
+  host.add(service, drainable(service, handlers, draining.signal, running));
+  health.addTo(host);
+  ownCalls?.addOtherRoles(service.name);
   const names = [
     service.name,
     "grpc.health.v1.Health",
@@ -184,7 +193,6 @@ export async function serveHandlers<
     );
   }
   const bound = await server.listen(address);
-  let registration: Registration | undefined;
   const stop = async (): Promise<void> => {
     const endMs = systemClock.monotonicMs() + drainTimeoutMs;
     const leftMs = (): number => Math.max(0, endMs - systemClock.monotonicMs());

@@ -12,8 +12,6 @@ import {
 import { onlyItem } from "./only_item.ts";
 import { optionsFor } from "./options_for.ts";
 import type { Method } from "../../proto/service.ts";
-import type { Endpoint } from "../../proto/messages/common.ts";
-import { hostInUrl } from "../base/address_forms.ts";
 import { abortable } from "../base/abortable.ts";
 import {
   asConveyorError,
@@ -41,6 +39,14 @@ interface Connection {
   open: Channel | undefined;
   losses: number;
   incarnation: number;
+}
+
+/** A registered service that calls are meant for. */
+export interface CalledService {
+  /** The headers that name it. */
+  readonly metadata: Readonly<Record<string, string>> | undefined;
+  /** The error to throw for a failed call. It differs if another service has turned the call away. */
+  errorFor(url: string, thrown: unknown): unknown;
 }
 
 /** The connections of one node. */
@@ -82,10 +88,13 @@ export class ChannelPool implements AsyncDisposable {
       /** Undefined for no timeout. */
       readonly timeoutMs: number | undefined;
     },
+    service?: CalledService,
   ): Promise<Uint8Array> {
     const channel = await this.#channel(url, method);
     const isOwn = ownServices.test(method.path);
-    const metadata = isOwn ? authorizationOf(this.#nodeToken) : undefined;
+    const metadata = isOwn
+      ? authorizationOf(this.#nodeToken)
+      : service?.metadata;
     try {
       const { message } = await channel.unary(method, request, {
         signal,
@@ -93,7 +102,8 @@ export class ChannelPool implements AsyncDisposable {
         ...metadata ? { metadata } : {},
       });
       return message;
-    } catch (error) {
+    } catch (thrown) {
+      const error = service?.errorFor(url, thrown) ?? thrown;
       // A missing role says nothing about the records, so they must not become dead letters.
       const isDenied = asConveyorError(error).code === Code.PermissionDenied;
       if (isDenied && method.path === relayPath) {
@@ -109,9 +119,18 @@ export class ChannelPool implements AsyncDisposable {
     method: Method<Uint8Array, Uint8Array, "server_stream">,
     request: Uint8Array,
     signal: AbortSignal,
+    service?: CalledService,
   ): AsyncGenerator<Uint8Array, void, void> {
     const channel = await abortable(this.#channel(url, method), signal);
-    yield* channel.stream(method, onlyItem(request), { signal });
+    const metadata = service?.metadata;
+    try {
+      yield* channel.stream(method, onlyItem(request), {
+        signal,
+        ...metadata && { metadata },
+      });
+    } catch (thrown) {
+      throw service?.errorFor(url, thrown) ?? thrown;
+    }
   }
 
   /**
@@ -208,9 +227,4 @@ function unreachable(url: string, reason: unknown): ConveyorError {
   return new UnansweredError("unsent", Code.Unavailable, text, {
     cause: error,
   });
-}
-
-/** The URL of an endpoint. */
-export function urlOf({ host, port, useTls }: Endpoint): string {
-  return `${useTls ? "https" : "http"}://${hostInUrl(host)}:${port}`;
 }

@@ -17,6 +17,7 @@ import type { Random } from "../base/random.ts";
 import { routerListings } from "../metadata/state/listings.ts";
 import { groupIdsOf, type PodState } from "../metadata/state/pod_replicas.ts";
 import type { ChannelPool } from "../net/channel_pool.ts";
+import type { ListRegistrations } from "../records/replicas/called_name.ts";
 import type { CallsInFlight } from "./calls_in_flight.ts";
 import { ReplicaDirectory } from "./replicas/replica_directory.ts";
 
@@ -55,13 +56,14 @@ export class StateDirectory implements ServiceDirectory {
     hosted: HostedPort,
     random: Random,
     { addresses, inProcess }: Unregistered = {},
+    registrations?: ListRegistrations,
   ) {
     this.#addresses = addresses;
     this.#inProcess = inProcess;
     this.#state = state;
     this.#outlets = outlets;
     this.#hosted = hosted;
-    this.#listed = new ReplicaDirectory(pool, random);
+    this.#listed = new ReplicaDirectory(pool, random, registrations);
   }
 
   get calls(): CallsInFlight {

@@ -58,6 +58,7 @@ import { letterEnvelopes } from "./letters/letter_envelopes.ts";
 import { foundingId } from "../metadata/consensus/lineage.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PendingRecords } from "./pending_records.ts";
+import { routerRegistrations } from "./replicas/listed_registrations.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { openWritesIn } from "./open_writes_file.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
@@ -183,6 +184,7 @@ export async function startRecords(
       beforeRead: (sourceId) => placement?.keys.beforePull(sourceId),
       mayPull: (sourceId) => placement?.places.mayPull(sourceId) ?? true,
       channels,
+      registrations: targets.registrations,
     }),
   );
   const supply = started.add(
@@ -381,6 +383,7 @@ async function openTargets(
   );
   const addresses = started.add(new AddressDirectory({ grants, ...dial }));
   const addressed = started.add(new AddressedSources({ grants, ...dial }));
+  const registrations = started.add(routerRegistrations(node, dial)).list;
   const directory = new StateDirectory(
     replicated.state,
     channels,
@@ -388,6 +391,7 @@ async function openTargets(
     hosted,
     systemRandom,
     { addresses, inProcess: local?.instances },
+    registrations,
   );
   const sinks = new SinkLetters(
     directory,
@@ -407,6 +411,7 @@ async function openTargets(
     placement,
     lifecycle,
     directory,
+    registrations,
     addresses,
     addressed,
     letters,

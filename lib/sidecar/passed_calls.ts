@@ -69,12 +69,13 @@ export class PassedCalls {
     { signal, timeLeftMs = Infinity }: CallContext,
   ): Promise<MessageInit<PassCallResponse>> {
     const method = this.#admit(call);
-    const { localEndpoint: url, path, request } = call;
+    const { serviceName, localEndpoint: url, path, request } = call;
+    const called = this.#channels.nameInPod?.(serviceName, url);
     const timeoutMs = Math.min(Math.floor(timeLeftMs) + 1, attemptTimeoutMsMax);
     const before = this.#channels.incarnation(url);
     this.#open++;
     const outcome = await this.#channels
-      .call(url, method, request, { signal, timeoutMs })
+      .call(url, method, request, { signal, timeoutMs }, called)
       .then(
         (answer) => ({ answer }),
         (error) => ({ error: passedError(asConveyorError(error)) }),

@@ -21,11 +21,13 @@ import type {
   ServiceDirectory,
 } from "../records/flow/ports.ts";
 import type { CompiledPipeline } from "../records/pipeline/types.ts";
+import type { ListRegistrations } from "../records/replicas/called_name.ts";
 import {
   type ReplicaChannels,
   ReplicaDirectory,
 } from "../router/replicas/replica_directory.ts";
 import type { LocalServices } from "./local_services.ts";
+import { RegisteredNames } from "./registered_names.ts";
 import { relayedStages, type RelayPlace, relayPlaces } from "./relays.ts";
 import { addCount } from "../base/add_count.ts";
 
@@ -37,6 +39,7 @@ export interface RoutingTableParts {
   readonly services: Pick<LocalServices, "stated" | "isHealthy">;
   /** Routers of the cluster, for stages whose records are pulled. */
   readonly routers: readonly string[];
+  readonly registrations?: ListRegistrations;
 }
 
 interface Routes {
@@ -50,6 +53,7 @@ export class RoutingTable implements ServiceDirectory {
   readonly channels: ReplicaChannels;
   readonly #parts: RoutingTableParts;
   readonly #directory: ReplicaDirectory;
+  readonly #names: RegisteredNames;
   /** By pipeline id. */
   readonly #routes: Map<string, Routes> = new Map();
   /** Number of stages that can be relayed to each URL. */
@@ -63,15 +67,17 @@ export class RoutingTable implements ServiceDirectory {
 
   constructor(parts: RoutingTableParts) {
     const { pool } = this.#parts = parts;
+    this.#names = new RegisteredNames(parts.registrations);
     this.channels = {
-      call: async (url, method, request, limits) => {
+      call: async (url, method, request, limits, service) => {
         addCount(this.#calls, url, 1);
         try {
-          return await pool.call(url, method, request, limits);
+          return await pool.call(url, method, request, limits, service);
         } finally {
           addCount(this.#calls, url, -1);
         }
       },
+      nameInPod: (name, url) => this.#names.of(name, url),
       incarnation: (url) => pool.incarnation(url),
       keepOnly: (urls) => {
         // A discovered service that has stopped listening can still answer the calls that it has.
@@ -106,8 +112,12 @@ export class RoutingTable implements ServiceDirectory {
   /** The sidecar knows the health of its own services best, and calls them even while it drains. */
   servicesChanged(): void {
     const { sidecarId, services } = this.#parts;
-    const known = (this.#pods?.replicas ?? [])
-      .map((each) => podListing(each, sidecarId));
+    const replicas = this.#pods?.replicas ?? [];
+    this.#names.set(
+      services.stated,
+      replicas.filter((each) => each.sidecarId === sidecarId),
+    );
+    const known = replicas.map((each) => podListing(each, sidecarId));
     const own = services.stated.map((service) => {
       const isHealthy = services.isHealthy(service);
       const state = { isHealthy, isDraining: false };

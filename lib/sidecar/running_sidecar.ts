@@ -46,6 +46,7 @@ import {
   DataPlaneHandler,
   dataPlaneService,
 } from "../router/handlers/data_plane_handler.ts";
+import { ListedRegistrations } from "../router/replicas/listed_registrations.ts";
 import {
   invalidPipelines,
   processFinders,
@@ -97,6 +98,7 @@ export class RunningSidecar {
   readonly #options: ResolvedSidecarOptions;
   readonly #pool: ChannelPool;
   readonly #checks: ChannelPool;
+  readonly #registrations: ListedRegistrations;
   readonly #passed: PassedCalls;
   readonly #cluster: RouterChannel;
   readonly #table: RoutingTable;
@@ -156,7 +158,12 @@ export class RunningSidecar {
         this.#assignments.nudge();
       },
     });
+    this.#registrations = new ListedRegistrations(() => options.routers, {
+      ...options.connect,
+      ...options.guard.dial,
+    });
     this.#table = new RoutingTable({
+      registrations: this.#registrations.list,
       sidecarId,
       pool: this.#pool,
       ownUrl: () => this.#ownUrl,
@@ -289,6 +296,7 @@ export class RunningSidecar {
     await this.#checks.close();
     await this.#watching;
     await this.#pool.close();
+    await this.#registrations.close();
     await this.#sources.close();
     await this.#cluster.close();
   }

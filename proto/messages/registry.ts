@@ -10,7 +10,10 @@ import type { Duration, Timestamp } from "./google.ts";
 
 /** Registers and finds services. Served by the router. */
 export interface ServiceRegistryMethods {
-  /** Registers a service, or replaces its registration. */
+  /**
+   * Registers a service, or replaces its registration. A service that takes
+   * calls should check the header "conveyor-service": see ServiceIdentity.name.
+   */
   register: {
     request: RegisterRequest;
     response: RegisterResponse;

@@ -254,6 +254,11 @@ export interface PodReplica {
   isHealthy: boolean;
   /** Whether its sidecar drains. */
   isDraining: boolean;
+  /**
+   * If the service has registered too, the URL of that registration. Its
+   * sidecar then names it in each call.
+   */
+  registeredUrl?: string | undefined;
 }
 
 /** A sidecar to register. */

@@ -32,6 +32,7 @@ import { replicaMutants } from "./replicas.ts";
 import { groupMutants } from "./groups.ts";
 import { schedulingMutants } from "./scheduling.ts";
 import { movedBranchMutants } from "./moved_branches.ts";
+import { serviceNameMutants } from "./service_names.ts";
 import { sharedSourceMutants } from "./shared_sources.ts";
 import { totalsMutants } from "./totals.ts";
 import { wholeMutants } from "./whole.ts";
@@ -51,6 +52,7 @@ export const mutants: readonly Mutant[] = [
   ...keptMutants,
   ...earlierTargetMutants,
   ...editMutants,
+  ...serviceNameMutants,
   ...sharedSourceMutants,
   ...movedBranchMutants,
   ...neighbourMutants,

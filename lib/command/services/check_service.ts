@@ -22,6 +22,7 @@ import {
   unchecked,
   wrong,
 } from "./finding.ts";
+import { tryOtherName } from "./name_trial.ts";
 import { trySource } from "./source_trial.ts";
 import { ask, readSamples, stated, streamFault, type Trial } from "./trial.ts";
 
@@ -104,7 +105,17 @@ async function tryService(trial: Trial): Promise<Row[]> {
     rows.every(({ message }) => message === rows[0]!.message);
   return isShut
     ? [ofService(wrong("calls", rows[0]!.message))]
-    : [ofService(health), ...rows];
+    : [ofService(health), ...await nameRows(trial, rows), ...rows];
+}
+
+/** A service that fails its calls anyway shows nothing. */
+async function nameRows(trial: Trial, rows: readonly Row[]): Promise<Row[]> {
+  const working = Object.keys(roles).find((role) =>
+    rows.some((row) => row.role === role) &&
+    !rows.some((row) => row.role === role && isWrong(row))
+  );
+  if (working === undefined) return [];
+  return [ofService(await tryOtherName(trial, working as Role))];
 }
 
 /** Only NOT_SERVING stops the router, because a proxy may not pass health checks on. */

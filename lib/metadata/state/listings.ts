@@ -1,7 +1,7 @@
 /** Describes registered services and the services of pods in one form, so that one rule selects both. */
 import { HealthStatus, ServiceType } from "../../../proto/messages/common.ts";
 import type { PodReplica } from "../../../proto/messages/sidecar.ts";
-import { hostInUrl } from "../../base/address_forms.ts";
+import { endpointUrl } from "../../base/address_forms.ts";
 import {
   exactlyOnceCapability,
   groupIdsOf,
@@ -133,7 +133,6 @@ function registeredListing(
   service: RegisteredService,
 ): Listing {
   const { identity, metadata } = service;
-  const { host, port, useTls } = service.endpoint!;
   return {
     id: identity.serviceId,
     name: identity.name,
@@ -142,7 +141,7 @@ function registeredListing(
     groupIds: groupIdsOf(state, service),
     isHealthy: healthOf(service) !== HealthStatus.Unhealthy,
     isDraining: service.draining,
-    url: `${useTls ? "https" : "http"}://${hostInUrl(host)}:${port}`,
+    url: endpointUrl(service.endpoint!),
     weight: metadata.weight,
     stated: {
       callsMax: metadata.maxConcurrentRequests,

@@ -1,7 +1,7 @@
 /** Reads the services of pods from the state, and finds the services that have also registered by themselves. */
 import type { PodReplica } from "../../../proto/messages/sidecar.ts";
 import type { Sidecar } from "../../../proto/messages/state.ts";
-import { bareHost } from "../../base/address_forms.ts";
+import { bareHost, endpointUrl } from "../../base/address_forms.ts";
 import type { State } from "./state.ts";
 import type { RegisteredService } from "./types.ts";
 import { memoized } from "../../base/memoized.ts";
@@ -30,7 +30,8 @@ export function podReplicas(state: PodState, name = ""): PodReplica[] {
       exactlyOnce: service.traits.exactlyOnce ||
         registered.identity.capabilities.includes(exactlyOnceCapability),
     };
-    return { ...replica, service: { ...service, traits } };
+    const registeredUrl = endpointUrl(registered.endpoint!);
+    return { ...replica, service: { ...service, traits }, registeredUrl };
   });
 }
 

@@ -206,6 +206,7 @@ class ServerCallContext implements CallContext {
   readonly #open: OpenCalls;
   readonly #stream: HandledStream | undefined;
   #controller: AbortController | undefined;
+  #metadata: CallContext["metadata"] | undefined;
   /** Number of the call in `OpenCalls`. 0 if it is not there. */
   #number = 0;
   #ended = false;
@@ -239,7 +240,7 @@ class ServerCallContext implements CallContext {
   }
 
   get metadata(): CallContext["metadata"] {
-    return metadataFromGrpc(this.#call.metadata);
+    return this.#metadata ??= metadataFromGrpc(this.#call.metadata);
   }
 
   get peer(): string {

@@ -1,9 +1,9 @@
 /** Describes the pulls from services, which have a registration or an address. */
+import { endpointUrl } from "../../base/address_forms.ts";
 import {
   cursorsCapability,
   type PullShare,
 } from "../../metadata/state/pull_shares.ts";
-import { urlOf } from "../../net/channel_pool.ts";
 import type { PullChannels, PullTarget } from "./source_pull.ts";
 
 /** A source that a stage names by its address. */
@@ -27,7 +27,7 @@ export interface ServicePull {
 export function registeredPull(
   { sourceId, source, partition, of }: PullShare,
 ): ServicePull {
-  const url = urlOf(source.endpoint!);
+  const url = endpointUrl(source.endpoint!);
   const renumbers = source.identity.capabilities.includes(cursorsCapability);
   return {
     key: JSON.stringify([sourceId, partition, source.registrationId, url]),
@@ -35,6 +35,7 @@ export function registeredPull(
       sourceId,
       partition,
       url,
+      registeredName: source.identity.name,
       renumbers,
       waitsAtLargeRecord: renumbers,
     },

@@ -20,6 +20,7 @@ import { log } from "../../base/log.ts";
 import { type Random, systemRandom } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
+import { CalledName, type ListRegistrations } from "../replicas/called_name.ts";
 import { LocalAttempt, type LocalPull } from "./local_attempt.ts";
 import {
   PullAttempt,
@@ -36,6 +37,8 @@ export interface PullTarget {
   readonly partition: number | undefined;
   /** The URL of the source. */
   readonly url: string;
+  /** Defined for a registered source. All calls name it. */
+  readonly registeredName?: string;
   /**
    * The consumer id. All nodes of a cluster use the same one, so that the source sees one consumer
    * after a takeover.
@@ -84,10 +87,24 @@ export interface Attempt {
 export interface PullPorts {
   readonly intake: Pick<Flow, "openSource" | "numbers">;
   readonly channels: PullChannels;
+  readonly registrations?: ListRegistrations | undefined;
   readonly progress: PullProgress;
   readonly scheduler: Scheduler;
   /** @default that of the system */
   readonly random?: Random;
+}
+
+function channelsTo(target: PullTarget, ports: PullPorts): PullChannels {
+  const { registeredName: name, url, channels = ports.channels } = target;
+  if (name === undefined) return channels;
+  const called = new CalledName({ name, url }, ports.registrations);
+  return {
+    messageBytesMax: channels.messageBytesMax,
+    call: (url, method, request, limits) =>
+      channels.call(url, method, request, limits, called),
+    stream: (url, method, request, signal) =>
+      channels.stream(url, method, request, signal, called),
+  };
 }
 
 /** The pull of one share. */
@@ -115,7 +132,7 @@ export class SourcePull {
     earlier: readonly SourcePull[] = [],
   ) {
     this.target = target;
-    this.#ports = { ...ports, channels: target.channels ?? ports.channels };
+    this.#ports = { ...ports, channels: channelsTo(target, ports) };
     this.#running = this.#begin(earlier.map(({ ended }) => ended));
   }
 

@@ -31,6 +31,10 @@ import type {
 } from "../../records/flow/ports.ts";
 import { isByKey } from "../../records/flow/stages/lane_rules.ts";
 import type { ServiceSelection } from "../../records/pipeline/types.ts";
+import {
+  CalledName,
+  type ListRegistrations,
+} from "../../records/replicas/called_name.ts";
 import { Replica } from "../../records/replicas/replica.ts";
 import { ReplicaSet } from "../../records/replicas/replica_set.ts";
 import type { Role } from "../../records/replicas/statement.ts";
@@ -40,10 +44,11 @@ import { PodSets } from "./pod_sets.ts";
 import { memoized } from "../../base/memoized.ts";
 import { addCount } from "../../base/add_count.ts";
 
-export type ReplicaChannels = Pick<
-  ChannelPool,
-  "call" | "incarnation" | "keepOnly"
->;
+export interface ReplicaChannels
+  extends Pick<ChannelPool, "call" | "incarnation" | "keepOnly"> {
+  /** Only in a sidecar: a service of its pod that has registered too. */
+  readonly nameInPod?: (name: string, url: string) => CalledName | undefined;
+}
 
 /** The instances that a stage selects. */
 interface Selected extends Pick<Replicas, "absence"> {
@@ -69,6 +74,7 @@ export class ReplicaDirectory {
   readonly calls: CallsInFlight = new CallsInFlight();
   readonly #channels: ReplicaChannels;
   readonly #random: Random;
+  readonly #registrations: ListRegistrations | undefined;
   /** By version of a stage, as two versions may run one after the other. */
   readonly #selected: WeakMap<ServiceSelection, Selected> = new WeakMap();
   /** Stages that call one instance share it, and so its limits. */
@@ -84,7 +90,12 @@ export class ReplicaDirectory {
   /** The instances whose keys have moved, although they are listed as healthy. */
   #givenUp: ReadonlySet<string> = new Set();
 
-  constructor(channels: ReplicaChannels, random: Random) {
+  constructor(
+    channels: ReplicaChannels,
+    random: Random,
+    registrations?: ListRegistrations,
+  ) {
+    this.#registrations = registrations;
     this.#channels = channels;
     this.#random = random;
   }
@@ -244,8 +255,9 @@ export class ReplicaDirectory {
     const key = keyOf(listing);
     const byRole = this.#replicas.get(key) ?? {};
     this.#replicas.set(key, byRole);
+    if (byRole[role]) return byRole[role];
     const { call, incarnation } = this.#connection(listing);
-    return byRole[role] ??= new Replica({
+    return byRole[role] = new Replica({
       id,
       role,
       weight,
@@ -278,9 +290,18 @@ export class ReplicaDirectory {
   }
 
   #connection({ url, name, pod }: Listing): InstanceConnection {
+    const registered = pod
+      ? undefined
+      : new CalledName({ name, url }, this.#registrations);
     const direct: InstanceConnection = {
       call: (method, request, limits) =>
-        this.#channels.call(url, method, request, limits),
+        this.#channels.call(
+          url,
+          method,
+          request,
+          limits,
+          registered ?? this.#channels.nameInPod?.(name, url),
+        ),
       incarnation: () => this.#channels.incarnation(url),
     };
     return pod?.reach === "sidecar"
@@ -290,8 +311,8 @@ export class ReplicaDirectory {
 }
 
 /** An instance that is listed again with the same data keeps the count of its calls. */
-const keyOf = memoized(({ id, url, weight, stated }: Listing): string =>
-  JSON.stringify([id, url, weight, stated])
+const keyOf = memoized(({ id, name, url, weight, stated }: Listing): string =>
+  JSON.stringify([id, name, url, weight, stated])
 );
 
 function isOwn({ pod }: Listing): boolean {

@@ -5,6 +5,7 @@ import { serveSink } from "../../../lib/connector/connector.ts";
 import { python } from "../../connectors/servers/grpc_python.ts";
 import { blockUnder, root } from "../../fixtures/manual/manual_blocks.ts";
 import { Nginx, nginxMissing } from "../../fixtures/net/nginx.ts";
+import { assertTurnsAway } from "./own_name.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { line, RouterSetup } from "../../fixtures/routers/router_setup.ts";
@@ -62,7 +63,7 @@ test("the manual's transform registers with a router", async () => {
     (await block("Register a service", "python", port, reference))
       .replace("127.0.0.1:50051", setup.url.replace("http://", ""));
   const script = await block("A transform in Python", "python", port);
-  project.write("wet.py", script.replace(/.*\n$/, registers));
+  project.write("wet.py", script.replace(/(.*\n){5}$/, registers));
   await using _wet = await project.start("python wet.py", port);
   const written: string[] = [];
   await using _wall = await serveSink(
@@ -81,6 +82,7 @@ test("the manual's transform registers with a router", async () => {
     payload: new TextEncoder().encode(`{"precipitation":${mm}}`),
   })));
   assertEquals(written, ['{"precipitation":2}']);
+  await assertTurnsAway(port, "wet");
 });
 
 test("the manual's one call pushes an event", async () => {

@@ -15,6 +15,7 @@ import {
 import { LanguageProject } from "../../fixtures/services/language_project.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { failingHandlerSteps, plant, poison } from "./failing_handlers.ts";
+import { assertTurnsAway } from "./own_name.ts";
 import { runsWithTransportOptions } from "./rust_transport.ts";
 import {
   days,
@@ -101,6 +102,7 @@ async function staysRegistered(project: LanguageProject): Promise<void> {
     `${rust.command("producer")} ${router.host} numbers <week.jsonl`,
   );
   assertEquals(stored, week.flatMap(expected).map(({ day }) => day));
+  await assertTurnsAway(port, "wet");
 }
 
 async function pushesAgain(project: LanguageProject): Promise<void> {

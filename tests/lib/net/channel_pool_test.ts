@@ -2,7 +2,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../lib/base/errors.ts";
 import { timeoutMsMax } from "../../../lib/base/limits.ts";
-import { ChannelPool, urlOf } from "../../../lib/net/channel_pool.ts";
+import { endpointUrl } from "../../../lib/base/address_forms.ts";
+import { ChannelPool } from "../../../lib/net/channel_pool.ts";
 import { RpcServer } from "../../../lib/net/rpc/server.ts";
 import { rawMethod } from "../../../proto/service.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
@@ -80,7 +81,7 @@ test("ChannelPool blames no record for an invalid address", async () => {
   await using pool = new ChannelPool({ connectTimeoutMs: 100 });
   // A router of another version may have registered such addresses.
   for (const host of ["wall.1", "256.1.1.1", "fe80::1%eth0", "a/b"]) {
-    const url = urlOf({ host, port: 1, useTls: false });
+    const url = endpointUrl({ host, port: 1, useTls: false });
     const { message } = await rejection(call(pool, url), Code.Unavailable);
     assert(message.includes(url), message);
   }
@@ -96,10 +97,10 @@ test("ChannelPool.close() ends all connections, and refuses new calls", async ()
   await server.close(0);
 });
 
-Deno.test("urlOf() puts an IPv6 address in brackets, and uses https with TLS", () => {
+Deno.test("endpointUrl() puts an IPv6 address in brackets, and uses https with TLS", () => {
   const endpoint = { host: "h", port: 1, useTls: false };
-  assertEquals(urlOf(endpoint), "http://h:1");
-  assertEquals(urlOf({ ...endpoint, host: "::1" }), "http://[::1]:1");
-  assertEquals(urlOf({ ...endpoint, host: "[::1]" }), "http://[::1]:1");
-  assertEquals(urlOf({ ...endpoint, useTls: true }), "https://h:1");
+  assertEquals(endpointUrl(endpoint), "http://h:1");
+  assertEquals(endpointUrl({ ...endpoint, host: "::1" }), "http://[::1]:1");
+  assertEquals(endpointUrl({ ...endpoint, host: "[::1]" }), "http://[::1]:1");
+  assertEquals(endpointUrl({ ...endpoint, useTls: true }), "https://h:1");
 });

@@ -5,7 +5,8 @@ use std::{net::SocketAddr, time::Duration};
 use anyhow::{Context, Result};
 use tokio::time::{interval, sleep, timeout};
 use tokio_stream::{StreamExt, wrappers::IntervalStream};
-use tonic::transport;
+use tonic::metadata::MetadataValue;
+use tonic::{Request, Status, transport};
 
 use crate::conveyor::common::{Endpoint, ServiceIdentity};
 use crate::conveyor::registry::service_registry_client::ServiceRegistryClient;
@@ -13,6 +14,20 @@ use crate::conveyor::registry::{HeartbeatRequest, RegisterRequest};
 
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+const SERVICE_HEADER: &str = "conveyor-service";
+
+/// Turns away a call for a service that had this address before. `name` is percent-encoded.
+pub fn own_call(name: &'static str, request: Request<()>) -> Result<Request<()>, Status> {
+    match request.metadata().get(SERVICE_HEADER) {
+        Some(called) if called != name => {
+            let mut status = Status::unavailable(format!("this is {name}"));
+            let own = MetadataValue::from_static(name);
+            status.metadata_mut().insert(SERVICE_HEADER, own);
+            Err(status)
+        }
+        _ => Ok(request),
+    }
+}
 
 /// Never returns. The router must be able to reach the service at `address`.
 pub async fn stay_registered(

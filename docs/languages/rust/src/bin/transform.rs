@@ -5,6 +5,7 @@
 
 use anyhow::Context;
 use serde_json::Value;
+use tonic::service::InterceptorLayer;
 use tonic::transport::{Endpoint, Server};
 use tonic::{Request, Response, Status};
 use weather::conveyor::common::{Record, ServiceIdentity, ServiceType};
@@ -14,7 +15,10 @@ use weather::conveyor::transform::transform_service_server::{
 use weather::conveyor::transform::{
     ProcessBatchRequest, ProcessBatchResponse, TransformResult, TransformStatus,
 };
-use weather::{MESSAGE_BYTES_MAX, argument, registration::stay_registered};
+use weather::registration::{own_call, stay_registered};
+use weather::{MESSAGE_BYTES_MAX, argument};
+
+const NAME: &str = "wet";
 
 /// Returns `None` for a dry day. The changed record keeps its id, its key and its cells.
 fn change(mut record: Record) -> anyhow::Result<Option<Record>> {
@@ -73,13 +77,14 @@ async fn main() -> anyhow::Result<()> {
         let identity = ServiceIdentity {
             service_id: format!("wet-{address}"),
             service_type: ServiceType::Transform.into(),
-            name: "wet".into(),
+            name: NAME.into(),
             ..Default::default()
         };
         tokio::spawn(stay_registered(router, identity, address));
     }
     let service = TransformServiceServer::new(WetDays).max_decoding_message_size(MESSAGE_BYTES_MAX);
     Server::builder()
+        .layer(InterceptorLayer::new(|request| own_call(NAME, request)))
         .add_service(service)
         .serve(address)
         .await?;

@@ -1,0 +1,90 @@
+/** Turns away the calls that a router means for a service that had this address before. */
+import {
+  type Method,
+  type MethodTypes,
+  rawMethod,
+  type Service,
+} from "../../proto/service.ts";
+import {
+  lookupService,
+  sinkService,
+  sourceService,
+  transformService,
+} from "../../proto/services.ts";
+import { Code, ConveyorError } from "../base/errors.ts";
+import type { CallContext, Handlers, ServiceHost } from "../net/rpc/handler.ts";
+import {
+  callForOther,
+  encodedName,
+  serviceHeader,
+} from "../net/service_header.ts";
+
+type AnyHandler = (input: unknown, call: CallContext) => unknown;
+type AnyService = Service<Record<string, MethodTypes>>;
+
+const roles = [sourceService, transformService, lookupService, sinkService];
+
+/** Adds services to the server of a registered service, each with the check of the header. */
+export class OwnCalls implements ServiceHost {
+  readonly #server: ServiceHost;
+  readonly #name: string;
+  readonly #encodedName: string;
+  readonly #registeredId: () => string | undefined;
+
+  /** `registeredId` returns the id of the service while it is registered. */
+  constructor(
+    server: ServiceHost,
+    name: string,
+    registeredId: () => string | undefined,
+  ) {
+    this.#server = server;
+    this.#name = name;
+    this.#encodedName = encodedName(name);
+    this.#registeredId = registeredId;
+  }
+
+  /** A missing method checks the header too, because a router believes UNIMPLEMENTED. */
+  add<M extends { readonly [P in keyof M]: MethodTypes }>(
+    service: Service<M>,
+    handlers: Handlers<M>,
+  ): this {
+    const methods: Record<string, Method> = {};
+    const checked: Record<string, AnyHandler> = {};
+    for (const [name, method] of Object.entries<Method>(service.methods)) {
+      const own = (handlers as Record<string, AnyHandler | undefined>)[name];
+      const handler = own ?? unimplemented(name);
+      methods[name] = own ? method : rawMethod(method);
+      checked[name] = (input, call) => {
+        this.#check(call);
+        return handler(input, call);
+      };
+    }
+    this.#server.add<Record<string, MethodTypes>>(
+      { name: service.name, methods },
+      checked as Handlers<Record<string, MethodTypes>>,
+    );
+    return this;
+  }
+
+  /** The service that had this address can have any role. */
+  addOtherRoles(ownRole: string): void {
+    for (const role of roles) {
+      if (role.name !== ownRole) this.add(role as AnyService, {});
+    }
+  }
+
+  #check({ metadata }: CallContext): void {
+    const called = metadata[serviceHeader]?.[0];
+    if (called === undefined || called === this.#encodedName) return;
+    throw callForOther({ name: this.#name, serviceId: this.#registeredId() });
+  }
+}
+
+function unimplemented(method: string): AnyHandler {
+  return () => {
+    throw new ConveyorError(
+      Code.Unimplemented,
+      `The server does not implement the method ${method}`,
+    );
+  };
+}

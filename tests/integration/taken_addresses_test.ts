@@ -1,0 +1,301 @@
+/**
+ * Goal: records wait while another service has the address of theirs, and a server can have a second name. Method: a
+ * router, a sidecar and services in this process. A registration without heartbeats stands for a killed service. No
+ * leak checks: grpc-js may still be dialling an address that is gone.
+ */
+import { assertEquals } from "@std/assert";
+import {
+  RegistryClient,
+  ServiceType,
+  Sidecar,
+  SourceClient,
+} from "@conveyor/grpc";
+import {
+  type ConnectorOptions,
+  serveLookup,
+  serveSink,
+  serveSource,
+  serveTransform,
+} from "@conveyor/grpc/connector";
+import { pause } from "../../lib/base/pause.ts";
+import { freePort } from "../fixtures/process/free_ports.ts";
+import {
+  numberOf,
+  numbers,
+  RouterSetup,
+} from "../fixtures/routers/router_setup.ts";
+import { registered } from "../fixtures/services/registered.ts";
+import { until } from "../fixtures/time/until.ts";
+
+const types = {
+  sink: ServiceType.Sink,
+  transform: ServiceType.Transform,
+  lookup: ServiceType.Lookup,
+  source: ServiceType.Source,
+};
+type Role = keyof typeof types;
+
+const wanted = "rechnung für 東京";
+// Words of a quota and of a proxy must mean nothing in a name.
+const other = "quota-gateway-ü";
+const quickRetry = {
+  max_attempts: 1,
+  initial_backoff: "1ms",
+  max_backoff: "5ms",
+};
+
+function test(name: string, fn: () => Promise<void>): void {
+  Deno.test({ name, sanitizeOps: false, sanitizeResources: false, fn });
+}
+
+/** Returns the numbers of the records that the service has handled. */
+async function serve(setup: RouterSetup, role: Role, name: string, port = 0) {
+  const handled: number[] = [];
+  const options: ConnectorOptions = {
+    ...registered(setup.url, name),
+    address: `127.0.0.1:${port}`,
+  };
+  const note = (record: Parameters<typeof numberOf>[0]) =>
+    void handled.push(numberOf(record));
+  const start = {
+    sink: () => serveSink(note, options),
+    transform: () =>
+      serveTransform((record) => note(record) ?? record, options),
+    lookup: () =>
+      serveLookup((record) => note(record) ?? { found: "yes" }, options),
+    source: () =>
+      serveSource(async function* ({ sourceId, positions }) {
+        for (
+          const record of numbers(3).slice(Number(positions.get(0) ?? 1n) - 1)
+        ) {
+          handled.push(Number(record.id.sequenceNumber));
+          yield { ...record, id: { ...record.id, sourceId } };
+        }
+      }, options),
+  };
+  return { handled, server: setup.own(await start[role]()) };
+}
+
+/** Registers `wanted` at this port for an hour. The returned function starts its heartbeats, and returns one that stops them. */
+async function registerWanted(
+  setup: RouterSetup,
+  role: Role,
+  port: number,
+): Promise<() => () => Promise<void>> {
+  const registry = setup.own(await RegistryClient.connect(setup.url));
+  const serviceId = `${wanted}-1`;
+  const { registrationId } = await registry.register({
+    identity: {
+      serviceId,
+      name: wanted,
+      serviceType: types[role],
+      capabilities: ["pull"],
+    },
+    endpoint: { host: "127.0.0.1", port },
+    heartbeatInterval: { seconds: 1_200n },
+  });
+  const over = new AbortController();
+  async function* beats() {
+    while (!over.signal.aborted) {
+      yield { serviceId, registrationId };
+      await pause(50, over.signal);
+    }
+  }
+  return () => {
+    const answers = Array.fromAsync(registry.heartbeats(beats()));
+    const stop = async (): Promise<void> => {
+      over.abort();
+      await answers;
+    };
+    setup.own({ [Symbol.asyncDispose]: stop });
+    return stop;
+  };
+}
+
+/** Applies a pipeline in which `wanted` has this role. Returns what reaches the end, if `wanted` is not the end. */
+async function applyLine(
+  setup: RouterSetup,
+  role: Role,
+  rules: object = {},
+): Promise<readonly number[]> {
+  const service = role === "lookup"
+    ? {
+      stage_type: "lookup",
+      service_selector: { service_name: wanted },
+      lookup: { key_fields: ["key"] },
+    }
+    : { [role]: wanted };
+  const stages = [
+    ...role === "source" ? [] : [{ id: "in", source: "numbers" }],
+    {
+      id: "it",
+      ...service,
+      ...role !== "source" && { retry: quickRetry, ...rules },
+    },
+    ...role === "sink" ? [] : [{ id: "out", sink: "store" }],
+  ];
+  const stored = await setup.store();
+  const edges = [stages.map(({ id }) => id).join(" -> ")];
+  await (await setup.admin()).apply(
+    { id: "line", enabled: true, stages, edges } as never,
+  );
+  return stored;
+}
+
+/** Waits for more refusals than any record has attempts, and than an inquiry waits for. */
+async function untilOftenRefused(setup: RouterSetup): Promise<void> {
+  const admin = await setup.admin();
+  await until(async () => {
+    const { status } = (await admin.getPipeline("line"))!;
+    return Number(status.stageStatuses.it?.errors ?? 0) > 60;
+  });
+}
+
+async function untilProblem(
+  setup: RouterSetup,
+  wrong: readonly number[],
+): Promise<void> {
+  const admin = await setup.admin();
+  const text = `service "${other}" has that address now`;
+  await until(async () => {
+    assertEquals(wrong, []);
+    const { problems } = await admin.problems();
+    return problems.some(({ message }) => message.includes(text));
+  });
+}
+
+const situations: readonly (readonly [Role, holder: Role, rules?: object])[] = [
+  ["sink", "sink"],
+  ["sink", "transform", { on_error: "dead_letter" }],
+  ["transform", "transform", { on_error: "dead_letter" }],
+  ["lookup", "lookup"],
+];
+for (const [role, holder, rules] of situations) {
+  test(`the records of a ${role} wait while a ${holder} has its address`, async () => {
+    await using setup = await RouterSetup.start();
+    const port = freePort();
+    await registerWanted(setup, role, port);
+    const wrong = await serve(setup, holder, other, port);
+    await applyLine(setup, role, rules);
+    const pushed = (await setup.source()).push(numbers(3));
+    await Promise.race([untilOftenRefused(setup), pushed]);
+    const right = await serve(setup, role, wanted);
+    await pushed;
+    assertEquals([right.handled.toSorted(), wrong.handled], [[1, 2, 3], []]);
+  });
+}
+
+async function waitsWithProblem(role: "source" | "sink"): Promise<void> {
+  await using setup = await RouterSetup.start();
+  const port = freePort();
+  await registerWanted(setup, role, port);
+  const wrong = await serve(setup, role, other, port);
+  const stored = await applyLine(setup, role);
+  const pushed = role === "sink" && (await setup.source()).push(numbers(3));
+  await untilProblem(setup, wrong.handled);
+  const right = await serve(setup, role, wanted);
+  await pushed;
+  const arrived = role === "sink" ? right.handled : stored;
+  await until(() => arrived.length === 3);
+  assertEquals([arrived, wrong.handled], [[1, 2, 3], []]);
+}
+
+test("a problem says who has the address of a source or of a sink", async () => {
+  await Promise.all([waitsWithProblem("source"), waitsWithProblem("sink")]);
+});
+
+for (const role of ["sink", "source"] as const) {
+  test(`a ${role} gets a second name after its own, and needs no heartbeat for it`, async () => {
+    await using setup = await RouterSetup.start();
+    const port = freePort();
+    const { handled } = await serve(setup, role, other, port);
+    await registerWanted(setup, role, port);
+    const stored = await applyLine(setup, role);
+    if (role === "sink") {
+      void (await setup.source()).push(numbers(3)).catch(() => {});
+    }
+    const arrived = role === "sink" ? handled : stored;
+    await until(() => arrived.length === 3, { stallMs: 20_000 });
+  });
+}
+
+test("an older second name counts once it is renewed, but not for the next holder of the address", async () => {
+  await using setup = await RouterSetup.start();
+  const port = freePort();
+  const beat = await registerWanted(setup, "sink", port);
+  const first = await serve(setup, "sink", other, port);
+  await applyLine(setup, "sink");
+  const source = await setup.source();
+  const stopBeats = beat();
+  void source.push(numbers(3)).catch(() => {});
+  await until(() => first.handled.length === 3, { stallMs: 20_000 });
+
+  await stopBeats();
+  await first.server.close();
+  const next = await serve(setup, "sink", "next", port);
+  const pushed = source.push(numbers(1, 4));
+  const admin = await setup.admin();
+  await until(async () => {
+    assertEquals(next.handled, []);
+    const { status } = (await admin.getPipeline("line"))!;
+    return status.stageStatuses.it!.trouble.includes(`"next"`);
+  });
+  const right = await serve(setup, "sink", wanted);
+  await pushed;
+  assertEquals([right.handled, next.handled], [[4], []]);
+});
+
+/** A sidecar whose pod has the source "numbers", and the sink `wanted` at this port. */
+async function sourceInPod(
+  setup: RouterSetup,
+  port: number,
+): Promise<SourceClient> {
+  const sidecar = setup.own(
+    new Sidecar({
+      sidecarId: "pod",
+      routers: setup.url,
+      grpcAddr: "127.0.0.1:0",
+      services: [
+        { name: "numbers", type: "source" },
+        { name: wanted, type: "sink", url: `http://127.0.0.1:${port}` },
+      ],
+    }),
+  );
+  const { grpc } = await sidecar.start();
+  return setup.own(
+    await SourceClient.connectToSidecar(`http://${grpc}`, "numbers"),
+  );
+}
+
+test("a sidecar names a registered service, also after its registration has ended", async () => {
+  await using setup = await RouterSetup.start();
+  const port = freePort();
+  const before = await serve(setup, "sink", wanted, port);
+  await applyLine(setup, "sink");
+  const source = await sourceInPod(setup, port);
+  await source.push(numbers(1));
+  await before.server.close();
+  const wrong = await serve(setup, "sink", other, port);
+  // The router has no registration left, so it calls through the sidecar.
+  const pushes = [
+    source.push(numbers(1, 2)),
+    (await setup.source()).push(numbers(1, 3)),
+  ];
+  await untilProblem(setup, wrong.handled);
+  await wrong.server.close();
+  const after = await serve(setup, "sink", wanted, port);
+  await Promise.all(pushes);
+  assertEquals([after.handled.toSorted(), wrong.handled], [[2, 3], []]);
+});
+
+for (const isRegistered of [false, true]) {
+  test(`a sidecar calls a server by a second name that is ${isRegistered ? "" : "not "}registered`, async () => {
+    await using setup = await RouterSetup.start();
+    const port = freePort();
+    const { handled } = await serve(setup, "sink", other, port);
+    if (isRegistered) await registerWanted(setup, "sink", port);
+    await applyLine(setup, "sink");
+    await (await sourceInPod(setup, port)).push(numbers(3));
+    assertEquals(handled, [1, 2, 3]);
+  });
+}

@@ -1,0 +1,78 @@
+/** Bugs that let records reach a service that has taken the address of theirs, or that stop a second name. */
+import type { Edit, Mutant } from "./mutant.ts";
+
+const taken = "integration/taken_addresses";
+const ofKit = "lib/kit/own_calls";
+const ofSigns = "lib/records/replicas/second_name";
+
+function mutant(name: string, job: string, filter: string, edit: Edit): Mutant {
+  return { name: `service names: ${name}`, job, filter, edits: [edit] };
+}
+
+export const serviceNameMutants: readonly Mutant[] = [
+  mutant("a call has no header", taken, "a sink wait while a sink", {
+    file: "lib/net/channel_pool.ts",
+    from: "service?.metadata;\n    try {\n      const { message }",
+    to: "undefined;\n    try {\n      const { message }",
+  }),
+  mutant("a pull has no header", taken, "a problem says", {
+    file: "lib/records/pull/service_pulls.ts",
+    from: "      registeredName: source.identity.name,\n",
+    to: "",
+  }),
+  mutant("the kit ignores the header", ofKit, "each method", {
+    file: "lib/kit/own_calls.ts",
+    from: "        this.#check(call);\n",
+    to: "",
+  }),
+  mutant(
+    "another role is unimplemented",
+    taken,
+    "a sink wait while a transform",
+    {
+      file: "lib/kit/serve.ts",
+      from: "  ownCalls?.addOtherRoles(service.name);\n",
+      to: "",
+    },
+  ),
+  mutant("a handler sees the header", ofKit, "cannot pass", {
+    file: "lib/kit/call_headers.ts",
+    from: "name !== serviceHeader",
+    to: 'name !== ""',
+  }),
+  mutant("a second name waits for ever", taken, "a sink gets a second name", {
+    file: "lib/records/replicas/called_name.ts",
+    from: "if (isSecondName(this.#signs)) this.#callAs(holder.name);",
+    to: "",
+  }),
+  mutant(
+    "a second name is called without a header",
+    taken,
+    "an older second name",
+    {
+      file: "lib/records/replicas/called_name.ts",
+      from: "this.#callAs(holder.name)",
+      to: 'this.#callAs("")',
+    },
+  ),
+  mutant("a restored registration is a second name", ofSigns, "only signs", {
+    file: "lib/records/replicas/second_name.ts",
+    from: "const isNewer = here.some(",
+    to: "const isNewer = listed.some(",
+  }),
+  mutant(
+    "a sidecar forgets a name with its registration",
+    taken,
+    "a sidecar names",
+    {
+      file: "lib/sidecar/registered_names.ts",
+      from: "this.of(serviceName, localEndpoint) ??",
+      to: "",
+    },
+  ),
+  mutant("a passed call has no header", taken, "a sidecar names", {
+    file: "lib/sidecar/passed_calls.ts",
+    from: "this.#channels.nameInPod?.(serviceName, url)",
+    to: "undefined",
+  }),
+];
