@@ -41,6 +41,10 @@ export interface Unregistered {
   readonly inProcess?: ReadonlyMap<string, ServiceInstance> | undefined;
 }
 
+interface DirectoryOptions extends Unregistered {
+  readonly registrations?: ListRegistrations;
+}
+
 export class StateDirectory implements ServiceDirectory {
   readonly #state: PodState;
   readonly #listed: ReplicaDirectory;
@@ -55,8 +59,7 @@ export class StateDirectory implements ServiceDirectory {
     outlets: OutletsPort,
     hosted: HostedPort,
     random: Random,
-    { addresses, inProcess }: Unregistered = {},
-    registrations?: ListRegistrations,
+    { addresses, inProcess, registrations }: DirectoryOptions = {},
   ) {
     this.#addresses = addresses;
     this.#inProcess = inProcess;

@@ -58,7 +58,6 @@ import { letterEnvelopes } from "./letters/letter_envelopes.ts";
 import { foundingId } from "../metadata/consensus/lineage.ts";
 import { nodeMetrics } from "./node_metrics.ts";
 import { PendingRecords } from "./pending_records.ts";
-import { routerRegistrations } from "./replicas/listed_registrations.ts";
 import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { openWritesIn } from "./open_writes_file.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
@@ -184,7 +183,6 @@ export async function startRecords(
       beforeRead: (sourceId) => placement?.keys.beforePull(sourceId),
       mayPull: (sourceId) => placement?.places.mayPull(sourceId) ?? true,
       channels,
-      registrations: targets.registrations,
     }),
   );
   const supply = started.add(
@@ -310,7 +308,7 @@ async function openTargets(
   started: StartedParts,
   pulls: () => PullSupervisor | undefined,
 ) {
-  const { replicated, store: { identity } } = node;
+  const { replicated, registrations, store: { identity } } = node;
   const channels = started.add(
     ChannelPool.forServices({
       connectTimeoutMs: serviceConnectTimeoutMs,
@@ -383,15 +381,13 @@ async function openTargets(
   );
   const addresses = started.add(new AddressDirectory({ grants, ...dial }));
   const addressed = started.add(new AddressedSources({ grants, ...dial }));
-  const registrations = started.add(routerRegistrations(node, dial)).list;
   const directory = new StateDirectory(
     replicated.state,
     channels,
     outlets,
     hosted,
     systemRandom,
-    { addresses, inProcess: local?.instances },
-    registrations,
+    { addresses, inProcess: local?.instances, registrations },
   );
   const sinks = new SinkLetters(
     directory,
@@ -411,7 +407,6 @@ async function openTargets(
     placement,
     lifecycle,
     directory,
-    registrations,
     addresses,
     addressed,
     letters,

@@ -1,6 +1,6 @@
 /**
  * Goal: records wait while another service has the address of theirs, and a server can have a second name. Method: a
- * router, a sidecar and services in this process. A registration without heartbeats stands for a killed service. No
+ * router, a sidecar and services, mostly in this process. A registration without heartbeats stands for a killed service. No
  * leak checks: grpc-js may still be dialling an address that is gone.
  */
 import { assertEquals } from "@std/assert";
@@ -24,6 +24,9 @@ import {
   numbers,
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
+import { chainOf } from "../fixtures/routers/chains.ts";
+import { onLoopback } from "../fixtures/routers/hosted_router.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { until } from "../fixtures/time/until.ts";
 
@@ -159,8 +162,8 @@ async function untilProblem(
   const text = `service "${other}" has that address now`;
   await until(async () => {
     assertEquals(wrong, []);
-    const { problems } = await admin.problems();
-    return problems.some(({ message }) => message.includes(text));
+    const { open } = await admin.problems();
+    return open.some((it) => `${it.text} ${it.detail}`.includes(text));
   });
 }
 
@@ -184,6 +187,22 @@ for (const [role, holder, rules] of situations) {
     assertEquals([right.handled.toSorted(), wrong.handled], [[1, 2, 3], []]);
   });
 }
+
+test("a live replica gets all records while the address of a dead one is taken", async () => {
+  await using setup = await RouterSetup.start();
+  const port = freePort();
+  await registerWanted(setup, "sink", port);
+  const wrong = await serve(setup, "sink", other, port);
+  const stored: number[] = [];
+  const service = { serviceId: "live", name: wanted };
+  await setup.sink(wanted, (record) => void stored.push(numberOf(record)), {
+    register: { router: setup.url, service },
+  });
+  await applyLine(setup, "sink");
+  const source = await setup.source();
+  for (const record of numbers(20)) await source.push([record]);
+  assertEquals([stored.length, wrong.handled], [20, []]);
+});
 
 async function waitsWithProblem(role: "source" | "sink"): Promise<void> {
   await using setup = await RouterSetup.start();
@@ -245,6 +264,32 @@ test("an older second name counts once it is renewed, but not for the next holde
   assertEquals([right.handled, next.handled], [[4], []]);
 });
 
+test("a router that does not lead finds a second name too", async () => {
+  await using cluster = await RouterCluster.start(3, { deno: onLoopback });
+  await using registry = await RegistryClient.connect(cluster.urls);
+  const stored: number[] = [];
+  await using sink = await serveSink(
+    (record) => void stored.push(numberOf(record)),
+    registered(cluster.urls, other),
+  );
+  await registry.register({
+    identity: { serviceId: "second", name: wanted, serviceType: types.sink },
+    endpoint: { host: "127.0.0.1", port: Number(new URL(sink.url).port) },
+    heartbeatInterval: { seconds: 1_200n },
+  });
+  await cluster.apply(
+    chainOf("line", [{ source: "numbers" }, { sink: wanted }]),
+  );
+  for (const [partition, url] of cluster.urls.entries()) {
+    await using source = await SourceClient.connect(url, "numbers");
+    await source.push([{
+      id: { partition, sequenceNumber: 1n },
+      text: `${partition}`,
+    }]);
+  }
+  assertEquals(stored, [0, 1, 2]);
+});
+
 /** A sidecar whose pod has the source "numbers", and the sink `wanted` at this port. */
 async function sourceInPod(
   setup: RouterSetup,
@@ -279,7 +324,10 @@ test("a sidecar names a registered service, also after its registration has ende
   // The router has no registration left, so it calls through the sidecar.
   const pushes = [
     source.push(numbers(1, 2)),
-    (await setup.source()).push(numbers(1, 3)),
+    (await setup.source()).push([{
+      id: { partition: 1, sequenceNumber: 1n },
+      text: "3",
+    }]),
   ];
   await untilProblem(setup, wrong.handled);
   await wrong.server.close();

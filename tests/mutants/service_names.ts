@@ -20,6 +20,11 @@ export const serviceNameMutants: readonly Mutant[] = [
     from: "      registeredName: source.identity.name,\n",
     to: "",
   }),
+  mutant("a refusal counts as any failure", taken, "a problem says", {
+    file: "lib/records/replicas/called_name.ts",
+    from: "if (holder === undefined) return thrown;",
+    to: "if (thrown || !holder) return thrown;",
+  }),
   mutant("the kit ignores the header", ofKit, "each method", {
     file: "lib/kit/own_calls.ts",
     from: "        this.#check(call);\n",
@@ -70,6 +75,11 @@ export const serviceNameMutants: readonly Mutant[] = [
       to: "",
     },
   ),
+  mutant("a sidecar's own call has no header", taken, "a sidecar names", {
+    file: "lib/router/replicas/replica_directory.ts",
+    from: "registered ?? this.#channels.nameInPod?.(name, url)",
+    to: "registered",
+  }),
   mutant("a passed call has no header", taken, "a sidecar names", {
     file: "lib/sidecar/passed_calls.ts",
     from: "this.#channels.nameInPod?.(serviceName, url)",

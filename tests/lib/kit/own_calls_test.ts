@@ -1,5 +1,5 @@
 /** A registered service turns away every method that is called for another name, and serves all other calls. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { serveSink } from "@conveyor/grpc/connector";
 import { asConveyorError, Code } from "../../../lib/base/errors.ts";
 import { Channel } from "../../../lib/net/channel.ts";
@@ -102,8 +102,12 @@ Deno.test("check-service tells whether a service checks its name, and passes bot
       [plain, "It ignores the header conveyor-service"],
     ] as const
   ) {
-    const { stdout } = await runInProcess("conveyor", ["check-service", url]);
-    assertEquals(stdout.includes(text), true, stdout);
+    const { stdout } = await runInProcess(
+      "conveyor",
+      ["check-service", url],
+      {},
+    );
+    assertStringIncludes(stdout, text);
     const { code, roles } = await checkService(url);
     assertEquals([code, roles], [0, ["sink"]]);
   }
