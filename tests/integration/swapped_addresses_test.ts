@@ -36,13 +36,10 @@ async function pushOrders(url: string, signal: AbortSignal): Promise<number> {
   return count;
 }
 
-function countOf(pair: NamedPair, source = pair.source): number {
-  return storedBy(pair).get(source)?.size ?? 0;
-}
-
 async function untilMore(pair: NamedPair, source = pair.source): Promise<void> {
-  const before = countOf(pair, source);
-  await until(() => countOf(pair, source) > before);
+  const stored = () => Deno.readTextFileSync(pair.file);
+  const { length } = stored();
+  await until(() => stored().includes(`${source} `, length), 100);
 }
 
 function missingOf(pair: NamedPair, source: string, count: number): number[] {
@@ -100,6 +97,11 @@ Deno.test(`two sinks and two sources swap their addresses ${swaps} times`, async
   const pushed = pushOrders(await sidecar.url(), done.signal);
   pushed.catch(() => {});
   await untilMore(billing, "shop");
+  await Promise.all([untilMore(billing), untilMore(archive)]);
+  const assertNoStrays = (): void => {
+    assertEquals([...storedBy(billing).keys()].sort(), ["left", "shop"]);
+    assertEquals([...storedBy(archive).keys()], ["right"]);
+  };
 
   for (let swap = 1; swap <= swaps; swap++) {
     const pairs = pairsAfter(swap);
@@ -116,6 +118,7 @@ Deno.test(`two sinks and two sources swap their addresses ${swaps} times`, async
     running.push(await start(second!));
     await untilMore(second!);
     if (swap % 2 === 0) await untilMore(billing, "shop");
+    assertNoStrays();
   }
 
   done.abort();
@@ -126,6 +129,5 @@ Deno.test(`two sinks and two sources swap their addresses ${swaps} times`, async
     );
     assertEquals(missingOf(pair, pair.source, last), []);
   }
-  assertEquals([...storedBy(billing).keys()].sort(), ["left", "shop"]);
-  assertEquals([...storedBy(archive).keys()], ["right"]);
+  assertNoStrays();
 });
