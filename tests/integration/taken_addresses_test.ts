@@ -51,6 +51,12 @@ function test(name: string, fn: () => Promise<void>): void {
   Deno.test({ name, sanitizeOps: false, sanitizeResources: false, fn });
 }
 
+/** If a test fails before it awaits its push, the push must not hide that failure. */
+function awaitedLater<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => {});
+  return promise;
+}
+
 /** Returns the numbers of the records that the service has handled. */
 async function serve(setup: RouterSetup, role: Role, name: string, port = 0) {
   const handled: number[] = [];
@@ -167,14 +173,16 @@ async function untilProblem(
   });
 }
 
-const situations: readonly (readonly [Role, holder: Role, rules?: object])[] = [
-  ["sink", "sink"],
-  ["sink", "transform", { on_error: "dead_letter" }],
-  ["transform", "transform", { on_error: "dead_letter" }],
-  ["lookup", "lookup"],
-];
-for (const [role, holder, rules] of situations) {
-  test(`the records of a ${role} wait while a ${holder} has its address`, async () => {
+const deadLetters = { on_error: "dead_letter" };
+const situations:
+  readonly (readonly [string, Role, holder: Role, rules?: object])[] = [
+    ["another sink", "sink", "sink"],
+    ["another role", "sink", "transform", deadLetters],
+    ["another transform", "transform", "transform", deadLetters],
+    ["another lookup", "lookup", "lookup"],
+  ];
+for (const [what, role, holder, rules] of situations) {
+  test(`the records of a ${role} wait while ${what} has its address`, async () => {
     await using setup = await RouterSetup.start();
     const port = freePort();
     await registerWanted(setup, role, port);
@@ -210,7 +218,8 @@ async function waitsWithProblem(role: "source" | "sink"): Promise<void> {
   await registerWanted(setup, role, port);
   const wrong = await serve(setup, role, other, port);
   const stored = await applyLine(setup, role);
-  const pushed = role === "sink" && (await setup.source()).push(numbers(3));
+  const pushed = role === "sink" &&
+    awaitedLater((await setup.source()).push(numbers(3)));
   await untilProblem(setup, wrong.handled);
   const right = await serve(setup, role, wanted);
   await pushed;
@@ -252,7 +261,7 @@ test("an older second name counts once it is renewed, but not for the next holde
   await stopBeats();
   await first.server.close();
   const next = await serve(setup, "sink", "next", port);
-  const pushed = source.push(numbers(1, 4));
+  const pushed = awaitedLater(source.push(numbers(1, 4)));
   const admin = await setup.admin();
   await until(async () => {
     assertEquals(next.handled, []);
@@ -328,7 +337,7 @@ test("a sidecar names a registered service, also after its registration has ende
       id: { partition: 1, sequenceNumber: 1n },
       text: "3",
     }]),
-  ];
+  ].map(awaitedLater);
   await untilProblem(setup, wrong.handled);
   await wrong.server.close();
   const after = await serve(setup, "sink", wanted, port);

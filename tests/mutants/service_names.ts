@@ -10,7 +10,7 @@ function mutant(name: string, job: string, filter: string, edit: Edit): Mutant {
 }
 
 export const serviceNameMutants: readonly Mutant[] = [
-  mutant("a call has no header", taken, "a sink wait while a sink", {
+  mutant("a call has no header", taken, "another sink", {
     file: "lib/net/channel_pool.ts",
     from: "service?.metadata;\n    try {\n      const { message }",
     to: "undefined;\n    try {\n      const { message }",
@@ -33,7 +33,7 @@ export const serviceNameMutants: readonly Mutant[] = [
   mutant(
     "another role is unimplemented",
     taken,
-    "a sink wait while a transform",
+    "another role",
     {
       file: "lib/kit/serve.ts",
       from: "  ownCalls?.addOtherRoles(service.name);\n",
@@ -45,7 +45,7 @@ export const serviceNameMutants: readonly Mutant[] = [
     from: "name !== serviceHeader",
     to: 'name !== ""',
   }),
-  mutant("a second name waits for ever", taken, "a sink gets a second name", {
+  mutant("a second name waits for ever", taken, "gets a second name", {
     file: "lib/records/replicas/called_name.ts",
     from: "if (isSecondName(this.#signs)) this.#callAs(holder.name);",
     to: "",
