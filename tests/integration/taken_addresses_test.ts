@@ -321,7 +321,7 @@ async function sourceInPod(
   );
 }
 
-test("a sidecar names a registered service, also after its registration has ended", async () => {
+test("a sidecar names a registered service in its own calls, and in passed ones", async () => {
   await using setup = await RouterSetup.start();
   const port = freePort();
   const before = await serve(setup, "sink", wanted, port);

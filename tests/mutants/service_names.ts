@@ -67,8 +67,8 @@ export const serviceNameMutants: readonly Mutant[] = [
   }),
   mutant(
     "a sidecar forgets a name with its registration",
-    taken,
-    "a sidecar names",
+    "lib/sidecar/registered_names",
+    "until it leaves",
     {
       file: "lib/sidecar/registered_names.ts",
       from: "this.of(serviceName, localEndpoint) ??",
