@@ -59,8 +59,8 @@ export class OwnCalls implements ServiceHost {
         return handler(input, call);
       };
     }
-    this.#server.add<Record<string, MethodTypes>>(
-      { name: service.name, methods },
+    this.#server.add(
+      { name: service.name, methods } as AnyService,
       checked as Handlers<Record<string, MethodTypes>>,
     );
     return this;
