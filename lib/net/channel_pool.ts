@@ -45,6 +45,8 @@ interface Connection {
 export interface CalledService {
   /** The headers that name it. */
   readonly metadata: Readonly<Record<string, string>> | undefined;
+  /** Notes that a call with these headers has got an answer. */
+  answered(sent: CalledService["metadata"]): void;
   /** The error to throw for a failed call. It differs if another service has turned the call away. */
   errorFor(url: string, thrown: unknown): unknown;
 }
@@ -101,6 +103,7 @@ export class ChannelPool implements AsyncDisposable {
         ...timeoutMs === undefined ? {} : { timeoutMs },
         ...metadata ? { metadata } : {},
       });
+      service?.answered(metadata);
       return message;
     } catch (thrown) {
       const error = service?.errorFor(url, thrown) ?? thrown;
@@ -124,10 +127,14 @@ export class ChannelPool implements AsyncDisposable {
     const channel = await abortable(this.#channel(url, method), signal);
     const metadata = service?.metadata;
     try {
-      yield* channel.stream(method, onlyItem(request), {
+      const answers = channel.stream(method, onlyItem(request), {
         signal,
         ...metadata && { metadata },
       });
+      for await (const answer of answers) {
+        service?.answered(metadata);
+        yield answer;
+      }
     } catch (thrown) {
       throw service?.errorFor(url, thrown) ?? thrown;
     }

@@ -273,6 +273,27 @@ test("an older second name counts once it is renewed, but not for the next holde
   assertEquals([right.handled, next.handled], [[4], []]);
 });
 
+test("a live service that has answered is no second name of the next server at its address", async () => {
+  await using setup = await RouterSetup.start();
+  const port = freePort();
+  const beat = await registerWanted(setup, "sink", port);
+  beat();
+  const address = `127.0.0.1:${port}`;
+  const first = setup.own(
+    await serveSink(() => {}, { address, signals: false }),
+  );
+  await applyLine(setup, "sink");
+  const source = await setup.source();
+  await source.push(numbers(1));
+  await first.close();
+  const wrong = await serve(setup, "sink", other, port);
+  const pushed = awaitedLater(source.push(numbers(1, 2)));
+  await untilProblem(setup, wrong.handled);
+  const right = await serve(setup, "sink", wanted);
+  await pushed;
+  assertEquals([right.handled, wrong.handled], [[2], []]);
+});
+
 test("a router that does not lead finds a second name too", async () => {
   await using cluster = await RouterCluster.start(3, { deno: onLoopback });
   await using registry = await RegistryClient.connect(cluster.urls);

@@ -47,7 +47,7 @@ export const serviceNameMutants: readonly Mutant[] = [
   }),
   mutant("a second name waits for ever", taken, "gets a second name", {
     file: "lib/records/replicas/called_name.ts",
-    from: "if (isSecondName(this.#signs)) this.#callAs(holder.name);",
+    from: "this.#callAs(holder.name);",
     to: "",
   }),
   mutant(
@@ -62,8 +62,8 @@ export const serviceNameMutants: readonly Mutant[] = [
   ),
   mutant("a restored registration is a second name", ofSigns, "only signs", {
     file: "lib/records/replicas/second_name.ts",
-    from: "const isNewer = here.some(",
-    to: "const isNewer = listed.some(",
+    from: "isSameAddress(endpointUrl(endpoint), url)",
+    to: "url",
   }),
   mutant(
     "a sidecar forgets a name with its registration",
@@ -84,5 +84,15 @@ export const serviceNameMutants: readonly Mutant[] = [
     file: "lib/sidecar/passed_calls.ts",
     from: "this.#channels.nameInPod?.(serviceName, url)",
     to: "undefined",
+  }),
+  mutant("a holder behind a proxy gets the records", ofSigns, "only signs", {
+    file: "lib/records/replicas/second_name.ts",
+    from: "!here.some((each) => isOfHolder(",
+    to: "!listed.some((each) => isOfHolder(",
+  }),
+  mutant("an answer under the own name is forgotten", taken, "has answered", {
+    file: "lib/net/channel_pool.ts",
+    from: "service?.answered(metadata);\n      return message;",
+    to: "return message;",
   }),
 ];

@@ -1,5 +1,7 @@
 /** Names a registered service in the calls to one address, and makes its records wait while another service has that address. */
+import { systemClock } from "../../base/clock.ts";
 import { Code, quote, UnansweredError } from "../../base/errors.ts";
+import { log } from "../../base/log.ts";
 import type { CalledService } from "../../net/channel_pool.ts";
 import {
   type AddressHolder,
@@ -23,13 +25,22 @@ export class CalledName implements CalledService {
   metadata: CalledService["metadata"];
   readonly #registered: RegisteredName;
   readonly #list: ListRegistrations | undefined;
+  readonly #own: CalledService["metadata"];
+  /** When a call under the registered name has last succeeded. */
+  #answeredMs: number | undefined;
   #signs: SignsOfLife | undefined;
   #isLooking = false;
 
   constructor(registered: RegisteredName, list: ListRegistrations | undefined) {
     this.#registered = registered;
     this.#list = list;
-    this.#callAs(registered.name);
+    this.metadata = this.#own = metadataOf(registered.name);
+  }
+
+  answered(sent: CalledService["metadata"]): void {
+    if (sent !== this.#own) return;
+    this.#answeredMs = systemClock.nowMs();
+    this.#callAs(this.#registered.name);
   }
 
   errorFor(url: string, thrown: unknown): unknown {
@@ -54,12 +65,31 @@ export class CalledName implements CalledService {
     const listed = await this.#list?.();
     this.#isLooking = false;
     if (listed === undefined) return;
-    this.#signs = signsAfterLook(this.#signs, this.#registered, holder, listed);
-    if (isSecondName(this.#signs)) this.#callAs(holder.name);
+    this.#signs = signsAfterLook(
+      this.#signs,
+      this.#registered,
+      holder,
+      listed,
+      this.#answeredMs,
+    );
+    if (!isSecondName(this.#signs)) return;
+    this.#callAs(holder.name);
+    const { name, url } = this.#registered;
+    log.info("Calling a service as a second name of another one", {
+      service: name,
+      server: holder.name,
+      url,
+    });
   }
 
   #callAs(name: string): void {
-    this.metadata = name === "" ? undefined : serviceMetadata(name);
+    this.metadata = name === this.#registered.name
+      ? this.#own
+      : metadataOf(name);
     this.#signs = undefined;
   }
+}
+
+function metadataOf(name: string): CalledService["metadata"] {
+  return name === "" ? undefined : serviceMetadata(name);
 }

@@ -10,6 +10,9 @@
  *   billing has registered at 10:07, after archive         a sign at each look
  *
  * One sign is not enough, because a heartbeat can reach the leader after its sender has died.
+ *
+ * A live billing can also be behind a proxy that sends some calls to archive. So a sign counts only if archive has
+ * registered the same address, and if billing has not answered a call under its own name since it has registered.
  */
 import type { RegisteredService } from "../../../proto/messages/registry.ts";
 import { endpointUrl } from "../../base/address_forms.ts";
@@ -37,19 +40,24 @@ export interface SignsOfLife {
   readonly count: number;
 }
 
-/** Undefined if the name is no longer registered at its address. */
+/** Undefined if the name cannot be a second name. `answeredMs` is when a call under that name has last succeeded. */
 export function signsAfterLook(
   before: SignsOfLife | undefined,
   { name, url }: RegisteredName,
   holder: AddressHolder,
   listed: readonly ListedRegistration[],
+  answeredMs = -Infinity,
 ): SignsOfLife | undefined {
   const here = listed
-    .filter(({ endpoint }) => endpoint && endpointUrl(endpoint) === url)
+    .filter(({ endpoint }) =>
+      endpoint && isSameAddress(endpointUrl(endpoint), url)
+    )
     .sort((a, b) => registeredMsOf(b) - registeredMsOf(a));
   const called = here.find(({ identity }) => identity?.name === name);
   if (called === undefined) return undefined;
   const registeredMs = registeredMsOf(called);
+  if (answeredMs >= registeredMs) return undefined;
+  if (!here.some((each) => isOfHolder(each, holder))) return undefined;
   const isSame = before?.holderName === holder.name &&
     before.registeredMs === registeredMs;
   const known = isSame ? before : undefined;
@@ -70,6 +78,22 @@ export function signsAfterLook(
 
 export function isSecondName(signs: SignsOfLife | undefined): boolean {
   return signs !== undefined && signs.count >= secondNameSigns;
+}
+
+/** A service in another language may state only its name. */
+function isOfHolder(
+  { identity }: ListedRegistration,
+  { name, serviceId }: AddressHolder,
+): boolean {
+  return identity?.name === name &&
+    (serviceId === undefined || identity.serviceId === serviceId);
+}
+
+/** Any other loopback host, such as 127.0.0.2, can have a server of its own on the same port. */
+function isSameAddress(a: string, b: string): boolean {
+  const plain = (url: string): string =>
+    url.toLowerCase().replace(/\/\/(127\.0\.0\.1|\[::1\]):/, "//localhost:");
+  return plain(a) === plain(b);
 }
 
 function registeredMsOf({ registeredAt }: ListedRegistration): number {

@@ -56,6 +56,14 @@ const situations: readonly (readonly [string, readonly Look[], boolean])[] = [
     heardAt(5_000, 5_200, 5_400, 5_600, 5_800),
     true,
   ],
+  [
+    "alive behind a proxy that reaches the holder",
+    [5_000, 6_000, 7_000].map((ms) => [
+      listed("billing", 1_000, ms),
+      listed("archive", 2_000, ms, "there"),
+    ]),
+    false,
+  ],
   ["registered after the holder", [newer, newer], true],
   ["seen once as newer", [newer], false],
   ["never renewed", heardAt(5_000, 5_001, 4_999, 5_001), false],
@@ -83,4 +91,24 @@ Deno.test("only signs of life make a registration a second name", () => {
     false,
     "the holder has an old registration",
   );
+});
+
+const archive = { name: "archive", serviceId: "archive-1" };
+
+Deno.test("only the usual loopback hosts are one address", () => {
+  const billing = { name: "billing", url: "http://127.0.0.1:1" };
+  const counts = ["localhost", "::1", "127.0.0.2"].map((host) =>
+    signsAfterLook(undefined, billing, archive, [
+      listed("billing", 3_000, undefined, "127.0.0.1"),
+      listed("archive", 2_000, undefined, host),
+    ])?.count
+  );
+  assertEquals(counts, [1, 1, undefined]);
+});
+
+Deno.test("an answer under the own name counts only for its registration", () => {
+  const counts = [2_999, 3_001].map((answeredMs) =>
+    signsAfterLook(undefined, called, archive, newer, answeredMs)?.count
+  );
+  assertEquals(counts, [1, undefined]);
 });
