@@ -4,11 +4,16 @@
  */
 import { ServiceType } from "../../proto/messages/sidecar.ts";
 import type { Metric } from "../monitor/sample.ts";
+import type { CalledService } from "../net/channel_pool.ts";
 import type { Transport } from "../net/transport.ts";
 import type { PullListener } from "../records/pull/pull_attempt.ts";
 import { pullMetrics } from "../records/pull/pull_metrics.ts";
 import { pullTroubles } from "../records/pull/pull_troubles.ts";
-import { type PullPorts, SourcePull } from "../records/pull/source_pull.ts";
+import {
+  namedChannels,
+  type PullPorts,
+  SourcePull,
+} from "../records/pull/source_pull.ts";
 import type { KnownService } from "./known_service.ts";
 import { PassedPull } from "./passed_pull.ts";
 import type { Place } from "./source_places.ts";
@@ -23,6 +28,8 @@ export interface PodPullsParts extends PullPorts {
   readonly wanted: () => ReadonlySet<string>;
   /** Where the records of a source go. Undefined while that is open. */
   readonly placeOf: (sourceId: string) => Place | undefined;
+  /** Defined for a source that has registered too. That can happen after its pull has started. */
+  readonly nameInPod: (name: string, url: string) => CalledService | undefined;
   readonly routers: Transport;
   readonly counters: Flow["counters"];
   /** Largest number of records in flight per source. */
@@ -70,10 +77,12 @@ export class PodPulls {
       this.#passed.set(pull, session);
       return session;
     };
+    const { channels, nameInPod } = this.#parts;
     const target = {
       sourceId,
       partition: undefined,
       url,
+      channels: namedChannels(channels, () => nameInPod(sourceId, url)),
       consumerId: `conveyor-${sidecarId}`,
       inFlightMax,
       ...placeOf(sourceId) === "router" && { openSession },

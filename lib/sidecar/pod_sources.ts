@@ -21,7 +21,8 @@ import type { ResolvedSidecarOptions } from "./sidecar_options.ts";
 import { SourcePlaces } from "./source_places.ts";
 
 export interface PodSourcesParts
-  extends Pick<PodPullsParts, "services" | "channels" | "progress"> {
+  extends
+    Pick<PodPullsParts, "services" | "channels" | "nameInPod" | "progress"> {
   readonly options: ResolvedSidecarOptions;
   readonly cluster: RouterChannel;
   readonly flow: Flow;

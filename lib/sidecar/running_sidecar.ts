@@ -220,6 +220,7 @@ export class RunningSidecar {
       assigned: this.#assigned,
       services: () => this.#services.list,
       channels: this.#pool,
+      nameInPod: (name, url) => this.#table.channels.nameInPod?.(name, url),
       progress: new ClusterProgress(offsets, checkpoints),
     });
     this.#assignments = new ClusterAssignments({

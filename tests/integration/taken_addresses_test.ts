@@ -377,3 +377,41 @@ for (const isRegistered of [false, true]) {
     assertEquals(handled, [1, 2, 3]);
   });
 }
+
+test("a sidecar names a registered source in its pulls", async () => {
+  await using setup = await RouterSetup.start();
+  const port = freePort();
+  const address = `127.0.0.1:${port}`;
+  const serveUpTo = async (name: string, last: number) =>
+    setup.own(
+      await serveSource(async function* ({ sourceId, positions }) {
+        const first = Number(positions.get(0) ?? 1n);
+        for (const record of numbers(last).slice(first - 1)) {
+          yield { ...record, id: { ...record.id, sourceId } };
+        }
+      }, { ...registered(setup.url, name), address }),
+    );
+  const before = await serveUpTo(wanted, 1);
+  const stored = await applyLine(setup, "source");
+  await setup.own(
+    new Sidecar({
+      sidecarId: "pod",
+      routers: setup.url,
+      grpcAddr: "127.0.0.1:0",
+      services: [{ name: wanted, type: "source", url: `http://${address}` }],
+    }),
+  ).start();
+  await until(() => stored.length > 0);
+  await before.close();
+  const wrong = await serveUpTo(other, 9);
+  const admin = await setup.admin();
+  await until(async () => {
+    assertEquals(new Set(stored), new Set([1]));
+    const { open } = await admin.problems();
+    return open.some((it) => `${it.text} ${it.detail}`.includes(other));
+  });
+  await wrong.close();
+  await serveUpTo(wanted, 2);
+  await until(() => stored.includes(2));
+  assertEquals(new Set(stored), new Set([1, 2]));
+});

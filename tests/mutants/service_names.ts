@@ -95,4 +95,9 @@ export const serviceNameMutants: readonly Mutant[] = [
     from: "service?.answered(metadata);\n      return message;",
     to: "return message;",
   }),
+  mutant("a sidecar's pull has no header", taken, "in its pulls", {
+    file: "lib/sidecar/pod_pulls.ts",
+    from: "() => nameInPod(sourceId, url)",
+    to: "() => undefined",
+  }),
 ];

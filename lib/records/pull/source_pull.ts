@@ -19,7 +19,7 @@ import { pullBackoffMs, pullBackoffMsMax, pullBeginMs } from "../limits.ts";
 import { log } from "../../base/log.ts";
 import { type Random, systemRandom } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
-import type { ChannelPool } from "../../net/channel_pool.ts";
+import type { CalledService, ChannelPool } from "../../net/channel_pool.ts";
 import { CalledName, type ListRegistrations } from "../replicas/called_name.ts";
 import { LocalAttempt, type LocalPull } from "./local_attempt.ts";
 import {
@@ -98,12 +98,20 @@ function channelsTo(target: PullTarget, ports: PullPorts): PullChannels {
   const { registeredName: name, url, channels = ports.channels } = target;
   if (name === undefined) return channels;
   const called = new CalledName({ name, url }, ports.registrations);
+  return namedChannels(channels, () => called);
+}
+
+/** Channels that ask for each call which service it names. */
+export function namedChannels(
+  channels: PullChannels,
+  called: () => CalledService | undefined,
+): PullChannels {
   return {
     messageBytesMax: channels.messageBytesMax,
     call: (url, method, request, limits) =>
-      channels.call(url, method, request, limits, called),
+      channels.call(url, method, request, limits, called()),
     stream: (url, method, request, signal) =>
-      channels.stream(url, method, request, signal, called),
+      channels.stream(url, method, request, signal, called()),
   };
 }
 
