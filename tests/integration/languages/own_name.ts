@@ -19,6 +19,7 @@ export async function assertTurnsAway(
   const limits = { signal: new AbortController().signal, timeoutMs: 30_000 };
   const other = {
     metadata: serviceMetadata("other"),
+    answered: () => {},
     errorFor: (_: string, error: unknown) => error,
   };
   const { processBatch } = transformService.methods;
