@@ -1,3 +1,4 @@
+// Pure: no I/O, no clock, no randomness.
 /**
  * A call to a registered service names that service, because another one can get its address while its lease lasts.
  * That other service turns the call away, and names itself in the trailers.

@@ -273,6 +273,21 @@ test("an older second name counts once it is renewed, but not for the next holde
   assertEquals([right.handled, next.handled], [[4], []]);
 });
 
+for (const policy of ["drop", "dead_letter"]) {
+  test(`an older second name loses no record with on_unavailable: ${policy}`, async () => {
+    await using setup = await RouterSetup.start();
+    const port = freePort();
+    const beat = await registerWanted(setup, "sink", port);
+    const { handled } = await serve(setup, "sink", other, port);
+    await applyLine(setup, "sink", { on_unavailable: policy });
+    const pushed = awaitedLater((await setup.source()).push(numbers(3)));
+    await Promise.race([untilOftenRefused(setup), pushed]);
+    beat();
+    await pushed;
+    assertEquals(handled, [1, 2, 3]);
+  });
+}
+
 test("a live service that has answered is no second name of the next server at its address", async () => {
   await using setup = await RouterSetup.start();
   const port = freePort();
@@ -414,4 +429,21 @@ test("a sidecar names a registered source in its pulls", async () => {
   await serveUpTo(wanted, 2);
   await until(() => stored.includes(2));
   assertEquals(new Set(stored), new Set([1, 2]));
+});
+
+test("a call through a sidecar loses no record to a second name", async () => {
+  await using setup = await RouterSetup.start();
+  const port = freePort();
+  const before = await serve(setup, "sink", wanted, port);
+  await applyLine(setup, "sink");
+  await (await sourceInPod(setup, port)).push(numbers(1));
+  await before.server.close();
+  const holder = await serve(setup, "sink", other, port);
+  await applyLine(setup, "sink", { on_unavailable: "drop" });
+  const record = { id: { partition: 1, sequenceNumber: 1n }, text: "2" };
+  const pushed = awaitedLater((await setup.source()).push([record]));
+  await Promise.race([untilOftenRefused(setup), pushed]);
+  await registerWanted(setup, "sink", port);
+  await pushed;
+  assertEquals(holder.handled, [2]);
 });

@@ -100,4 +100,19 @@ export const serviceNameMutants: readonly Mutant[] = [
     from: "() => nameInPod(sourceId, url)",
     to: "() => undefined",
   }),
+  mutant("a stage gives a second name up", taken, "older second name loses", {
+    file: "lib/records/flow/stages/stage_service.ts",
+    from: "if (failure.isAddressTaken) this.#awaitVerdict();",
+    to: "",
+  }),
+  mutant(
+    "a passed refusal loses its holder",
+    taken,
+    "through a sidecar loses",
+    {
+      file: "lib/router/replicas/passed_call.ts",
+      from: "      resetCode,\n      metadata,\n",
+      to: "      resetCode,\n",
+    },
+  ),
 ];

@@ -10,6 +10,7 @@ import {
 import { InvariantViolation } from "../../base/invariant.ts";
 import type { Problem } from "../../base/problem.ts";
 import { letters } from "../../base/released_texts.ts";
+import { holderIn } from "../../net/service_header.ts";
 
 /** Why a record or a call failed. */
 export interface Failure {
@@ -21,6 +22,8 @@ export interface Failure {
   readonly wayOut?: string;
   /** The next step of its problem, if the message has none. */
   readonly nextStep?: string;
+  /** True if a service of another name has turned the call away. */
+  readonly isAddressTaken?: boolean;
 }
 
 const codeNames: Readonly<Record<Code, string>> = {
@@ -53,6 +56,7 @@ export function failureOf(error: ConveyorError): Failure {
     code: codeNames[error.code],
     message: error.message,
     ...isRefusedConnection(error) && { nextStep: advice.refused.text },
+    ...holderIn(error) && { isAddressTaken: true },
   };
   const problem = [error, error.cause].map((each) => Object(each).problem)
     .find((each) => each?.kind);

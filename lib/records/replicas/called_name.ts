@@ -5,6 +5,7 @@ import { log } from "../../base/log.ts";
 import type { CalledService } from "../../net/channel_pool.ts";
 import {
   type AddressHolder,
+  callForOther,
   holderIn,
   serviceMetadata,
 } from "../../net/service_header.ts";
@@ -56,6 +57,7 @@ export class CalledName implements CalledService {
       `Cannot call service ${quote(name)} at "${url}": service ${
         quote(holder.name)
       } has that address now`,
+      { metadata: callForOther(holder).metadata },
     );
   }
 

@@ -75,17 +75,21 @@ export function passedError(error: ConveyorError): PassedError {
 
 function errorOf(sidecarId: string, error: PassedError): ConveyorError {
   const { code, message, reason, noAnswer, retryDelayMs, trailers } = error;
+  const metadata = Object.fromEntries(
+    Object.entries(trailers).map(([name, value]) => [name, [value]]),
+  );
   if (noAnswer) {
     const text = `In the pod of sidecar ${quote(sidecarId)}: ${reason}`;
     const { resetCode } = error;
-    return new UnansweredError(noAnswer as NoAnswer, code, text, { resetCode });
+    return new UnansweredError(noAnswer as NoAnswer, code, text, {
+      resetCode,
+      metadata,
+    });
   }
   return new ConveyorError(code, message, {
     retryDelayMs,
     problem: { text: reason },
-    metadata: Object.fromEntries(
-      Object.entries(trailers).map(([name, value]) => [name, [value]]),
-    ),
+    metadata,
   });
 }
 

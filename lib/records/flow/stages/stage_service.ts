@@ -298,6 +298,7 @@ export class StageService {
     const model = this.scheduler.modelOf(instance);
     if (model.away(this.#nowMs, leastMs)) this.#failures++;
     if (this.#failures >= unavailableAfterFailures) this.#kept.leave();
+    if (failure.isAddressTaken) this.#awaitVerdict();
     if (this.#awaitsFunctionQuota(failure, leastMs)) {
       this.awaitedQuota = failure;
       this.trouble = undefined;
@@ -389,6 +390,12 @@ export class StageService {
     this.#refusedSinceMs ??= this.#nowMs;
     return this.#nowMs - this.#refusedSinceMs <
       quotaFillMs + functionQuotaPausesMax * pauseMs;
+  }
+
+  /** The server may be the right one under a second name. If it is not, the lease ends, and the outage counts from then. */
+  #awaitVerdict(): void {
+    this.#outages = this.#failures = 0;
+    this.#kept.leave();
   }
 
   #missInstance(): number {
