@@ -5,7 +5,7 @@
  *   INVALID_ARGUMENT, or the status 422    record
  *   UNKNOWN "Error code: 429"              quota
  *   UNKNOWN "cannot parse 'my quota'"      either, if the record has the word "quota"
- *   no connection                          server
+ *   no connection, or a proxy's 404        server
  */
 import { Code, type NoAnswer } from "./errors.ts";
 
@@ -71,6 +71,8 @@ export function blame(seen: Seen): Blame {
   const { code, status, noAnswer, message = "" } = seen;
   if (noAnswer === "unsent" || noAnswer === "refused") return "server";
   if (noAnswer === "lost") return "either";
+  // The status 404 of a proxy that has no route to the server.
+  if (noAnswer === "proxy" && code === Code.Unimplemented) return "server";
   const stated = (code ? byCode[code] : ofStatus(status)) ?? "either";
   // A proxy does not know the records.
   if (stated === "record") return noAnswer ? "either" : "record";

@@ -147,6 +147,11 @@ export function isTooLargeForProxy(error: unknown): error is UnansweredError {
   return error instanceof UnansweredError && error.httpStatus === 413;
 }
 
+/** True if a proxy has answered 404. Its code is Unimplemented, but it does not show which methods the service has. */
+export function isMissingRoute(error: unknown): boolean {
+  return error instanceof UnansweredError && error.code === Code.Unimplemented;
+}
+
 /** CANCEL of HTTP/2. */
 const cancelResetCode = 8;
 

@@ -48,6 +48,8 @@ export class PullAcks {
   #waiting = 0;
   #sending = false;
   #unsupported = false;
+  /** True once the source has taken acks. A later Unimplemented then comes from a proxy that has lost its route. */
+  #hasAccepted = false;
   readonly #closing = new AbortController();
 
   constructor(parts: PullAcksParts) {
@@ -86,9 +88,10 @@ export class PullAcks {
       const { request, records } = this.#next();
       try {
         await this.#sendOne(request);
+        this.#hasAccepted = true;
       } catch (thrown) {
         const error = asConveyorError(thrown);
-        if (error.code !== Code.Unimplemented) {
+        if (error.code !== Code.Unimplemented || this.#hasAccepted) {
           this.#parts.changed(error);
           break;
         }

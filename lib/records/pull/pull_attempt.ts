@@ -11,7 +11,7 @@ import { abortable } from "../../base/abortable.ts";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, hasCode, quote } from "../../base/errors.ts";
 import { callTimeoutMs, streamWorkedMs } from "../../net/limits.ts";
-import { isProxyReset } from "../../net/reopening.ts";
+import { isReset } from "../../net/reopening.ts";
 import { type InboundBatch, Outcome } from "../flow/acks/inbound_batch.ts";
 import type { KnownOutcomes } from "../flow/acks/record_acks.ts";
 import {
@@ -172,13 +172,13 @@ export class PullAttempt implements Attempt, SourceListener {
   }
 
   /**
-   * True if a proxy has reset a stream that worked, and the source still answers. The error alone does
-   * not tell: nginx answers 504 for an idle source as for a dead one.
+   * True if a proxy has ended a stream that worked, and the source still answers. The error alone does
+   * not tell: for an idle source as for a dead one, nginx answers 504, and HAProxy closes the connection.
    */
   async #isOnlyReset(error: unknown, startMs: number): Promise<boolean> {
     const lastedMs = systemClock.monotonicMs() - startMs;
     const hasWorked = this.hasReceived || lastedMs >= streamWorkedMs;
-    if (!isProxyReset(error) || !hasWorked) return false;
+    if (!isReset(error) || !hasWorked) return false;
     return await this.#ports.channels.call(
       this.#target.url,
       getWatermark,

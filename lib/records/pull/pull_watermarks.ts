@@ -5,7 +5,7 @@
 import type { Watermark } from "../../../proto/messages/common.ts";
 import { rawMethod } from "../../../proto/service.ts";
 import { sourceService } from "../../../proto/services.ts";
-import { asConveyorError, Code } from "../../base/errors.ts";
+import { asConveyorError, Code, isMissingRoute } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { pullWatermarkMs, pullWatermarkTimeoutMs } from "../limits.ts";
@@ -27,7 +27,7 @@ export async function followWatermarks(
       await reportWatermarks(target, ports, signal);
     } catch (thrown) {
       const { code, message } = asConveyorError(thrown);
-      if (code === Code.Unimplemented) return;
+      if (code === Code.Unimplemented && !isMissingRoute(thrown)) return;
       log.debug("Source watermarks unavailable", {
         source: target.sourceId,
         reason: message,

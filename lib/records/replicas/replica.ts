@@ -9,6 +9,7 @@ import {
   Code,
   type ConveyorError,
   hasCode,
+  isMissingRoute,
   UnansweredError,
 } from "../../base/errors.ts";
 import type { Instance } from "../../metadata/registry/balancer.ts";
@@ -66,8 +67,10 @@ export class Replica implements ServiceInstance, Instance {
   #askAgainMs = 0;
   #isAsking = false;
   #wasReached = false;
-  /** True if a proxy or the service said "unavailable" in place of an answer. */
+  /** True if a proxy or the service said "unavailable" or 404 in place of an answer. */
   #isUnsure = false;
+  /** True if a required method was missing, and no call has passed since. A proxy without a route lacks all methods. */
+  #lacksRoute = false;
   /** Why the service was not reached. The next call fails with it, and is not sent. */
   #unreached: ConveyorError | undefined;
   readonly #waiting: Set<() => void> = new Set();
@@ -152,14 +155,24 @@ export class Replica implements ServiceInstance, Instance {
     this.#unreached = undefined;
     if (unreached) throw unreached;
     try {
-      return this.#parts.role === "lookup"
+      const answer = this.#parts.role === "lookup"
         ? await this.#lookUp(method, request, limits)
         : await this.#send(method, request, limits);
+      this.#lacksRoute = false;
+      return answer;
     } catch (error) {
-      if (this.#isUnsure) this.#askedOn = undefined;
+      if (hasCode(error, Code.Unimplemented)) this.#noteMissingRoute();
+      if (this.#isUnsure || this.#lacksRoute) this.#askedOn = undefined;
       throw error;
     }
   };
+
+  /** The proxy can have answered the last question too, so the sink may drop repeats after all. */
+  #noteMissingRoute(): void {
+    this.#lacksRoute = true;
+    const { exactlyOnce, ...limits } = this.#stated;
+    if (!exactlyOnce) this.#stated = limits;
+  }
 
   /** A lookup has one of its two methods, or both. Its statement can be missing, or be wrong by default. */
   readonly #lookUp: CallBytes = async (method, request, limits) => {
@@ -207,8 +220,9 @@ export class Replica implements ServiceInstance, Instance {
       if (role === "sink" && this.#stated.recordsMax) validMs = capacityMs;
     } catch (thrown) {
       const error = asConveyorError(thrown);
-      this.#isUnsure = error.code === Code.Unavailable;
-      if (error.code === Code.Unimplemented) {
+      this.#isUnsure = error.code === Code.Unavailable || isMissingRoute(error);
+      const mayBeProxy = this.#lacksRoute || this.#isUnsure;
+      if (error.code === Code.Unimplemented && !mayBeProxy) {
         this.#stated = { exactlyOnce: false, ...this.#stated };
       }
       isUnsent = error instanceof UnansweredError && error.reason === "unsent";

@@ -25,11 +25,12 @@ const examples: Record<Blame, readonly Seen[]> = {
   server: [
     { code: Code.InvalidArgument, noAnswer: "unsent" },
     { code: Code.Unavailable, noAnswer: "refused", message: "disk quota" },
+    { code: Code.Unimplemented, noAnswer: "proxy" },
     { status: 401 },
   ],
   unavailable: [{ code: Code.Unavailable, noAnswer: "proxy" }, { status: 503 }],
   unable: [
-    { code: Code.Unimplemented, noAnswer: "proxy" },
+    { code: Code.Unimplemented },
     { code: Code.ResourceExhausted, noAnswer: "proxy" },
     { code: Code.ResourceExhausted, message: "message larger than max" },
   ],
@@ -37,6 +38,7 @@ const examples: Record<Blame, readonly Seen[]> = {
     { code: Code.NotFound },
     { code: Code.Unavailable, noAnswer: "lost" },
     { code: Code.OutOfRange, noAnswer: "proxy" },
+    { status: 404 },
     { status: 500 },
     raised("a quotation mark is missing in line 429"),
     raised("cannot parse: 429 Quota Road", "429 Quota Road"),

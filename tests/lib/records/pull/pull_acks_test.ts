@@ -126,6 +126,15 @@ Deno.test("PullAcks sends nothing more to a source without acks", async () => {
   assert(source.failures.length === 0);
 });
 
+Deno.test("PullAcks reports acks that find no route to a source with acks", async () => {
+  const source = new SlowSource();
+  source.acks.add(settled(1));
+  await source.answer();
+  source.acks.add(settled(2));
+  await source.answer(new ConveyorError(Code.Unimplemented, "no route"));
+  assertEquals(source.failures.map(({ code }) => code), [Code.Unimplemented]);
+});
+
 Deno.test("PullAcks.close() stops sending", async () => {
   const source = new SlowSource();
   source.acks.add(settled(1));
