@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "b78ba341221225729ce29f5d2ccead53f387ac9dbf6b1a554b72a23586a4df6f";
+  "23b57b264972d3a494cdc8f4fea918629c45453ba2b104e9b29fe2aa6cb780a2";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -116,6 +116,8 @@ export enum WriteStatus {
   /**
    * Accepted, but durable only after a successful Flush. If that fails, or if
    * the connection was lost before it, the router sends the records again.
+   * Behind a proxy or a mesh, Flush can reach another replica, and acked
+   * records can be lost. A sink there must store its records before it answers.
    */
   Pending = 4,
 }

@@ -36,6 +36,8 @@ export interface LinkParts {
   readonly newPool: () => ChannelPool;
   /** True if the server at the end of a branch may get calls. */
   readonly isFit: (pool: ChannelPool) => Promise<boolean>;
+  /** Called whenever the sink has answered PENDING. */
+  readonly onPending?: () => void;
 }
 
 interface Connection {
@@ -82,6 +84,7 @@ export class Link {
 
   /** Notes pending records. Their flush and the next writes of their keys must reach the same pod. */
   readonly hold = (): () => void => {
+    this.#parts.onPending?.();
     this.pin();
     this.uses++;
     return () => this.uses--;
@@ -204,6 +207,7 @@ export class Link {
     try {
       const answer = await pool.call(url, method, request, limits);
       if (!isPending(method, answer)) return answer;
+      this.#parts.onPending?.();
       this.pin();
       const isFlushed = await flushAfter(request, pool, url, limits);
       if (isFlushed && pool.incarnation(url) === incarnation) return answer;
