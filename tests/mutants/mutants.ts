@@ -24,6 +24,7 @@ import { cutoverMutants } from "./cutover.ts";
 import { mysqlCutoverMutants } from "./mysql_cutover.ts";
 import { neighbourMutants } from "./neighbours.ts";
 import { problemMutants } from "./problems.ts";
+import { proxyMutants } from "./proxies.ts";
 import { raftMutants } from "./raft.ts";
 import { rateMutants } from "./rates.ts";
 import { recordMutants } from "./records.ts";
@@ -60,6 +61,7 @@ export const mutants: readonly Mutant[] = [
   ...leftoverMutants,
   ...alertMutants,
   ...problemMutants,
+  ...proxyMutants,
   ...conditionMutants,
   ...conditionInputMutants,
   ...connectorMutants,

@@ -61,9 +61,9 @@ function isSlower(later: StageFacts, earlier: StageFacts): boolean {
     isBehind(later) && later.backlogMs > earlier.callMs;
 }
 
-/** The trouble of such a stage says why records wait. */
-function isStopped({ isTroubled, isPaced }: StageFacts): boolean {
-  return isTroubled && !isPaced;
+/** The trouble of such a stage says why records wait. Short outages set a pace too, but a higher quota would not help. */
+function isStopped({ isTroubled, isPaced, isUnreached }: StageFacts): boolean {
+  return isPaced ? isUnreached : isTroubled;
 }
 
 /** No option helps a service that hangs. A low rate or quota makes long pauses too. */

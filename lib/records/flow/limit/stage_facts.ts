@@ -23,6 +23,8 @@ export interface StageFacts extends Load {
   /** True if the stage keeps to its `rate`, or to the quota of its service. */
   readonly isAtRate: boolean;
   readonly isPaced: boolean;
+  /** True if the latest call did not get to the service. */
+  readonly isUnreached: boolean;
 }
 
 export interface Load {

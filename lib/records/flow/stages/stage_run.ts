@@ -198,6 +198,7 @@ export class StageRun implements LaneStage, FlushedStage {
       isTroubled: this.trouble !== undefined,
       isAtRate: this.rate?.isLimiting(nowMs) === true,
       isPaced: this.#service?.isPaced === true,
+      isUnreached: this.#service?.isUnreached === true,
     };
   }
 

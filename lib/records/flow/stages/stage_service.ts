@@ -76,6 +76,8 @@ export class StageService {
   trouble: Failure | undefined;
   /** The latest refusal of a function's or a connector's server that is no trouble yet. */
   awaitedQuota: Failure | undefined;
+  /** True if the latest call did not get to the service. */
+  isUnreached = false;
   /** Bytes of records in one call that a proxy before the service lets pass. */
   bytesMax = Infinity;
   /** Dead letters without proof since the last success. */
@@ -248,12 +250,14 @@ export class StageService {
       progressed: () => this.#noteProgress(timed),
     }, sent).then((answer) => {
       end();
+      this.isUnreached = false;
       sent.answered(answer, call);
     }, (thrown) => {
       const error = asConveyorError(thrown);
       call.mayBeOthers = error instanceof UnansweredError &&
         error.reason === "lost" && !calls.lostAlone(id, number);
       end();
+      this.isUnreached = missedService(error);
       this.#overlapFromMs = timed.endMs + overlapPauseMs;
       if (records > 1 && isTooLargeForProxy(error.cause)) this.#shrink(bytes);
       sent.failed(error, call);
@@ -444,4 +448,11 @@ export class StageService {
       ? { batches, records: Math.min(recordsMax, full) }
       : undefined;
   }
+}
+
+/** True without a connection, or if a proxy has answered. But a proxy's 429 is a quota. */
+function missedService(error: ConveyorError): boolean {
+  if (!(error instanceof UnansweredError)) return false;
+  return error.reason === "unsent" ||
+    error.reason === "proxy" && blame({ status: error.httpStatus }) !== "quota";
 }

@@ -1,0 +1,82 @@
+/** Bugs that show only if a proxy stands before a service. */
+import type { Mutant } from "./mutant.ts";
+
+const replica = "lib/records/replicas/replica.ts";
+
+export const proxyMutants: readonly Mutant[] = [{
+  name: "behind a proxy: a missing route cancels the stated limits",
+  job: "lib/records/replicas/replica",
+  filter: "asks for the limits again",
+  edits: [{
+    file: replica,
+    from: "if (this.#isUnsure || this.#lacksRoute)",
+    to: "if (this.#isUnsure)",
+  }],
+}, {
+  name: "behind a proxy: a 404 to the question takes the keys away",
+  job: "lib/records/replicas/replica",
+  filter: "keeps the keys",
+  edits: [{ file: replica, from: " || isMissingRoute(error)", to: "" }],
+}, {
+  name: "behind a proxy: the proxy's statement outlives the missing route",
+  job: "lib/records/replicas/replica",
+  filter: "keeps the keys",
+  edits: [{
+    file: replica,
+    from: "if (!exactlyOnce) this.#stated = limits;",
+    to: "",
+  }],
+}, {
+  name: "behind a proxy: nothing warns that Flush can miss pending records",
+  job: "lib/hosting/addresses/addressed_service",
+  edits: [{
+    file: "lib/hosting/addresses/addressed_service.ts",
+    from: "isFit, onPending }",
+    to: "isFit }",
+  }],
+}, {
+  name: "behind a proxy: a missing route makes dead letters",
+  job: "lib/records/flow/proxy_answers",
+  filter: "has no route",
+  edits: [{
+    file: "lib/base/blame.ts",
+    from: 'noAnswer === "proxy" && code === Code.Unimplemented',
+    to: "false",
+  }],
+}, {
+  name: "behind a proxy: an outage gets the advice to raise a quota",
+  job: "lib/records/flow/proxy_answers",
+  filter: "higher quota",
+  edits: [{
+    file: "lib/records/flow/stages/stage_service.ts",
+    from: "this.isUnreached = missedService(error);",
+    to: "",
+  }],
+}, {
+  name: "behind a proxy: a quiet source fails when its connection is closed",
+  job: "lib/records/pull/proxied_pull",
+  filter: "closed connection",
+  edits: [{
+    file: "lib/records/pull/pull_attempt.ts",
+    from: "!isReset(error)",
+    to: '!isReset(error) || error.reason !== "proxy"',
+  }],
+}, {
+  name: "behind a proxy: a missing route ends the watermarks",
+  job: "lib/records/pull/proxied_pull",
+  filter: "watermarks",
+  edits: [{
+    file: "lib/records/pull/pull_watermarks.ts",
+    from: " && !isMissingRoute(thrown)",
+    to: "",
+  }],
+}, {
+  name: "behind a proxy: a missing route ends the acks",
+  job: "lib/records/pull/pull_acks",
+  filter: "no route",
+  edits: [{
+    file: "lib/records/pull/pull_acks.ts",
+    from: " || this.#hasAccepted",
+    to: "",
+  }],
+}];
