@@ -9,7 +9,11 @@ import { Replica } from "../../../../lib/records/replicas/replica.ts";
 import { sinkService } from "../../../../proto/services.ts";
 
 const { getCapacity } = sinkService.methods;
-const limits = { records: 1, signal: new AbortController().signal };
+const limits = {
+  records: 1,
+  timeoutMs: undefined,
+  signal: new AbortController().signal,
+};
 const notFound = new UnansweredError("proxy", Code.Unimplemented, "404");
 const unimplemented = new ConveyorError(Code.Unimplemented, "no route");
 const unavailable = new UnansweredError("proxy", Code.Unavailable, "503");
