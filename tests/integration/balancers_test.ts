@@ -118,7 +118,6 @@ stages:
 edges: [shop -> lines -> store]`,
       [front.url],
     );
-    await using letters = await DeadLetterClient.connect(cluster.urls);
     await using source = await SourceClient.connect(front.url, "shop");
     const orders: string[] = [];
 
@@ -133,6 +132,7 @@ edges: [shop -> lines -> store]`,
       });
     };
     const assertAllStored = async () => {
+      await using letters = await DeadLetterClient.connect(cluster.urls[0]!);
       const dead = await Array.fromAsync(letters.list({ pipelineId: "p" }));
       assertEquals(dead, []);
       assertEquals(replicas.stored, orders.flatMap(linesOf).sort());
