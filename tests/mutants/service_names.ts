@@ -85,11 +85,6 @@ export const serviceNameMutants: readonly Mutant[] = [
     from: "this.#channels.nameInPod?.(serviceName, url)",
     to: "undefined",
   }),
-  mutant("a holder behind a proxy gets the records", ofSigns, "only signs", {
-    file: "lib/records/replicas/second_name.ts",
-    from: "!here.some((each) => isOfHolder(",
-    to: "!listed.some((each) => isOfHolder(",
-  }),
   mutant("an answer under the own name is forgotten", taken, "has answered", {
     file: "lib/net/channel_pool.ts",
     from: "service?.answered(metadata);\n      return message;",

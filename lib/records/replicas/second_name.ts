@@ -11,8 +11,8 @@
  *
  * One sign is not enough, because a heartbeat can reach the leader after its sender has died.
  *
- * A live billing can also be behind a proxy that sends some calls to archive. So a sign counts only if archive has
- * registered the same address, and if billing has not answered a call under its own name since it has registered.
+ * A live billing can also be behind a proxy that sends some calls to archive. So a sign counts only if billing has not
+ * answered a call under its own name since it has registered. The addresses prove nothing, as one server has many.
  */
 import type { RegisteredService } from "../../../proto/messages/registry.ts";
 import { endpointUrl } from "../../base/address_forms.ts";
@@ -57,7 +57,6 @@ export function signsAfterLook(
   if (called === undefined) return undefined;
   const registeredMs = registeredMsOf(called);
   if (answeredMs >= registeredMs) return undefined;
-  if (!here.some((each) => isOfHolder(each, holder))) return undefined;
   const isSame = before?.holderName === holder.name &&
     before.registeredMs === registeredMs;
   const known = isSame ? before : undefined;
@@ -78,15 +77,6 @@ export function signsAfterLook(
 
 export function isSecondName(signs: SignsOfLife | undefined): boolean {
   return signs !== undefined && signs.count >= secondNameSigns;
-}
-
-/** A service in another language may state only its name. */
-function isOfHolder(
-  { identity }: ListedRegistration,
-  { name, serviceId }: AddressHolder,
-): boolean {
-  return identity?.name === name &&
-    (serviceId === undefined || identity.serviceId === serviceId);
 }
 
 /** Any other loopback host, such as 127.0.0.2, can have a server of its own on the same port. */

@@ -57,12 +57,12 @@ const situations: readonly (readonly [string, readonly Look[], boolean])[] = [
     true,
   ],
   [
-    "alive behind a proxy that reaches the holder",
+    "alive under another address of the holder",
     [5_000, 6_000, 7_000].map((ms) => [
       listed("billing", 1_000, ms),
       listed("archive", 2_000, ms, "there"),
     ]),
-    false,
+    true,
   ],
   ["registered after the holder", [newer, newer], true],
   ["seen once as newer", [newer], false],
@@ -103,7 +103,7 @@ Deno.test("only the usual loopback hosts are one address", () => {
       listed("archive", 2_000, undefined, host),
     ])?.count
   );
-  assertEquals(counts, [1, 1, undefined]);
+  assertEquals(counts, [1, 1, 0]);
 });
 
 Deno.test("an answer under the own name counts only for its registration", () => {
