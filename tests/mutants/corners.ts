@@ -67,8 +67,8 @@ export const cornerMutants: readonly Mutant[] = [{
   filter: "with CANCEL",
   edits: [{
     file: "lib/router/replicas/passed_call.ts",
-    from: "text, { resetCode })",
-    to: "text)",
+    from: "      resetCode,\n      metadata,\n",
+    to: "      metadata,\n",
   }],
 }, {
   name: "corner: a released body keeps its room",

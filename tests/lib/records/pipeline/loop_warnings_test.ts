@@ -19,9 +19,9 @@ function atEdge(condition: Condition): readonly string[] {
 }
 
 Deno.test("loopWarnings() advises a function for nested loops, in edges, rules and inner conditions", () => {
-  const [warning] = atEdge(nested);
-  assertStringIncludes(warning!, 'after stage "in" has nested loops');
-  assertStringIncludes(warning!, "in a function");
+  const [warning = ""] = atEdge(nested);
+  assertStringIncludes(warning, 'after stage "in" has nested loops');
+  assertStringIncludes(warning, "in a function");
   const inner = { or: { conditions: [{ not: { condition: nested } }] } };
   assertEquals(atEdge(inner), [warning]);
   const routingRules = [rule(1, ["out"], nested)];

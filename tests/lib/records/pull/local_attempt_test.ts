@@ -42,6 +42,8 @@ async function eventsOf(size: number, usefulBytes: number): Promise<string[]> {
         bytesMax: most,
         sourceRecordsMax: most,
         sourceBytesMax: most,
+        reserveRecords: 0,
+        reserveBytes: 0,
       },
       offset: () => Promise.resolve(undefined),
     },
