@@ -1,6 +1,7 @@
 /** Each rule by which a source keeps its room beside stuck pipelines. */
 import { assert, assertEquals } from "@std/assert";
 import { roomFindings } from "../../../../lib/router/problems/room_finder.ts";
+import { ErrorPolicy } from "../../../../proto/messages/router.ts";
 import { batches } from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { Team, type TeamShape } from "../../../fixtures/flow/neighbourhood.ts";
@@ -60,15 +61,16 @@ Deno.test("an outage of an hour takes no more room than one of a minute", () => 
 
 Deno.test("a transform that comes back before a dead sink makes only the outputs that have room", () => {
   const world = worldOf();
-  stuck(world, 8);
-  const team = new Team(world, "team", { ...embeds, batchRecords: 200 });
+  // With a stated policy, the stage repeats its whole call.
+  const stage = { onError: ErrorPolicy.Block };
+  const team = new Team(world, "team", { ...embeds, stage });
   team.outage = "refuses";
   team.areTransformsDown = true;
-  team.flood();
-  world.time.pass(600_000);
+  team.send();
+  stuck(world, 8);
   const before = world.flow.inFlight.bytes;
   team.areTransformsDown = false;
-  world.time.pass(600_000);
+  world.time.pass(30_000);
   const made = world.flow.inFlight.bytes - before;
   assert(made > 0 && made < mib / 64, `${made} bytes`);
   team.outage = undefined;
