@@ -35,10 +35,16 @@ test("a cluster of routers accepts records at every node, and continues without 
   await using cluster = await RouterCluster.start();
   const [, second] = cluster.nodes;
   const stored = new Set<number>();
-  await using _sink = await serveSink(
-    (record) => void stored.add(numberOf(record)),
-    registered(cluster.urls, "store"),
-  );
+  const hold: SinkHold = {
+    arrived: Promise.withResolvers(),
+    released: Promise.withResolvers(),
+  };
+  await using _sink = await serveSink(async (record) => {
+    stored.add(numberOf(record));
+    if (record.id?.partition !== 1) return;
+    hold.arrived.resolve();
+    await hold.released.promise;
+  }, registered(cluster.urls, "store"));
   {
     await using admin = await AdminClient.connect(second!.url);
     await admin.createPipeline(line("store"));
@@ -51,7 +57,7 @@ test("a cluster of routers accepts records at every node, and continues without 
     first += 100;
   }
   await untilCommitted(cluster.urls[0]!, BigInt(first));
-  await refusesSecondProducer(cluster.urls[0]!, cluster.urls[1]!);
+  await refusesSecondProducer(cluster.urls[0]!, cluster.urls[1]!, hold);
   await using members = await ClusterClient.connect(cluster.urls);
   const { leader } = await members.listNodes();
   const led = cluster.nodes.find(({ id }) => BigInt(id) === leader?.nodeId)!;
@@ -75,17 +81,29 @@ test("a cluster of routers accepts records at every node, and continues without 
   assertEquals(stored.size, first + 99);
 });
 
+/** The sink keeps the records of partition 1 in flight. Once their offset is stored, a repeat is only a duplicate. */
+interface SinkHold {
+  readonly arrived: PromiseWithResolvers<void>;
+  readonly released: PromiseWithResolvers<void>;
+}
+
 /** With two producers of one partition at two routers, the second producer must be refused. */
-async function refusesSecondProducer(a: string, b: string): Promise<void> {
+async function refusesSecondProducer(
+  a: string,
+  b: string,
+  hold: SinkHold,
+): Promise<void> {
   await using one = await SourceClient.connect(a, "numbers");
   await using other = await SourceClient.connect(b, "numbers");
   const records = numbers(3).map((record) => ({
     ...record,
     id: { ...record.id, partition: 1 },
   }));
-  const accepted = await one.push(records);
-  assertEquals(accepted.map(({ error }) => error), ["", "", ""]);
-  for (const { status, error } of await other.push(records)) {
+  const accepted = one.push(records);
+  await hold.arrived.promise;
+  const refused = await other.push(records).finally(hold.released.resolve);
+  assertEquals((await accepted).map(({ error }) => error), ["", "", ""]);
+  for (const { status, error } of refused) {
     assertEquals(status, AckStatus.Rejected);
     assert(error.startsWith("another producer pushes"), error);
   }
