@@ -111,9 +111,11 @@ Deno.test("pending records are flushed at their pod, or written again", async ()
     const pods = Array.from({ length: 8 }, (_, pod) => {
       const pending: string[] = [];
       return new PlainServer().add(sinkService, {
-        writeBatch: async ({ batch }) => {
+        writeBatch: async ({ batch }, { signal }) => {
           // The first write, on the main connection, ends last.
           if (writers.add(pod).size === 1) await until(() => writers.size > 1);
+          // If no branch opens in time, this write ends only after its timeout and its retry.
+          signal.throwIfAborted();
           pending.push(...batch!.records.map(textOf));
           return { status: WriteStatus.Pending };
         },
