@@ -137,4 +137,13 @@ export const neighbourMutants: readonly Mutant[] = [{
     from: "recordsMax, fitting)",
     to: "recordsMax, Math.max(fitting, 1e6))",
   }],
+}, {
+  name: "neighbours: small batches cannot wait beside stuck ones",
+  job: "lib/records/flow/neighbours",
+  filter: "may still wait",
+  edits: [{
+    file: "lib/records/limits.ts",
+    from: "waitingSourceShare = 1 / 8",
+    to: "waitingSourceShare = 0",
+  }],
 }];

@@ -1,5 +1,5 @@
 /** Each rule by which a source keeps its room beside stuck pipelines. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import { roomFindings } from "../../../../lib/router/problems/room_finder.ts";
 import { ErrorPolicy } from "../../../../proto/messages/router.ts";
 import { batches } from "../../../fixtures/flow/flow_pipelines.ts";
@@ -160,6 +160,27 @@ Deno.test("a lower limit for each source leaves room for a large record, as the 
   shop.send(mib / 2);
   world.time.pass(100);
   shop.assertDelivered();
+});
+
+Deno.test("a small batch may still wait if stuck sources have filled the room for waiting batches", () => {
+  const world = worldOf();
+  stuck(world, 8);
+  // Only the memory limit of the process sets this bound.
+  const { options } = world.flow.usedRuns[0]!.context;
+  Object.assign(options, { waitingBytesMax: mib / 4 });
+  const push = (sourceId: string, partition: number, bytes: number) => {
+    const source = world.source(), payload = new Uint8Array(bytes);
+    source.push([order(1, { sourceId, partition, payload })]);
+    return source;
+  };
+  push("team0", 1, 0.3 * mib);
+  assertThrows(() => push("team1", 1, 0.3 * mib), Error, "too many wait");
+  const shop = new Team(world, "shop", plain);
+  shop.send();
+  const late = push("shop", 1, 10_000);
+  assertEquals(late.session.waitingBatches.length, 1);
+  world.time.pass(100);
+  assertEquals([late.outcomes(), shop.stored.has("1/1")], [["Accepted"], true]);
 });
 
 Deno.test("the room is reported as short before a healthy source has none", () => {
