@@ -85,7 +85,7 @@ async function serve(setup: RouterSetup, role: Role, name: string, port = 0) {
   return { handled, server: setup.own(await start[role]()) };
 }
 
-/** Registers `wanted` at this port for an hour. The returned function starts its heartbeats, and returns one that stops them. */
+/** Registers `wanted` at this port for an hour. The returned function starts the heartbeats. Its result stops them. */
 async function registerWanted(
   setup: RouterSetup,
   role: Role,

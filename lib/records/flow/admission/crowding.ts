@@ -42,7 +42,7 @@ export class Crowding {
     return [...sources].flatMap((source) => pipelines.entriesFor(source));
   }
 
-  /** The ids of the pipelines that wait for a service, and then of those that hold more than a floor. The largest is first. */
+  /** The ids of the pipelines that hold room. Pipelines that wait for a service come first, and then the largest. */
   get holders(): readonly string[] {
     const { context: { budget }, sources, pipelines } = this.#parts;
     const bytes = new Map<PipelineRun, number>();
@@ -69,7 +69,7 @@ export class Crowding {
     this.#turnedAway.set(source, { bytes, untilMs });
   }
 
-  /** Forgets the batches that would have room now, and those that their client has given up. */
+  /** Forgets a batch if it would have room now, or if its client has not sent it again. */
   forgetTurnedAway(): void {
     const { budget, ports: { clock } } = this.#parts.context;
     for (const [source, { bytes, untilMs }] of this.#turnedAway) {

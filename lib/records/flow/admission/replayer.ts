@@ -3,7 +3,7 @@
  * again keeps its id and history.
  *
  * A batch takes several kB, so dead letters of a pipeline share one, whatever their stages. Take the dead letters a,
- * b, c and d, of which c names a deleted stage. The first call starts a and b as one batch, the second refuses c, and
+ * b, c and d. The stage of c is deleted. The first call starts a and b as one batch, the second refuses c, and
  * the third starts d. If the sink of a is down, b still gets its outcome.
  */
 import { readerSuffix } from "../../pipeline/buffer_stages.ts";

@@ -1,4 +1,4 @@
-/** Each rule by which a source keeps its room beside stuck pipelines. */
+/** A source keeps its room beside stuck pipelines. Each test checks one rule. */
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { roomFindings } from "../../../../lib/router/problems/room_finder.ts";
 import { ErrorPolicy } from "../../../../proto/messages/router.ts";
