@@ -154,12 +154,10 @@ Deno.test("a router serves healthy sources while stuck pipelines hold its room",
   await t.step("the room for waiting batches is used up too", async () => {
     const id = { sourceId: neighbours.ids[0]!, sequenceNumber: 1n };
     const records = [{ id, payload: new Uint8Array(2 * mib) }];
-    // The server can end the stream for its unread messages, before the flow sees the batch.
-    await until(async () => {
-      const pushed = pushRaw(router.url, [{ batch: { records } }]);
-      const error = await rejection(sink.untilDone(pushed), Code.Unavailable);
-      return error.message.includes("too many wait for room");
-    });
+    const pushed = pushRaw(router.url, [{ batch: { records } }]);
+    const error = await rejection(sink.untilDone(pushed), Code.Unavailable);
+    // The flow and the HTTP/2 server have the same bound. The order of the resends decides which one is met first.
+    assertMatch(error.message, /too many wait for room|Too many messages wait/);
   });
 
   // These two wait until the sink returns. The problem of the scan takes some seconds to open.

@@ -11,6 +11,16 @@ export const neighbourMutants: readonly Mutant[] = [{
     to: "floorShare = 0",
   }],
 }, {
+  name:
+    "neighbours: a source whose stream was ended no longer counts as starved",
+  job: "lib/records/flow/neighbours",
+  filter: "stays starved",
+  edits: [{
+    file: "lib/records/flow/admission/source_session.ts",
+    from: "if (waiting && this.isCrowdedOut) {",
+    to: "if (waiting && this.closed) {",
+  }],
+}, {
   name: "neighbours: outputs may take any room",
   job: "lib/records/flow/neighbours",
   filter: "stay within",

@@ -21,7 +21,7 @@ interface TurnedAway {
 
 export class Crowding {
   readonly #parts: CrowdingParts;
-  /** The latest batch of each source that could not even wait. Its client sends it again. */
+  /** The latest batch of each source that could not wait, or whose stream ended meanwhile. Its client sends it again. */
   readonly #turnedAway: Map<Source, TurnedAway> = new Map();
 
   constructor(parts: CrowdingParts) {

@@ -438,6 +438,11 @@ export class SourceSession implements BatchSender {
   /** Stops sending answers to the source. Its records continue. Idempotent. */
   close(): void {
     if (this.closed) return;
+    // The server ends waiting streams to save memory. The source then still waits, with its next stream.
+    const [waiting] = this.#batches.all;
+    if (waiting && this.isCrowdedOut) {
+      this.#host.crowding.turnedAway(this.#source!, waiting.bytes);
+    }
     this.closed = true;
     this.link.close();
     this.#cancelPause?.();

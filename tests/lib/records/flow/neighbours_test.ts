@@ -1,5 +1,5 @@
 /** A source keeps its room beside stuck pipelines. Each test checks one rule. */
-import { assert, assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { roomFindings } from "../../../../lib/router/problems/room_finder.ts";
 import { ErrorPolicy } from "../../../../proto/messages/router.ts";
 import { batches } from "../../../fixtures/flow/flow_pipelines.ts";
@@ -181,6 +181,21 @@ Deno.test("a small batch may still wait if stuck sources have filled the room fo
   assertEquals(late.session.waitingBatches.length, 1);
   world.time.pass(100);
   assertEquals([late.outcomes(), shop.stored.has("1/1")], [["Accepted"], true]);
+});
+
+Deno.test("a source stays starved if the server ends its waiting stream", () => {
+  const world = worldOf();
+  const teams = stuck(world, 8);
+  new Team(world, "shop", plain);
+  const source = world.source(), payload = new Uint8Array(0.6 * mib);
+  source.push([order(1, { sourceId: "shop", payload })]);
+  assertEquals(source.session.waitingBatches.length, 1);
+  source.session.close();
+  world.time.pass(5_000);
+  assertMatch(findings(world, "source_starved").join(), /^shop: held by team/);
+  for (const team of teams) team.outage = undefined;
+  world.time.pass(45_000);
+  assertEquals(findings(world, "source_starved"), []);
 });
 
 Deno.test("the room is reported as short before a healthy source has none", () => {
