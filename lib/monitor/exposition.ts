@@ -10,16 +10,20 @@ export const expositionType = "text/plain; version=0.0.4; charset=utf-8";
 /** The samples of a stage share their labels, over many metrics and buckets. */
 type LabelTexts = Map<Sample["labels"], string>;
 
-/** All metrics of `sources` as text. Metrics with the same name are merged. */
-export function exposition(sources: readonly MetricSource[]): string {
+/** All metrics of `sources` as text. Metrics with the same name are merged. `isShown` gets `name{labels}`. */
+export function exposition(
+  sources: readonly MetricSource[],
+  isShown: (series: string) => boolean = () => true,
+): string {
   const texts: LabelTexts = new Map();
   return Array.from(
     merged(sources),
     ({ name, kind, help, samples }) =>
       `# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${kind}\n` +
-      samples.map((sample) =>
-        `${seriesOf(name, sample, texts)} ${numberOf(sample.value)}\n`
-      ).join(""),
+      samples.map((sample) => {
+        const series = seriesOf(name, sample, texts);
+        return isShown(series) ? `${series} ${numberOf(sample.value)}\n` : "";
+      }).join(""),
   ).join("");
 }
 

@@ -16,6 +16,10 @@ export interface HttpContent {
   /** Says why a request with this header may not read the metrics. @default all may */
   readonly access?: {
     metricsRefusal(authorization: string | undefined): string | undefined;
+    /** Says which series the request may see. Undefined if it may see all. */
+    metricsFilter?(
+      authorization: string | undefined,
+    ): ((series: string) => boolean) | undefined;
   };
   /** The reason why the node cannot take records. Undefined if it is ready. */
   readonly unready: () => string | undefined;
@@ -117,7 +121,8 @@ function metricsFor(request: Request, content: HttpContent): Response {
   const authorization = request.headers.get("authorization") ?? undefined;
   const refusal = content.access?.metricsRefusal(authorization);
   if (refusal === undefined) {
-    return new Response(exposition(content.metrics), {
+    const isShown = content.access?.metricsFilter?.(authorization);
+    return new Response(exposition(content.metrics, isShown), {
       headers: { "content-type": expositionType },
     });
   }

@@ -176,6 +176,7 @@ export class PublicServices {
       ...parts,
       own: shownLetters(replicated.state, own),
       mover,
+      levelOpen: () => replicated.metadata.levels.levelOpen,
     });
   }
 

@@ -42,6 +42,7 @@ import {
 import { StartChecks } from "./start_checks.ts";
 import { type StartedNode, startNode } from "./start_node.ts";
 import { type StartedRecords, startRecords } from "./start_records.ts";
+import { nameFactsOf } from "../metadata/state/name_facts.ts";
 import { startServices } from "./start_services.ts";
 import { StartedParts } from "./started_parts.ts";
 import { invalidPipelines } from "./problems/process_finders.ts";
@@ -166,7 +167,8 @@ export class RunningRouter {
     started.add(await startRecovery(options, store, node));
     // Former members must learn of a recovery, also while this router is alone.
     if (isRecovered(store.identity.clusterId)) onPeers();
-    const { metadata } = node.replicated;
+    const { metadata, state } = node.replicated;
+    options.guard.access.facts = nameFactsOf(state);
     const records = this.#records = await startRecords(options, node, started);
     const own = new OwnAddress({
       ...node,

@@ -159,6 +159,12 @@ export interface DeadLetterFilter {
    * selection. UNAVAILABLE if that router does not answer.
    */
   nodeId?: bigint | undefined;
+  /**
+   * Only those of the pipelines that match these patterns, such as
+   * "shop-*,carts"; absent: of all. It does not count as a selection. A router
+   * sets it to the patterns of a limited token.
+   */
+  only?: string | undefined;
 }
 
 /** Requests dead letters. */

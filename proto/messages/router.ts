@@ -1378,6 +1378,11 @@ export interface ProblemQuery {
   pipelineId: string;
   /** Whether to list the problems that have ended. */
   includeEnded: boolean;
+  /**
+   * Only those of the pipelines that match these patterns, such as
+   * "shop-*,carts", and those without a pipeline; absent: all.
+   */
+  only?: string | undefined;
 }
 
 /** The problems of a process, or of the cluster. */

@@ -1,8 +1,10 @@
 /** The command that creates a token. It works on the tokens file, and needs no router. */
 import { existsSync } from "node:fs";
 import { invalidArgument } from "../../base/errors.ts";
+import { NamePatterns } from "../../base/name_patterns.ts";
 import type { Role } from "../../net/access/roles.ts";
 import {
+  brokenLimit,
   newToken,
   parseTokensFile,
   tokenLine,
@@ -19,6 +21,10 @@ export async function create(
     throw invalidArgument("NAME", rule, name);
   }
   const role = flags.text("role") as Role;
+  const list = flags.text("only");
+  const broken = list === undefined ? undefined : brokenLimit(role, list);
+  if (broken !== undefined) throw invalidArgument("--only", broken, list);
+  const only = list === undefined ? undefined : NamePatterns.of(list);
   const path = flags.text("tokens-file")!;
   if (path === "-") {
     throw invalidArgument("--tokens-file", "must be a file", path);
@@ -29,7 +35,10 @@ export async function create(
   parseTokensFile("--tokens-file", before);
   const token = newToken();
   const gap = before === "" || before.endsWith("\n") ? "" : "\n";
-  await appendText(path, gap + tokenLine(token, { role, name }));
-  note(`Added ${role} "${name}" to ${path}. The token is shown only once.`);
+  await appendText(path, gap + tokenLine(token, { role, name, only }));
+  const limits = only ? `, limited to ${only},` : "";
+  note(
+    `Added ${role} "${name}"${limits} to ${path}. The token is shown only once.`,
+  );
   say(token);
 }

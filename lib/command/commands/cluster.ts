@@ -97,6 +97,10 @@ export const clusterCommands: readonly Command[] = [
       choices: roles,
       help: roles.join(", "),
     }, {
+      name: "only",
+      value: "NAMES",
+      help: "limit the token to these names and prefixes: 'shop-*,carts'",
+    }, {
       name: "tokens-file",
       value: "FILE",
       required: true,

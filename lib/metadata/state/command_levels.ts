@@ -88,6 +88,9 @@ const labels: { readonly [label: string]: number } = { [sourceIdLabel]: 1 };
 /** The level from which routers run connectors, functions and buffers. */
 export const hostedLevel = 2;
 
+/** The level from which routers know tokens that are limited to names, and the secrets of sidecars. */
+export const limitsLevel = 11;
+
 type Levels = { readonly [part in CommandPart]?: number };
 
 const codec = codecNamed<Command>("conveyor.state.Command");

@@ -13,18 +13,14 @@ import {
   hashPair,
   hashText,
 } from "../registry/rendezvous.ts";
+import { sourceIdLabel } from "../../base/labels.ts";
 import { badId, refuse } from "./rules.ts";
 import type { Refused, RegisteredService } from "./types.ts";
 
 /** Label with the number of partitions of a source. It allows different nodes to pull them. */
 export const partitionsLabel = "conveyor/partitions";
 
-/**
- * Label with the id under which the records of a source count. Services with the same id are
- * replicas of one source. A service without this label is a source of its own, under its service
- * id.
- */
-export const sourceIdLabel = "conveyor/source-id";
+export { sourceIdLabel };
 
 /** Capability of a source that resumes at a cursor. It sends a record again under a new number. */
 export const cursorsCapability = "cursors";

@@ -2,6 +2,7 @@
  * The open problems of one router or sidecar. Finders say what is wrong now. The list opens a problem once a finding
  * has lasted, and ends it once the finding is gone. `status`, the banner, the log and the metric show this list.
  */
+import { allNames, NamePatterns } from "../../base/name_patterns.ts";
 import type {
   ListedProblem,
   ProblemQuery,
@@ -73,10 +74,11 @@ export class ProblemList {
   }
 
   /** Looks again, so that the report shows what a command has just repaired. */
-  report({ pipelineId, includeEnded }: ProblemQuery): ProblemReport {
+  report({ pipelineId, includeEnded, only }: ProblemQuery): ProblemReport {
     if (this.#cancel) this.#look();
-    const isAsked = (problem: ListedProblem): boolean =>
-      pipelineId === "" || [pipelineId, ""].includes(problem.pipelineId);
+    const patterns = only ? NamePatterns.of(only) : allNames;
+    const isAsked = ({ pipelineId: id }: ListedProblem): boolean =>
+      id === "" || ([id, ""].includes(pipelineId) && patterns.matches(id));
     const nowMs = this.#parts.clock.monotonicMs();
     const undecidedMs = this.#entries.values()
       .filter((entry) => isAsked(this.#listed(entry)))

@@ -1,6 +1,9 @@
 /** Knows the callers of one router or sidecar, and whether a caller without a role is served. */
 import { invalidArgument, notAccepted, quote } from "../../base/errors.ts";
 import { booleanOption, requiredObject } from "../../base/options.ts";
+import { type NameFacts, noFacts, Reach } from "./reach.ts";
+import { showsSeries } from "./shown_answers.ts";
+import { allNames } from "../../base/name_patterns.ts";
 import { readerRoles, type Role } from "./roles.ts";
 import {
   type Caller,
@@ -22,7 +25,7 @@ export interface AccessOptions {
   readonly required?: boolean;
   /** True if `/metrics` needs the token of a viewer. @default false */
   readonly requiredForMetrics?: boolean;
-  /** A token with the role `node`, sent to routers and sidecars, never to services. @default none */
+  /** A token with the role `node`, or `sidecar` in a sidecar. It is sent to routers and sidecars, never to services. @default none */
   readonly nodeToken?: string;
 }
 
@@ -48,6 +51,8 @@ export class Access {
   /** True if a caller without a token or a known certificate is refused. */
   readonly isRequired: boolean;
   readonly #isRequiredForMetrics: boolean;
+  /** A router sets them when it has its state. */
+  facts: NameFacts = noFacts;
   #callers: Callers | undefined;
 
   /** Checks the options. InvalidArgument names the invalid one. */
@@ -89,6 +94,20 @@ export class Access {
   metricsRefusal(authorization: string | undefined): string | undefined {
     if (!this.#isRequiredForMetrics) return undefined;
     return missingRole(readerRoles, this.identify({ authorization }));
+  }
+
+  /** Says which series a request with this header may see. Undefined if it may see all. */
+  metricsFilter(
+    authorization: string | undefined,
+  ): ((series: string) => boolean) | undefined {
+    const caller = this.identify({ authorization });
+    const reach = typeof caller === "string" ? undefined : this.reachOf(caller);
+    return reach && ((series) => showsSeries(series, reach));
+  }
+
+  /** What a limited caller is served. That is everything while tokens are optional. Undefined if it has no limits. */
+  reachOf({ only }: Caller): Reach | undefined {
+    return only && new Reach(this.isRequired ? only : allNames, this.facts);
   }
 
   /** The caller, or why it is unknown. If there is a token, the certificate does not count. */

@@ -1,18 +1,24 @@
 /**
- * Checks the role of each gRPC call when its headers arrive, before any message is read. Streams
- * can last for days, so they are checked again when the tokens change.
+ * Checks the role of each gRPC call when its headers arrive, before any message is read, and gives
+ * the call of a limited token its limits. Streams can last for days, so they are checked again when
+ * the tokens change.
  */
 import { plainClient } from "../../base/address_forms.ts";
 import type { PeerCertificate } from "node:tls";
-import { Code } from "../../base/errors.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { RareWarnings } from "../rare_warnings.ts";
 import type { grpc } from "../runtime/grpc.ts";
 import { type Access, type Credentials, missingRole } from "./access.ts";
-import { callerNames } from "./caller_names.ts";
+import { CallLimit, refusalOfMethod } from "./call_limit.ts";
+import { type CallLimits, gatedCalls } from "./gated_calls.ts";
+import type { Role } from "./roles.ts";
+import { Reach } from "./reach.ts";
+import type { Caller } from "./tokens_file.ts";
 import { permittedAt } from "./method_roles.ts";
 
 type Call = grpc.ServerInterceptingCallInterface;
+type Identity = ReturnType<Access["identify"]>;
 
 export class CallGate {
   readonly #access: Access;
@@ -34,20 +40,33 @@ export class CallGate {
   /** Changes the call instead of wrapping it, because served_stream.ts needs its HTTP/2 stream. */
   readonly interceptor: grpc.ServerInterceptor = (method, call) => {
     const start = call.start.bind(call);
-    const number = method.responseStream ? ++this.#streamsOpened : undefined;
+    const isStream = method.responseStream || method.requestStream;
+    const number = isStream ? ++this.#streamsOpened : undefined;
     call.start = (listener) =>
       start({
         ...listener,
         onReceiveMetadata: (metadata) => {
-          const check = () => this.#refusalOf(method.path, call, metadata);
-          const details = check();
+          const { path } = method;
+          if (permittedAt(path) === "anyone") {
+            return listener.onReceiveMetadata(metadata);
+          }
+          const identify = () =>
+            this.#access.identify(credentialsOf(call, metadata));
+          const caller = identify();
+          const details = this.#refusalOf(path, call, caller);
           if (details !== undefined) {
             const code = Code.PermissionDenied as number;
             return call.sendStatus({ code, details });
           }
+          if (typeof caller !== "string") {
+            const limits = caller.only && this.#limitsOf(path, call, caller);
+            gatedCalls.set(metadata, { caller: caller.name, limits });
+          }
           if (number !== undefined) {
             this.#streams.set(number, () => {
-              const details = check();
+              const now = identify();
+              const details = this.#refusalOf(path, call, now) ??
+                this.#changeOfLimits(caller, now);
               if (details === undefined) return;
               // UNAVAILABLE makes the client call again. It may have a new token by now.
               call.sendStatus({ code: Code.Unavailable as number, details });
@@ -65,32 +84,75 @@ export class CallGate {
     return call as grpc.ServerInterceptingCall;
   };
 
-  /** Ends the streams of callers that have lost their role. */
+  /** Ends the streams of callers that have lost their role, or have other limits now. */
   checkStreams(): void {
     for (const check of this.#streams.values()) check();
   }
 
-  #refusalOf(
+  #refusalOf(path: string, call: Call, caller: Identity): string | undefined {
+    const lacked = missingRole(permittedAt(path) as readonly Role[], caller);
+    if (lacked !== undefined) {
+      return this.#noted("Call served without its role", path, call, lacked);
+    }
+    if (typeof caller === "string" || !caller.only) return undefined;
+    return this.#beyondLimits(path, call, caller, refusalOfMethod(path));
+  }
+
+  #limitsOf(path: string, call: Call, caller: Caller): CallLimits | undefined {
+    // Only optional tokens let such a call through.
+    if (refusalOfMethod(path) !== undefined) return undefined;
+    const { facts, isRequired } = this.#access;
+    const limit = new CallLimit(path, new Reach(caller.only!, facts));
+    let refusal: ConveyorError | undefined;
+    return {
+      reach: this.#access.reachOf(caller)!,
+      check: (request) => {
+        const why = limit.refusalOf(request);
+        const reason = this.#beyondLimits(path, call, caller, why);
+        if (reason === undefined) return;
+        throw refusal = new ConveyorError(Code.PermissionDenied, reason);
+      },
+      shownAnswer: (answer) => isRequired ? limit.shownAnswer(answer) : answer,
+      // A handler can wrap the refusal of a later request in an error of its own.
+      shownError: (error) =>
+        refusal ?? (isRequired ? limit.shownError(error) : error),
+    };
+  }
+
+  #beyondLimits(
     path: string,
     call: Call,
-    metadata: grpc.Metadata,
+    { name, only }: Caller,
+    why: string | undefined,
   ): string | undefined {
-    const permitted = permittedAt(path);
-    if (permitted === "anyone") return undefined;
-    const caller = this.#access.identify(credentialsOf(call, metadata));
-    if (typeof caller !== "string") callerNames.set(metadata, caller.name);
-    const reason = missingRole(permitted, caller);
-    if (reason === undefined) return undefined;
+    if (why === undefined) return undefined;
+    const reason = `${quote(name)} is limited to ${only}, but ${why}`;
+    return this.#noted("Call served beyond its limits", path, call, reason);
+  }
+
+  /** A stream has passed its earlier checks under the old patterns, so it must begin again. */
+  #changeOfLimits(before: Identity, now: Identity): string | undefined {
+    const limitsOf = (caller: Identity) =>
+      typeof caller === "string" ? undefined : caller.only?.toString();
+    return this.#access.isRequired && limitsOf(before) !== limitsOf(now)
+      ? "the limits of its token have changed"
+      : undefined;
+  }
+
+  /** Counts and logs a refusal. Returns `reason`, or undefined if the call is served anyway. */
+  #noted(
+    served: string,
+    path: string,
+    call: Call,
+    reason: string,
+  ): string | undefined {
     this.#callsWithoutRole++;
     const { isRequired } = this.#access;
-    this.#warnings.warn(
-      isRequired ? "Call refused" : "Call served without its role",
-      {
-        client: plainClient(call.getPeer()).replace(/:\d+$/, ""),
-        path,
-        reason,
-      },
-    );
+    this.#warnings.warn(isRequired ? "Call refused" : served, {
+      client: plainClient(call.getPeer()).replace(/:\d+$/, ""),
+      path,
+      reason,
+    });
     return isRequired ? reason : undefined;
   }
 }

@@ -146,7 +146,7 @@ export class Guard {
     yield single(
       "conveyor_calls_without_role_total",
       "counter",
-      "Calls that were refused for their role, or would be if tokens were required.",
+      "Calls that were refused for their role or their names, or would be if tokens were required.",
       this.#gate.callsWithoutRole,
     );
   }

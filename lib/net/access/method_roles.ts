@@ -3,7 +3,7 @@
  * Who may call each method of routers and sidecars. An operator may call all of them, so the rows
  * list only the other roles. A method without a row is for operators only.
  *
- * A new method needs a row here. Then `deno task roles` writes the table of docs/tasks/access.md.
+ * A new method needs a row here and in method_names.ts. Then `deno task roles` writes the table of docs/tasks/access.md.
  */
 import type { Role } from "./roles.ts";
 
@@ -12,11 +12,12 @@ export type Permitted = readonly Role[] | "anyone";
 
 const operators: Permitted = [];
 const nodes: Permitted = ["node"];
-const sources: Permitted = ["source", "node"];
+const sidecars: Permitted = ["node", "sidecar"];
+const sources: Permitted = ["source", "node", "sidecar"];
 const services: Permitted = ["service", "node"];
 const viewers: Permitted = ["viewer", "node"];
-const workers: Permitted = ["source", "service", "node"];
-const allRoles: Permitted = ["source", "service", "viewer", "node"];
+const workers: Permitted = ["source", "service", "node", "sidecar"];
+const allRoles: Permitted = ["source", "service", "viewer", "node", "sidecar"];
 
 /** The rows, by service and method. */
 export const methodRoles: Readonly<
@@ -54,8 +55,8 @@ export const methodRoles: Readonly<
     GetWatermark: allRoles,
     GetGroupOffsets: allRoles,
     GetPipelineCheckpoints: workers,
-    HoldOffset: nodes,
-    NoteTurn: nodes,
+    HoldOffset: sidecars,
+    NoteTurn: sidecars,
     SkipRefusedRecords: nodes,
     ResetSourceOffset: operators,
     ResetSourceToTime: operators,
@@ -93,7 +94,7 @@ export const methodRoles: Readonly<
     Search: nodes,
     Replay: nodes,
     Discard: nodes,
-    Keep: nodes,
+    Keep: sidecars,
     Move: nodes,
     Get: operators,
   },
@@ -128,25 +129,25 @@ export const methodRoles: Readonly<
     CallStage: nodes,
     GetKeys: nodes,
     FetchKeys: nodes,
-    ReserveRate: nodes,
+    ReserveRate: sidecars,
     GetGroupCalls: nodes,
   },
   "conveyor.cluster.Founding": { Greet: nodes, Join: nodes },
   "conveyor.cluster.RaftTransport": { Exchange: nodes, SendSnapshot: nodes },
-  "conveyor.sidecar.PodServices": { PassCall: nodes },
+  "conveyor.sidecar.PodServices": { PassCall: sidecars },
   "conveyor.sidecar.SidecarCoordinator": {
-    RegisterSidecar: nodes,
-    Heartbeat: nodes,
-    WatchPipelineAssignments: nodes,
-    DeregisterSidecar: nodes,
+    RegisterSidecar: sidecars,
+    Heartbeat: sidecars,
+    WatchPipelineAssignments: sidecars,
+    DeregisterSidecar: sidecars,
   },
   "conveyor.sidecar.SidecarDataPlane": {
     PushRecords: sources,
     ReceiveRecords: nodes,
     GetPendingRecords: nodes,
-    GetHeldPartitions: nodes,
+    GetHeldPartitions: sidecars,
     GetActivity: nodes,
-    GetSourceNeeds: nodes,
+    GetSourceNeeds: sidecars,
   },
   "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: allRoles },
   "grpc.reflection.v1alpha.ServerReflection": {

@@ -2,10 +2,16 @@
 
 /**
  * What a caller may do. A `source` pushes records. A `service` registers and processes records. A
- * `viewer` reads status, but no records. A `node` is a router or a sidecar. An `operator` may call
- * every method.
+ * `viewer` reads status, but no records. A `node` is a router. A `sidecar` has the part of
+ * `node` that a sidecar needs. An `operator` may call every method.
  */
-export type Role = "source" | "service" | "viewer" | "operator" | "node";
+export type Role =
+  | "source"
+  | "service"
+  | "viewer"
+  | "operator"
+  | "node"
+  | "sidecar";
 
 export const roles: readonly Role[] = [
   "source",
@@ -13,6 +19,7 @@ export const roles: readonly Role[] = [
   "viewer",
   "operator",
   "node",
+  "sidecar",
 ];
 
 /** The roles that may read metrics and status. */

@@ -4,13 +4,22 @@
  * ```text
  * operator sha256:9f86d081…0a08 alice
  * node     cert:router.internal
+ * source:shop-*,carts sha256:2c26b46b…e7ae checkout
  * ```
+ *
+ * The patterns of a limited token are part of the first word. So a router that knows no limits
+ * refuses the line, and never reads it as a full token.
  *
  * The file has only hashes, so it is no secret. A token is 256 random bits and cannot be guessed,
  * so a fast hash without salt is enough.
  */
 import { createHash, randomBytes } from "node:crypto";
 import { notAccepted } from "../../base/errors.ts";
+import {
+  allNames,
+  brokenPatternRule,
+  NamePatterns,
+} from "../../base/name_patterns.ts";
 import { isRole, type Role, roles } from "./roles.ts";
 
 /** A caller that the tokens file knows. */
@@ -18,6 +27,8 @@ export interface Caller {
   readonly role: Role;
   /** The name for logs and errors. */
   readonly name: string;
+  /** The names that the caller is limited to. A sidecar always has them. */
+  readonly only?: NamePatterns | undefined;
 }
 
 /** Callers by the result of `tokenKey` or `certificateKey`. */
@@ -33,11 +44,14 @@ export function parseTokensFile(field: string, text: string): Callers {
     const content = line.replace(/(^|\s)#.*/s, "").trim();
     if (content === "") continue;
     const place = `line ${at + 1}`;
-    const [role, ...words] = content.split(/\s+/);
+    const [first = "", ...words] = content.split(/\s+/);
+    const [role, list] = first.split(/:(.*)/);
     if (!isRole(role)) {
       const rule = `must begin with a role: ${roles.join(", ")}`;
       throw notAccepted(field, `${place} ${rule}`);
     }
+    const broken = list === undefined ? undefined : brokenLimit(role, list);
+    if (broken !== undefined) throw notAccepted(field, `${place}: ${broken}`);
     const entry = entryOf(words.join(" "));
     if (entry === undefined) {
       const rule = "must have sha256: with 64 hex digits, or cert: with a name";
@@ -47,9 +61,23 @@ export function parseTokensFile(field: string, text: string): Callers {
       const rule = "repeats the token or certificate name of an earlier line";
       throw notAccepted(field, `${place} ${rule}`);
     }
-    callers.set(entry.key, { role, name: entry.name ?? place });
+    callers.set(entry.key, callerOf(role, entry.name ?? place, list));
   }
   return callers;
+}
+
+/** The rule that a token of `role` would break with the patterns of `list`. Undefined if it breaks none. */
+export function brokenLimit(role: Role, list: string): string | undefined {
+  return role === "node"
+    ? "the role node cannot be limited; use the role sidecar"
+    : brokenPatternRule(list);
+}
+
+function callerOf(role: Role, name: string, list?: string): Caller {
+  if (list !== undefined) {
+    return { role, name, only: NamePatterns.of(list) };
+  }
+  return role === "sidecar" ? { role, name, only: allNames } : { role, name };
 }
 
 function entryOf(
@@ -75,6 +103,6 @@ export function newToken(): string {
 }
 
 /** The line of the tokens file for `token`. */
-export function tokenLine(token: string, { role, name }: Caller): string {
-  return `${role} ${tokenKey(token)} ${name}\n`;
+export function tokenLine(token: string, { role, name, only }: Caller): string {
+  return `${only ? `${role}:${only}` : role} ${tokenKey(token)} ${name}\n`;
 }

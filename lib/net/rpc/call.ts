@@ -7,7 +7,11 @@ import { plainClient } from "../../base/address_forms.ts";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
-import { callerNames } from "../access/caller_names.ts";
+import {
+  type CallLimits,
+  type GatedCall,
+  gatedCalls,
+} from "../access/gated_calls.ts";
 import type { grpc } from "../runtime/grpc.ts";
 import {
   type MessageReader,
@@ -63,11 +67,15 @@ function handleUnary(
     const context = new ServerCallContext(call, open);
     try {
       const answer = await handler(
-        decodeRequest(method, call.request),
+        decodeRequest(method, call.request, context.limits),
         context,
       );
       context.requireUnstopped();
-      callback(null, encodeAnswer(method, answer));
+      const bytes = encodeAnswer(method, answer);
+      callback(
+        null,
+        context.limits ? context.limits.shownAnswer(bytes) : bytes,
+      );
     } catch (error) {
       callback(answerError(method, error, context, report));
     } finally {
@@ -88,8 +96,12 @@ function handleStream(
       const writer = new MessageWriter(call, [
         "cancelled",
       ]);
+      const { limits } = context;
       for await (const answer of answersOf(method, handler, call, context)) {
-        const written = writer.write(encodeAnswer(method, answer));
+        const bytes = encodeAnswer(method, answer);
+        const shown = limits ? limits.shownAnswer(bytes) : bytes;
+        if (shown === undefined) continue;
+        const written = writer.write(shown);
         // Waits only if the peer reads slowly, because each `await` costs time.
         if (!(written instanceof Promise ? await written : written)) break;
       }
@@ -117,7 +129,7 @@ function answersOf(
         Code.Canceled,
         `Cannot read more requests of "${method.path}": the caller left`,
       ),
-    (message) => decodeRequest(method, message),
+    (message) => decodeRequest(method, message, context.limits),
   );
   // The handler of a single request can refuse the call only when it has that request.
   if (method.kind !== "server_stream") context.headers.sendSoon();
@@ -148,8 +160,13 @@ async function* answersToOne(
   yield* handler(request as never, context) as AsyncIterable<unknown>;
 }
 
-function decodeRequest(method: Method, bytes: Uint8Array): unknown {
+function decodeRequest(
+  method: Method,
+  bytes: Uint8Array,
+  limits: CallLimits | undefined,
+): unknown {
   try {
+    limits?.check(bytes);
     return method.request.decode(bytes);
   } catch (cause) {
     throw asMalformed(cause, `read the request of "${method.path}"`);
@@ -197,7 +214,7 @@ function answerError(
   const isServerFault = !(error instanceof ConveyorError) ||
     error.code === Code.Internal;
   if (isServerFault && !context.left) reportSafely(report, method.path, error);
-  return statusFromError(error);
+  return statusFromError(context.limits?.shownError(error) ?? error);
 }
 
 /** The context of a gRPC call. It creates an abort signal only if the handler uses it. */
@@ -205,6 +222,7 @@ class ServerCallContext implements CallContext {
   readonly #call: ServerCall;
   readonly #open: OpenCalls;
   readonly #stream: HandledStream | undefined;
+  readonly #gated: GatedCall | undefined;
   #controller: AbortController | undefined;
   #metadata: CallContext["metadata"] | undefined;
   /** Number of the call in `OpenCalls`. 0 if it is not there. */
@@ -218,6 +236,7 @@ class ServerCallContext implements CallContext {
   constructor(call: ServerCall, open: OpenCalls) {
     this.#call = call;
     this.#open = open;
+    this.#gated = gatedCalls.get(call.metadata);
     this.#stream = streamOf(call);
     this.#stream?.handlerStarted();
     // grpc-js emits this event after finished calls too. It means a cancellation only before the
@@ -248,7 +267,15 @@ class ServerCallContext implements CallContext {
   }
 
   get caller(): string | undefined {
-    return callerNames.get(this.#call.metadata);
+    return this.#gated?.caller;
+  }
+
+  get reach(): CallContext["reach"] {
+    return this.limits?.reach;
+  }
+
+  get limits(): CallLimits | undefined {
+    return this.#gated?.limits;
   }
 
   get host(): string {

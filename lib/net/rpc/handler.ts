@@ -4,6 +4,7 @@
  * without a socket.
  */
 import type { CallMetadata } from "../../base/errors.ts";
+import type { Reach } from "../access/reach.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   MethodKind,
@@ -21,6 +22,8 @@ export interface CallContext {
   readonly peer: string;
   /** Name of the caller's token or certificate. */
   readonly caller?: string | undefined;
+  /** The names that the caller may see. Absent if its token has no limits. */
+  readonly reach?: Reach | undefined;
   /** The address of this server that the caller has used: `host:port`. */
   readonly host?: string;
   /** Time until the deadline of the caller, in ms. Absent without a deadline. */

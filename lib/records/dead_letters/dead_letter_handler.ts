@@ -263,8 +263,11 @@ function expiryOf(time: Timestamp): number {
   return Math.min(Math.max(0, timeOf(time)), latestMs);
 }
 
+/** A filter whose patterns a higher layer has resolved, because that layer knows renamed pipelines. */
+export type ResolvedFilter = DeadLetterFilter & Pick<LetterFilter, "isInReach">;
+
 /** Limits the number of ids in a filter. */
-function filterOf(filter: DeadLetterFilter | undefined): LetterFilter {
+function filterOf(filter: ResolvedFilter | undefined): LetterFilter {
   if (filter === undefined) return {};
   const { pipelineId, stageId, errorCode, deadLetterIds: ids } = filter;
   if (ids.length > letterIdsMax) {
@@ -280,6 +283,7 @@ function filterOf(filter: DeadLetterFilter | undefined): LetterFilter {
     ...filter.failedFrom && { failedFromMs: timeOf(filter.failedFrom) },
     ...filter.failedBefore && { failedBeforeMs: timeOf(filter.failedBefore) },
     ...ids.length > 0 && { ids },
+    ...filter.isInReach && { isInReach: filter.isInReach },
   };
 }
 
@@ -290,7 +294,7 @@ function timeOf(time: Timestamp): number {
 
 /** Reads the filter. An empty one is InvalidArgument, as it would select everything by mistake. */
 function selective(what: string, filter: LetterFilter): LetterFilter {
-  if (Object.keys(filter).length > 0) return filter;
+  if (Object.keys(filter).some((key) => key !== "isInReach")) return filter;
   throw new ConveyorError(
     Code.InvalidArgument,
     `Cannot ${what} dead letters: set at least one field of filter, to select them`,

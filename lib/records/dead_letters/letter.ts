@@ -41,6 +41,8 @@ export interface LetterFilter {
   /** Last failure before this time. */
   readonly failedBeforeMs?: number;
   readonly ids?: readonly string[];
+  /** False for the pipelines that the caller may not see. */
+  readonly isInReach?: (pipelineId: string) => boolean;
 }
 
 /** Number of dead letters of one pipeline, stage and kind of failure. */

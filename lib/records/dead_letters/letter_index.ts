@@ -209,11 +209,13 @@ export class LetterIndex {
 }
 
 function selects(
-  { pipelineId, stageId, errorCode, failedFromMs, failedBeforeMs }:
-    LetterFilter,
+  filter: LetterFilter,
   { kind, lastFailureMs }: IndexedLetter,
 ): boolean {
+  const { pipelineId, stageId, errorCode, failedFromMs, failedBeforeMs } =
+    filter;
   return (pipelineId === undefined || pipelineId === kind.pipelineId) &&
+    (filter.isInReach?.(kind.pipelineId) ?? true) &&
     (stageId === undefined || stageId === kind.stageId) &&
     (errorCode === undefined || errorCode === kind.errorCode) &&
     (failedFromMs === undefined || lastFailureMs >= failedFromMs) &&

@@ -148,8 +148,10 @@ export class Places {
   problems(): ReturnType<OwnRouter["problems"]> {
     const everything = { includeEnded: true, pipelineId: "" };
     return this.#parts.own.problems(everything, this.#closing, {
-      call: async (url, ...rest) =>
-        await this.#channels.call(permitted(url), ...rest),
+      kept: {
+        call: async (url, ...rest) =>
+          await this.#channels.call(permitted(url), ...rest),
+      },
     });
   }
 

@@ -248,12 +248,12 @@ export class AdminHandler implements AdminHandlers {
 
   listPipelines: AdminHandlers["listPipelines"] = async (
     { includeDisabled, includeStatus, includeSidecars, includeLag, pageToken },
-    { signal },
+    { signal, reach },
   ) => {
     const state = await this.#replicated.upToDate(signal);
-    const wanted = Iterator.from(state.pipelines.from(pageToken)).filter((
-      { enabled },
-    ) => enabled || includeDisabled);
+    const wanted = Iterator.from(state.pipelines.from(pageToken))
+      .filter(({ enabled }) => enabled || includeDisabled)
+      .filter(({ pipelineId }) => reach?.has(pipelineId, "pipeline") ?? true);
     if (!includeStatus) return { pipelines: Array.from(wanted, fileOf) };
     const { page, nextPageToken } = firstPage(wanted);
     const lags = includeLag ? await this.#activity.lags(signal) : undefined;
@@ -315,11 +315,11 @@ export class AdminHandler implements AdminHandlers {
 
   getClusterStatus: AdminHandlers["getClusterStatus"] = async (
     { problems: query },
-    { signal },
+    { signal, reach },
   ) => {
     const [view, problems] = await Promise.all([
       clusterView(this.#replicated.metadata, this.#leader, signal),
-      query && this.#leader?.problems?.(query, signal),
+      query && this.#leader?.problems?.(query, signal, { reach }),
     ]);
     return {
       ...view,

@@ -17,9 +17,11 @@ import type {
   SearchDeadLettersRequest,
 } from "../../../proto/messages/dead_letters.ts";
 import { ReplayStatus } from "../../../proto/messages/dead_letters.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import type { Method } from "../../../proto/service.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
+import { limitsLevel } from "../../metadata/state/command_levels.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import {
   deadLetterService,
@@ -32,14 +34,19 @@ import type { OwnLetters } from "./shown_letters.ts";
 import type { LogFields } from "../../base/log.ts";
 
 const { methods } = deadLetterService;
+const filterCodec = codecNamed<DeadLetterFilter>(
+  "conveyor.router.DeadLetterFilter",
+);
 
 export interface ClusterLetterParts extends LetterMoverParts {
   readonly own: OwnLetters;
   readonly mover: LetterMover;
+  /** The highest level that all routers support. */
+  readonly levelOpen: () => number;
 }
 
 /** The dashboard calls without a peer, and logs its own audit lines. */
-type Context = CallContext | Pick<CallContext, "signal">;
+type Context = CallContext | Pick<CallContext, "signal" | "reach">;
 
 interface Filtered {
   readonly filter?: DeadLetterFilter | undefined;
@@ -55,9 +62,10 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
   }
 
   list(
-    request: ListDeadLettersRequest,
+    asked: ListDeadLettersRequest,
     context: Context,
   ): AsyncIterable<Uint8Array> {
+    const request = this.#limited(asked, context);
     return this.#stream(methods.list, request, context) ??
       this.#parts.own.list(request, context);
   }
@@ -83,9 +91,10 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
 
   /** A replay that is cancelled has changed something too. */
   async *replay(
-    request: ReplayDeadLettersRequest,
+    asked: ReplayDeadLettersRequest,
     context: Context,
   ): AsyncGenerator<MessageInit<ReplayResult>, void, void> {
+    const request = this.#limited(asked, context);
     const results = this.#stream(methods.replay, request, context) ??
       this.#parts.own.replay(request, context);
     const counts = { settled: 0, failed: 0 };
@@ -101,17 +110,19 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
   }
 
   search(
-    request: SearchDeadLettersRequest,
+    asked: SearchDeadLettersRequest,
     context: Context,
   ): AsyncIterable<FoundDeadLetters> {
+    const request = this.#limited(asked, context);
     return this.#stream(methods.search, request, context) ??
       this.#parts.own.search(request, context);
   }
 
   async discard(
-    request: DiscardDeadLettersRequest,
+    asked: DiscardDeadLettersRequest,
     context: Context,
   ): Promise<DiscardResult> {
+    const request = this.#limited(asked, context);
     const result = await this.#call(methods.discard, request, context) ??
       await this.#parts.own.discard(request);
     const discarded = Number(result.discarded);
@@ -120,9 +131,10 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
   }
 
   async stats(
-    request: DeadLetterStatsRequest,
+    asked: DeadLetterStatsRequest,
     context: Context,
   ): Promise<MessageInit<DeadLetterStats>> {
+    const request = this.#limited(asked, context);
     return await this.#call(methods.stats, request, context) ??
       await this.#parts.own.stats(request);
   }
@@ -154,6 +166,23 @@ export class ClusterLetterHandler implements Required<Handlers<ServedMethods>> {
     } finally {
       if (moved > 0) audit(context, "letters move", { node, moved });
     }
+  }
+
+  /** Another router gets the node token, so the request itself must carry the limits of the caller. */
+  #limited<I extends Filtered>(request: I, { reach }: Context): I {
+    const { filter = filterCodec.decode(new Uint8Array()) } = request;
+    if (!reach || reach.patterns.matchesAll) return request;
+    if (filter.pipelineId && reach.has(filter.pipelineId, "pipeline")) {
+      return request;
+    }
+    const isPassedOn = this.#other(filter.nodeId) !== undefined;
+    if (isPassedOn && this.#parts.levelOpen() < limitsLevel) {
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        "Cannot select dead letters by the patterns of a token until all routers are updated: name a pipeline",
+      );
+    }
+    return { ...request, filter: { ...filter, only: `${reach.patterns}` } };
   }
 
   /** Undefined if the request is for this router. So is the result of `#stream`. */

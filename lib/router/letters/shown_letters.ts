@@ -2,8 +2,13 @@
 import type { DeadLetterFilter } from "../../../proto/messages/dead_letters.ts";
 import { lettersService } from "../../../proto/services.ts";
 import { invalidArgument, quote } from "../../base/errors.ts";
+import { NamePatterns } from "../../base/name_patterns.ts";
+import { shownIds } from "../../plan/shown_ids.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
-import type { DeadLetterHandler } from "../../records/dead_letters/dead_letter_handler.ts";
+import type {
+  DeadLetterHandler,
+  ResolvedFilter,
+} from "../../records/dead_letters/dead_letter_handler.ts";
 import {
   type HasPipelines,
   shownPlace,
@@ -19,7 +24,8 @@ export function shownLetters(state: HasPipelines, own: OwnLetters): OwnLetters {
     Request extends { readonly filter?: DeadLetterFilter | undefined },
   >(request: Request): Request => ({
     ...request,
-    filter: request.filter && storedFilter(state, request.filter),
+    filter: request.filter &&
+      withReach(state, storedFilter(state, request.filter)),
   });
   const shown = (bytes: Uint8Array): Uint8Array =>
     state.pipelines.withRenames.size === 0
@@ -46,6 +52,19 @@ export function shownLetters(state: HasPipelines, own: OwnLetters): OwnLetters {
       return { ...stats, counts };
     },
   };
+}
+
+function withReach(
+  { pipelines }: HasPipelines,
+  filter: DeadLetterFilter,
+): ResolvedFilter {
+  if (!filter.only) return filter;
+  const patterns = NamePatterns.of(filter.only);
+  const isInReach = (id: string) =>
+    patterns.matches(
+      pipelines.withRenames.has(id) ? shownIds(pipelines, id).pipelineId : id,
+    );
+  return { ...filter, isInReach };
 }
 
 /** A filter has one stage id, which can have another stored id in each pipeline. */

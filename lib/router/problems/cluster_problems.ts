@@ -14,6 +14,7 @@ import {
   mergedReport,
 } from "../../monitor/problems/merged_report.ts";
 import type { ProblemList } from "../../monitor/problems/problem_list.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import type { Dial } from "../../net/rpc/dial.ts";
 import { shownIds, storedIds } from "../../plan/shown_ids.ts";
 import { askRouters } from "../ask_routers.ts";
@@ -22,8 +23,15 @@ import { dataPlaneService } from "../handlers/data_plane_handler.ts";
 import { activityTimeoutMs } from "../limits.ts";
 import { undecidedMsMax } from "../../monitor/limits.ts";
 import { ignoredOptions } from "./old_sidecars.ts";
+import { shownProblems } from "./shown_problems.ts";
 
 const { getActivity } = dataPlaneService.methods;
+
+export interface Asker {
+  readonly kept?: SidecarQuestion["kept"];
+  /** The limits of the caller's token. */
+  readonly reach?: Reach | undefined;
+}
 
 export class ClusterProblems {
   readonly #node: RouterPlace;
@@ -41,28 +49,32 @@ export class ClusterProblems {
   readonly report = async (
     query: ProblemQuery,
     signal: AbortSignal,
-    kept?: SidecarQuestion["kept"],
+    { kept, reach }: Asker = {},
   ): Promise<ProblemReport> => {
     const { state } = this.#node.replicated;
-    const question = (pipelineId: string) => ({
+    const question = (problems: ProblemQuery) => ({
       method: rawMethod(getActivity),
-      request: getActivity.request.encode({
-        problems: { ...query, pipelineId },
-      }),
+      request: getActivity.request.encode({ problems }),
       timeoutMs: activityTimeoutMs,
       dial: this.#dial,
       kept,
     });
     const stored = storedIds(state.pipelines, query.pipelineId);
+    // A report has a bound, so the problems of other teams must not fill it.
+    const own = { ...query, ...reach && { only: `${reach.patterns}` } };
+    const ofSidecars = {
+      includeEnded: query.includeEnded,
+      pipelineId: stored.pipelineId,
+    };
     const [routers, sidecars] = await Promise.all([
       // On a busy machine, a router that works can lose its lease for a moment.
-      askRouters(this.#node, question(query.pipelineId), signal, {
+      askRouters(this.#node, question(own), signal, {
         includeExpired: true,
       }),
-      askSidecars(state.sidecars.list(), question(stored.pipelineId)),
+      askSidecars(state.sidecars.list(), question(ofSidecars)),
     ]);
     const news = [
-      this.#own.report(query),
+      this.#own.report(own),
       ...routers.map((it) => newsOf(`router ${it.nodeId}`, it.answer)),
       ...sidecars.map((it) => newsOf(`sidecar ${it.sidecarId}`, it.answer))
         .map((each) => "open" in each ? this.#withShownIds(each) : each),
@@ -70,9 +82,11 @@ export class ClusterProblems {
         this.#ignoredBy(sidecarId, answer, stored.pipelineId)
       ),
     ];
-    const known = mergedReport(news.filter((each) => "open" in each));
+    const shown = (report: ProblemReport) => shownProblems(report, reach);
+    const known = mergedReport(news.filter((it) => "open" in it).map(shown));
     const silent = news.filter((each) => "kind" in each);
-    const open = this.#unknown(silent, known);
+    const unknown = mergedReport([{ open: this.#unknown(silent, known) }]);
+    const { open } = shown(unknown);
     return mergedReport([known, { open, undecidedMs: undecidedMsOf(open) }]);
   };
 

@@ -1,0 +1,179 @@
+/** Holds one call of a limited token to its names: each request, each answer, and the error. */
+import { codecOf } from "../../../proto/codec.ts";
+import { type Field, type Rpc, Type } from "../../../proto/declarations.ts";
+import { schema } from "../../../proto/schema.ts";
+import { ConveyorError, quote } from "../../base/errors.ts";
+import { withoutForeignNames } from "./hidden_names.ts";
+import { methodNames, type NamesRow, outOfReach } from "./method_names.ts";
+import type { NameKind, Reach } from "./reach.ts";
+import {
+  type Choice,
+  choiceOfFields,
+  choiceOfPaths,
+  visitTexts,
+} from "./text_fields.ts";
+
+interface NameField {
+  readonly path: string;
+  readonly kind: NameKind;
+  readonly isRequired: boolean;
+}
+
+/** A row of `methodNames`, ready for the bytes of its method. */
+interface Rule extends NamesRow {
+  readonly rpc: Rpc;
+  readonly names: Choice<NameField>;
+  readonly required: readonly NameField[];
+  readonly sentences: Choice<true>;
+}
+
+/** Fields in which a router writes sentences. Other texts are a user's data, which no call may change. */
+const sentenceField =
+  /^(advice|alert|conditionFailure|detail|doubt|effects|error|errorMessage|lagWarnings|message|note|place|places|process|reason|subject|summary|text|trouble|unanswered|waitsFor|warnings?|wayOut|what)$/;
+const usersMessage = /^(Record|PipelineConfig|FileDescriptorResponse)$/;
+
+function holdsSentences({ name, resolvedType }: Field): boolean {
+  return resolvedType instanceof Type
+    ? !usersMessage.test(resolvedType.name)
+    : sentenceField.test(name);
+}
+
+const rules = new Map<string, Rule>();
+
+/** Undefined if the method has no row. */
+function ruleAt(path: string): Rule | undefined {
+  const known = rules.get(path);
+  if (known !== undefined) return known;
+  const [, service = "", method = ""] = path.split("/");
+  const row = methodNames[service]?.[method];
+  if (row === undefined) return undefined;
+  const { methods } = schema.lookupService(service);
+  const rpc = methods.find(({ name }) => name === method)!;
+  const fields = Object.entries(row.fields ?? {}).map(([path, kind]) => ({
+    path,
+    kind: kind.replace("?", "") as NameKind,
+    isRequired: !kind.endsWith("?"),
+  }));
+  const rule: Rule = {
+    ...row,
+    rpc,
+    names: choiceOfPaths(rpc.request, fields.map((each) => [each.path, each])),
+    required: fields.filter(({ isRequired }) => isRequired),
+    sentences: choiceOfFields(rpc.response, holdsSentences),
+  };
+  rules.set(path, rule);
+  return rule;
+}
+
+/** Why no limited token may call the method at `path`. Undefined if one may. */
+export function refusalOfMethod(path: string): string | undefined {
+  const rule = ruleAt(path);
+  return rule === undefined ? "the call is not open to it" : rule.refused;
+}
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+export class CallLimit {
+  readonly #rule: Rule;
+  readonly #reach: Reach;
+  /** The last plain name that was in reach. All records of a stream usually have the same source id. */
+  #accepted: Uint8Array = new Uint8Array();
+
+  /** `refusalOfMethod` must have found no reason against `path`. */
+  constructor(path: string, reach: Reach) {
+    this.#rule = ruleAt(path)!;
+    this.#reach = reach;
+  }
+
+  /** Why the request is out of reach. Undefined if it is not. Throws WireError if it is malformed. */
+  refusalOf(request: Uint8Array): string | undefined {
+    if (this.#reach.patterns.matchesAll) return undefined;
+    const { names, required, rpc } = this.#rule;
+    const missing = required.length > 0 ? new Set(required) : undefined;
+    let refusal: string | undefined;
+    visitTexts(request, names, (field, start, end) => {
+      missing?.delete(field);
+      refusal ??= this.#refusalOfText(field, request, start, end);
+    });
+    const [absent] = missing ?? [];
+    refusal ??= absent && mustName(absent);
+    if (refusal !== undefined) return refusal;
+    return this.#rule.refusal?.(
+      codecOf(rpc.request).decode(request) as never,
+      this.#reach,
+    );
+  }
+
+  /** The answer as the caller may see it. Undefined if a stream must leave it out. */
+  shownAnswer(answer: Uint8Array): Uint8Array | undefined {
+    if (this.#reach.patterns.matchesAll) return answer;
+    const { shown, rpc } = this.#rule;
+    if (shown === undefined) return this.#withoutForeignNames(answer);
+    const codec = codecOf(rpc.response);
+    const part = shown(codec.decode(answer) as never, this.#reach);
+    return part && this.#withoutForeignNames(codec.encode(part));
+  }
+
+  shownError(error: unknown): unknown {
+    if (!(error instanceof ConveyorError)) return error;
+    const shown = (text: string) => withoutForeignNames(text, this.#reach);
+    const { code, message, metadata, retryDelayMs } = error;
+    const details = error.details.map(({ field, description }) => ({
+      field,
+      description: shown(description),
+    }));
+    const options = { details, metadata, retryDelayMs };
+    return new ConveyorError(code, shown(message), options);
+  }
+
+  #refusalOfText(
+    field: NameField,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): string | undefined {
+    if (start === end) return field.isRequired ? mustName(field) : undefined;
+    const isPlain = field.kind === "name";
+    if (isPlain && isAt(this.#accepted, bytes, start, end)) return undefined;
+    const name = decoder.decode(bytes.subarray(start, end));
+    if (this.#reach.has(name, field.kind)) {
+      if (isPlain) this.#accepted = encoder.encode(name);
+      return undefined;
+    }
+    return field.kind === "sharedSource" && this.#reach.has(name)
+      ? `a pipeline with another name reads ${quote(name)} too`
+      : outOfReach(name);
+  }
+
+  #withoutForeignNames(answer: Uint8Array): Uint8Array {
+    let shown = answer;
+    visitTexts(answer, this.#rule.sentences, (_, start, end) => {
+      const text = decoder.decode(answer.subarray(start, end));
+      const hidden = withoutForeignNames(text, this.#reach);
+      if (hidden === text) return;
+      // Several calls can share the bytes of an answer.
+      if (shown === answer) shown = new Uint8Array(answer);
+      encoder.encodeInto(hidden, shown.subarray(start, end));
+    });
+    return shown;
+  }
+}
+
+function isAt(
+  name: Uint8Array,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): boolean {
+  if (name.length !== end - start) return false;
+  for (let at = 0; at < name.length; at++) {
+    if (name[at] !== bytes[start + at]) return false;
+  }
+  return true;
+}
+
+function mustName({ path }: NameField): string {
+  const field = path.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+  return `the call leaves "${field}" empty`;
+}

@@ -1,0 +1,23 @@
+/** Passes what the check of a call's token has found to the code that runs the call. */
+import type { grpc } from "../runtime/grpc.ts";
+import type { Reach } from "./reach.ts";
+
+export interface GatedCall {
+  /** The name of the caller's token or certificate. */
+  readonly caller: string;
+  /** Undefined if the token has no limits. */
+  readonly limits: CallLimits | undefined;
+}
+
+/** The limits of a token, for one call. */
+export interface CallLimits {
+  readonly reach: Reach;
+  /** Throws PermissionDenied if the request names something out of reach. */
+  check(request: Uint8Array): void;
+  /** Undefined if a stream must leave the answer out. */
+  shownAnswer(answer: Uint8Array): Uint8Array | undefined;
+  shownError(error: unknown): unknown;
+}
+
+/** By the headers of the call, which are the only object that both see. */
+export const gatedCalls: WeakMap<grpc.Metadata, GatedCall> = new WeakMap();

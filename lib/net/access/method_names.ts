@@ -1,0 +1,259 @@
+// Pure
+/**
+ * Where the messages of each method have their names. A limited token may call a method if its role may, and if it
+ * reaches each of these names. A method without a row is refused to it.
+ */
+import type { RegisterRequest } from "../../../proto/messages/registry.ts";
+import type { RegisterSidecarRequest } from "../../../proto/messages/sidecar.ts";
+import type { KeepDeadLettersRequest } from "../../../proto/messages/dead_letters.ts";
+import { quote } from "../../base/errors.ts";
+import { sourceIdLabel } from "../../base/labels.ts";
+import type { Labelled, NameKind, Reach } from "./reach.ts";
+import * as shown from "./shown_answers.ts";
+
+/** By the path of a field in the request. A field with `?` may be empty. */
+type Fields = Readonly<Record<string, NameKind | `${NameKind}?`>>;
+
+export interface NamesRow {
+  readonly fields?: Fields;
+  /** Why a decoded request is out of reach, although its fields are not. */
+  readonly refusal?: (request: never, reach: Reach) => string | undefined;
+  /** The part of a decoded answer that the caller may see. Undefined leaves out a message of a stream. */
+  readonly shown?: (answer: never, reach: Reach) => object | undefined;
+  /** Why no limited token may make this call. */
+  readonly refused?: string;
+}
+
+const nameless: NamesRow = {};
+/** The handler leaves out the things of others before it counts or pages, with `CallContext.reach`. */
+const limitedByHandler: NamesRow = {};
+const applying: NamesRow = {
+  refused:
+    "a pipeline can name any secret, file and source, so only a token without limits may create, change, roll back or delete one",
+};
+const clusterWide: NamesRow = { refused: "the call concerns all teams" };
+
+const bySource: NamesRow = { fields: { sourceId: "name" } };
+const bySharedSource: NamesRow = { fields: { sourceId: "sharedSource" } };
+const byService: NamesRow = { fields: { serviceId: "serviceId" } };
+const bySidecar: NamesRow = { fields: { sidecarId: "name" } };
+const byPipeline: NamesRow = { fields: { pipelineId: "pipeline" } };
+const byMember: NamesRow = {
+  fields: { serviceId: "serviceId", groupId: "name" },
+};
+const byFilter: NamesRow = { fields: { "filter.pipelineId": "pipeline?" } };
+const bySourceAndReader: NamesRow = {
+  fields: { sourceId: "name", pipelineId: "pipeline?" },
+};
+const pushed: Fields = {
+  "batch.records.id.sourceId": "name?",
+  "batch.watermark.sourceId": "name?",
+  "givenUp.sourceId": "name?",
+};
+
+export function outOfReach(name: string): string {
+  return `the call names ${quote(name)}`;
+}
+
+function refusalOfLabels(service: Labelled, reach: Reach): string | undefined {
+  const sourceId = service.labels[sourceIdLabel];
+  if (sourceId && !reach.has(sourceId)) return outOfReach(sourceId);
+  return reach.isSelectedByOthers(service)
+    ? "a pipeline with another name selects services by these labels"
+    : undefined;
+}
+
+function refusalOfLetters(
+  { letters, expiries }: KeepDeadLettersRequest,
+): string | undefined {
+  if (expiries.length > 0) return "only routers move dead letters";
+  return letters.some(({ pipelineId }) => pipelineId === "")
+    ? 'the call leaves "letters.pipeline_id" empty'
+    : undefined;
+}
+
+function allOf(row: NamesRow, ...methods: string[]): Record<string, NamesRow> {
+  return Object.fromEntries(methods.map((method) => [method, row]));
+}
+
+/** The rows, by service and method. */
+export const methodNames: Readonly<
+  Record<string, Readonly<Record<string, NamesRow>>>
+> = {
+  "conveyor.source.SourceRouter": {
+    Push: bySource,
+    PushRecords: { fields: pushed },
+    RequestCredits: bySourceAndReader,
+  },
+  "conveyor.source.SourceService": {
+    PushRecords: { fields: pushed },
+    RequestCredits: bySourceAndReader,
+    PullRecords: { fields: { sourceId: "name", consumerId: "name?" } },
+    Acknowledge: { fields: { sourceId: "name", consumerId: "name?" } },
+    GetWatermark: { shown: shown.watermarks },
+  },
+  "conveyor.registry.ServiceRegistry": {
+    Register: {
+      fields: {
+        "identity.name": "name",
+        "identity.serviceId": "serviceId?",
+        "identity.groupId": "name?",
+        sidecarId: "name?",
+      },
+      refusal: ({ identity, metadata }: RegisterRequest, reach) =>
+        refusalOfLabels(
+          { type: identity?.serviceType ?? 0, labels: metadata?.labels ?? {} },
+          reach,
+        ),
+    },
+    Deregister: byService,
+    Heartbeat: byService,
+    JoinGroup: byMember,
+    LeaveGroup: byMember,
+    ListServices: { shown: shown.services },
+    WatchServices: { shown: shown.serviceEvent },
+    GetServiceEndpoints: {
+      fields: { serviceName: "name?", groupId: "name?" },
+      shown: shown.endpoints,
+    },
+  },
+  "conveyor.checkpoint.CheckpointService": {
+    CommitOffset: bySource,
+    HoldOffset: bySource,
+    NoteTurn: bySource,
+    GetSourceOffset: bySourceAndReader,
+    ReportWatermark: {
+      fields: { "watermark.sourceId": "name" },
+      shown: shown.watermarks,
+    },
+    GetWatermark: { fields: { sourceId: "name?" }, shown: shown.watermarks },
+    SaveCheckpoint: {
+      fields: { serviceId: "checkpoint", sourceOffsets: "name?" },
+    },
+    GetCheckpoint: { fields: { serviceId: "checkpoint" } },
+    CommitGroupOffset: {
+      fields: { groupId: "name", sourceId: "name", serviceId: "serviceId?" },
+    },
+    GetGroupOffsets: {
+      fields: { groupId: "name", sourceId: "name?" },
+      shown: shown.offsets,
+    },
+    GetPipelineCheckpoints: { ...byPipeline, shown: shown.pipelineCheckpoints },
+    SkipRefusedRecords: bySharedSource,
+    ResetSourceOffset: bySharedSource,
+    ResetSourceToTime: bySharedSource,
+  },
+  "conveyor.router.RouterAdmin": {
+    ...allOf(byPipeline, "GetPipeline", "EnablePipeline", "DisablePipeline"),
+    ListPipelines: limitedByHandler,
+    GetClusterStatus: { fields: { "problems.pipelineId": "pipeline?" } },
+    GetMetrics: { shown: shown.metrics },
+    ...allOf(applying, "CreatePipeline", "UpdatePipeline", "DeletePipeline"),
+  },
+  "conveyor.router.JointChanges": { ChangePipelines: applying },
+  "conveyor.history.PipelineHistory": {
+    ListChanges: byPipeline,
+    GetVersion: byPipeline,
+    PreviewEdit: {
+      fields: {
+        pipelineId: "pipeline?",
+        "config.id": "pipeline?",
+        "config.was": "pipeline?",
+        "config.shownId": "pipeline?",
+        "config.stages.serviceSelector.serviceName": "name?",
+        "config.stages.serviceSelector.groupId": "name?",
+      },
+    },
+  },
+  "conveyor.router.SourceAdmin": {
+    ...allOf(byPipeline, "AcceptGaps", "Recopy", "Trigger", "Verify"),
+    Cutover: {
+      fields: {
+        pipelineId: "pipeline",
+        guardedId: "pipeline?",
+        secondGuardedId: "pipeline?",
+      },
+    },
+  },
+  "conveyor.router.DeadLetters": {
+    ...allOf(byFilter, "List", "Search", "Stats", "Replay", "Discard"),
+    Get: { shown: shown.deadLetter },
+    Keep: {
+      fields: { "letters.pipelineId": "pipeline?" },
+      refusal: refusalOfLetters,
+    },
+    ListHolders: nameless,
+    Move: clusterWide,
+  },
+  "conveyor.trace.RecordTraces": {
+    TraceRecord: { ...bySource, shown: shown.trace },
+  },
+  "conveyor.tail.RecordTail": {
+    Tail: { ...byPipeline, shown: shown.tail },
+    GetStageErrors: byPipeline,
+  },
+  "conveyor.backup.BackupService": allOf(
+    clusterWide,
+    "ListSnapshots",
+    "GetStateMetadata",
+    "CreateSnapshot",
+    "StreamSnapshot",
+    "UploadSnapshot",
+    "RestoreSnapshot",
+    "DeleteSnapshot",
+  ),
+  "conveyor.cluster.ClusterService": {
+    ...allOf(nameless, "ListNodes", "Status"),
+    ...allOf(clusterWide, "Propose", "ReadIndex", "RenewLeases", "AddNode"),
+    ...allOf(clusterWide, "PromoteLearner", "RemoveNode", "TransferLeadership"),
+  },
+  "conveyor.cluster.StagePlacement": {
+    ReserveRate: byPipeline,
+    ...allOf(clusterWide, "CheckStages", "FindSharers", "SeeMark", "RunStep"),
+    ...allOf(clusterWide, "CallStage", "GetKeys", "FetchKeys", "GetGroupCalls"),
+  },
+  "conveyor.cluster.Founding": allOf(clusterWide, "Greet", "Join"),
+  "conveyor.cluster.RaftTransport": allOf(
+    clusterWide,
+    "Exchange",
+    "SendSnapshot",
+  ),
+  "conveyor.sidecar.PodServices": {
+    PassCall: { fields: { serviceName: "name" } },
+  },
+  "conveyor.sidecar.SidecarCoordinator": {
+    RegisterSidecar: {
+      fields: {
+        sidecarId: "name",
+        "localServices.serviceName": "name?",
+        "localServices.traits.groupIds": "name?",
+      },
+      refusal: ({ localServices }: RegisterSidecarRequest, reach) =>
+        localServices.map(({ serviceType: type, traits }) =>
+          refusalOfLabels({ type, labels: traits?.labels ?? {} }, reach)
+        ).find(Boolean),
+    },
+    Heartbeat: bySidecar,
+    WatchPipelineAssignments: bySidecar,
+    DeregisterSidecar: bySidecar,
+  },
+  "conveyor.sidecar.SidecarDataPlane": {
+    PushRecords: {
+      fields: {
+        ...pushed,
+        "init.sourceId": "name?",
+        "init.pipelineId": "pipeline?",
+      },
+    },
+    GetHeldPartitions: { fields: { sourceId: "name", sidecarId: "name?" } },
+    GetSourceNeeds: limitedByHandler,
+    GetPendingRecords: byPipeline,
+    ReceiveRecords: clusterWide,
+    GetActivity: clusterWide,
+  },
+  "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: nameless },
+  "grpc.reflection.v1alpha.ServerReflection": {
+    ServerReflectionInfo: nameless,
+  },
+  "grpc.health.v1.Health": allOf(nameless, "Check", "List", "Watch"),
+};

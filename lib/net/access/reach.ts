@@ -1,0 +1,114 @@
+// Pure
+/** Decides which names a limited token reaches. Many names are made of others, such as `PIPELINE/STAGE`. */
+import type { NamePatterns } from "../../base/name_patterns.ts";
+
+export interface Labelled {
+  /** A `ServiceType`. 0 stands for any. */
+  readonly type: number;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+/** What a process knows about the names of its cluster. */
+export interface NameFacts {
+  /** The present ids of the pipelines that `id` can mean. A renamed pipeline is stored under its first id. */
+  presentIds(id: string): readonly string[];
+  /** The name of the registered service with this id. */
+  serviceName(serviceId: string): string | undefined;
+  /** The ids of the pipelines that read a source. */
+  readers(sourceId: string): readonly string[];
+  /** The ids of the pipelines that would select a service by its labels alone. */
+  selectors(service: Labelled): readonly string[];
+  /** True if a pipeline, a source, a service or a sidecar has this name. */
+  isInUse(name: string): boolean;
+}
+
+/** For a process without the state of the cluster. */
+export const noFacts: NameFacts = {
+  presentIds: () => [],
+  serviceName: () => undefined,
+  readers: () => [],
+  selectors: () => [],
+  isInUse: () => false,
+};
+
+/**
+ * What a name stands for. A `name` is that of a source, a service, a group, a consumer or a sidecar.
+ * A `sharedSource` is a source that the call changes for all its readers.
+ */
+export type NameKind =
+  | "name"
+  | "pipeline"
+  | "serviceId"
+  | "checkpoint"
+  | "sharedSource";
+
+const progressForm = /^(.*) \(pipeline (.*)\)$/s;
+const cursorEnding = /\/\d+\/(start\/)?$/;
+const routersKey = /^conveyor(-turns)?\//;
+
+export class Reach {
+  readonly patterns: NamePatterns;
+  readonly #facts: NameFacts;
+
+  constructor(patterns: NamePatterns, facts: NameFacts) {
+    this.patterns = patterns;
+    this.#facts = facts;
+  }
+
+  has(name: string, kind: NameKind = "name"): boolean {
+    switch (kind) {
+      case "name":
+        return this.#hasName(name);
+      case "pipeline":
+        return this.#presentIds(name).every((id) => this.patterns.matches(id));
+      case "serviceId":
+        return this.#hasName(name) && this.hasServiceWithId(name);
+      case "checkpoint":
+        return !routersKey.test(name) &&
+          this.has(name.replace(cursorEnding, ""), "serviceId");
+      case "sharedSource":
+        return this.#hasName(name) &&
+          this.#facts.readers(name).every((id) => this.has(id, "pipeline"));
+    }
+  }
+
+  /** True if the service with this id has a name in reach. The id itself need not match. */
+  hasServiceWithId(serviceId: string): boolean {
+    return this.#hasName(this.#facts.serviceName(serviceId) ?? serviceId);
+  }
+
+  /** True for a router, and for a `sidecar ID` in reach. */
+  hasProcess(process: string): boolean {
+    const [, sidecarId] = /^sidecar (.*)/s.exec(process) ?? [];
+    return sidecarId === undefined || this.#hasName(sidecarId);
+  }
+
+  /** True if a pipeline out of reach would select the service, whatever its name is. */
+  isSelectedByOthers(service: Labelled): boolean {
+    const ids = this.#facts.selectors(service);
+    return ids.some((id) => !this.has(id, "pipeline"));
+  }
+
+  /** True if something outside the patterns has this name. */
+  isForeign(name: string): boolean {
+    return !this.has(name) && !this.has(name, "pipeline") &&
+      this.#facts.isInUse(name);
+  }
+
+  #hasName(name: string): boolean {
+    const [, sourceId, pipelineId = ""] = progressForm.exec(name) ?? [];
+    if (sourceId !== undefined) {
+      return this.#hasName(sourceId) && this.has(pipelineId, "pipeline");
+    }
+    const slash = name.lastIndexOf("/");
+    if (slash < 0) return this.patterns.matches(name);
+    return this.#presentIds(name.slice(0, slash)).every((id) =>
+      this.patterns.matches(id) || this.patterns.matches(id + name.slice(slash))
+    );
+  }
+
+  #presentIds(id: string): readonly string[] {
+    const ids = this.#facts.presentIds(id);
+    return ids.length > 0 ? ids : [id];
+  }
+}

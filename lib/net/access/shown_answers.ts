@@ -1,0 +1,165 @@
+// Pure
+/** The part of an answer that a limited token may see. Lists with pages or a bound are limited by their handlers. */
+import type {
+  GetGroupOffsetsResponse,
+  GetPipelineCheckpointsResponse,
+} from "../../../proto/messages/checkpoint.ts";
+import type { Watermark } from "../../../proto/messages/common.ts";
+import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
+import type {
+  GetServiceEndpointsResponse,
+  ListServicesResponse,
+  RegisteredService,
+  ServiceEvent,
+} from "../../../proto/messages/registry.ts";
+import type { GetMetricsResponse } from "../../../proto/messages/router.ts";
+import type { TailResponse } from "../../../proto/messages/tail.ts";
+import type { RecordTrace } from "../../../proto/messages/trace.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import type { Reach } from "./reach.ts";
+
+const otherSidecar = "(hidden)";
+
+export function services(
+  answer: ListServicesResponse,
+  reach: Reach,
+): ListServicesResponse {
+  const shown = answer.services.flatMap((each) => service(each, reach) ?? []);
+  return { ...answer, services: shown };
+}
+
+/** An event without a service ends the first list of a watch. */
+export function serviceEvent(
+  event: ServiceEvent,
+  reach: Reach,
+): ServiceEvent | undefined {
+  if (event.service === undefined) return event;
+  const shown = service(event.service, reach);
+  return shown && { ...event, service: shown };
+}
+
+function service(
+  found: RegisteredService,
+  reach: Reach,
+): RegisteredService | undefined {
+  const { identity, pod } = found;
+  if (!reach.has(identity?.name ?? "")) return undefined;
+  if (pod === undefined || reach.has(pod.sidecarId)) return found;
+  return { ...found, pod: { ...pod, sidecarId: otherSidecar } };
+}
+
+export function endpoints(
+  answer: GetServiceEndpointsResponse,
+  reach: Reach,
+): GetServiceEndpointsResponse {
+  const shown = answer.endpoints.filter(({ serviceId }) =>
+    reach.hasServiceWithId(serviceId)
+  );
+  return { ...answer, endpoints: shown };
+}
+
+interface Watermarks {
+  readonly watermarks?: readonly Watermark[];
+  readonly globalWatermark?: Watermark | undefined;
+  readonly currentGlobalWatermark?: Watermark | undefined;
+}
+
+/** The global watermark is that of the slowest source. Its time stays, and its source is hidden. */
+export function watermarks<Answer extends Watermarks>(
+  answer: Answer,
+  reach: Reach,
+): Answer {
+  const nameless = (global: Watermark) =>
+    reach.has(global.sourceId) ? global : { ...global, sourceId: "" };
+  const { watermarks, globalWatermark, currentGlobalWatermark } = answer;
+  return {
+    ...answer,
+    ...watermarks &&
+      { watermarks: watermarks.filter(({ sourceId }) => reach.has(sourceId)) },
+    ...globalWatermark && { globalWatermark: nameless(globalWatermark) },
+    ...currentGlobalWatermark &&
+      { currentGlobalWatermark: nameless(currentGlobalWatermark) },
+  };
+}
+
+export function offsets<Answer extends GetGroupOffsetsResponse>(
+  answer: Answer,
+  reach: Reach,
+): Answer {
+  const sourceOffsets = withKeys(answer.sourceOffsets, (id) => reach.has(id));
+  return { ...answer, sourceOffsets };
+}
+
+export function pipelineCheckpoints(
+  answer: GetPipelineCheckpointsResponse,
+  reach: Reach,
+): GetPipelineCheckpointsResponse {
+  return {
+    ...watermarks(offsets(answer, reach), reach),
+    serviceCheckpoints: answer.serviceCheckpoints.filter(({ serviceId }) =>
+      reach.has(serviceId, "checkpoint")
+    ),
+  };
+}
+
+/** The request has only the id of the letter. */
+export function deadLetter(letter: DeadLetter, reach: Reach): DeadLetter {
+  if (reach.has(letter.pipelineId, "pipeline")) return letter;
+  throw new ConveyorError(
+    Code.NotFound,
+    `Cannot find dead letter ${
+      quote(letter.deadLetterId)
+    } in the pipelines ${reach.patterns}`,
+  );
+}
+
+export function trace(answer: RecordTrace, reach: Reach): RecordTrace {
+  return {
+    places: answer.places.filter(({ pipelineId }) =>
+      pipelineId === "" || reach.has(pipelineId, "pipeline")
+    ),
+    unanswered: withKeys(answer.unanswered, (each) => reach.hasProcess(each)),
+  };
+}
+
+export function tail(answer: TailResponse, reach: Reach): TailResponse {
+  const { sidecarId } = answer;
+  if (!sidecarId || reach.has(sidecarId)) return answer;
+  return { ...answer, sidecarId: otherSidecar };
+}
+
+export function metrics(
+  answer: GetMetricsResponse,
+  reach: Reach,
+): GetMetricsResponse {
+  const isShown = (series: string) => showsSeries(series, reach);
+  return { metrics: withKeys(answer.metrics, isShown) };
+}
+
+/** Labels that never hold a user's name. A series with an unknown label is hidden. */
+const namelessLabels: ReadonlySet<string> = new Set(
+  ["kind", "le", "reason", "severity", "unit", "use", "version"],
+);
+
+/** True if a series such as `name{pipeline="shop"}` is about a thing in reach, or about nobody's. */
+export function showsSeries(series: string, reach: Reach): boolean {
+  const labels = new Map<string, string>();
+  for (
+    const [, name = "", value = ""] of series.matchAll(
+      /(\w+)="((?:[^"\\]|\\.)*)"/g,
+    )
+  ) {
+    if (value !== "") labels.set(name, value.replace(/\\(["\\])/g, "$1"));
+  }
+  const pipeline = labels.get("pipeline"), service = labels.get("service");
+  if (pipeline !== undefined) return reach.has(pipeline, "pipeline");
+  if (service !== undefined) return reach.has(service);
+  return labels.keys().every((name) => namelessLabels.has(name));
+}
+
+function withKeys<Value>(
+  map: Readonly<Record<string, Value>>,
+  isKept: (key: string) => boolean,
+): Record<string, Value> {
+  return Object.fromEntries(Object.entries(map).filter(([key]) => isKept(key)));
+}
