@@ -51,6 +51,20 @@ export interface CalledService {
   errorFor(url: string, thrown: unknown): unknown;
 }
 
+/** A URL, or a sidecar. A sidecar with a secret gets that secret in place of the caller's token. */
+export type Callee = string | {
+  readonly endpoint: string;
+  readonly secret?: string | undefined;
+};
+
+export function urlOf(callee: Callee): string {
+  return typeof callee === "string" ? callee : callee.endpoint;
+}
+
+function secretOf(callee: Callee): string | undefined {
+  return typeof callee === "string" ? undefined : callee.secret;
+}
+
 /** The connections of one node. */
 export class ChannelPool implements AsyncDisposable {
   readonly #options: ConnectOptions;
@@ -78,11 +92,11 @@ export class ChannelPool implements AsyncDisposable {
   }
 
   /**
-   * Calls the service at `url`. Rejects with the status of the service, or with the reason why it
+   * Calls a service. Rejects with the status of the service, or with the reason why it
    * was not reached. A message that is too large rejects with OutOfRange.
    */
   async call(
-    url: string,
+    callee: Callee,
     method: Method<Uint8Array, Uint8Array, "unary">,
     request: Uint8Array,
     { signal, timeoutMs }: {
@@ -92,10 +106,10 @@ export class ChannelPool implements AsyncDisposable {
     },
     service?: CalledService,
   ): Promise<Uint8Array> {
+    const url = urlOf(callee), secret = secretOf(callee);
     const channel = await this.#channel(url, method);
-    const isOwn = ownServices.test(method.path);
-    const metadata = isOwn
-      ? authorizationOf(this.#nodeToken)
+    const metadata = secret !== undefined || ownServices.test(method.path)
+      ? authorizationOf(secret ?? this.#nodeToken)
       : service?.metadata;
     try {
       const { message } = await channel.unary(method, request, {
@@ -116,16 +130,17 @@ export class ChannelPool implements AsyncDisposable {
     }
   }
 
-  /** The serialized answers of the service at `url`. */
+  /** The serialized answers of a service. */
   async *stream(
-    url: string,
+    callee: Callee,
     method: Method<Uint8Array, Uint8Array, "server_stream">,
     request: Uint8Array,
     signal: AbortSignal,
     service?: CalledService,
   ): AsyncGenerator<Uint8Array, void, void> {
+    const url = urlOf(callee), secret = secretOf(callee);
     const channel = await abortable(this.#channel(url, method), signal);
-    const metadata = service?.metadata;
+    const metadata = secret ? authorizationOf(secret) : service?.metadata;
     try {
       const answers = channel.stream(method, onlyItem(request), {
         signal,

@@ -42,12 +42,12 @@ export async function askSidecars(
   const answers: SidecarAnswer[] = [];
   const left = asked.entries();
   const ask = async (): Promise<void> => {
-    for (const [at, { sidecarId, endpoint }] of left) {
-      const answer = await channels.call(endpoint, method, request, {
+    for (const [at, sidecar] of left) {
+      const answer = await channels.call(sidecar, method, request, {
         signal,
         timeoutMs,
       }).catch(asConveyorError);
-      answers[at] = { sidecarId, answer };
+      answers[at] = { sidecarId: sidecar.sidecarId, answer };
     }
   };
   await Promise.all(Array.from({ length: sidecarsAskedAtOnce }, ask));

@@ -13,6 +13,7 @@ import {
 } from "../base/options.ts";
 import type { Peers } from "../hosting/placement/peers.ts";
 import type { RouterPlace } from "../metadata/consensus/other_routers.ts";
+import { runningPlaces } from "../metadata/state/sidecar_reach.ts";
 import type { ChannelPool } from "../net/channel_pool.ts";
 import {
   rateAskTimeoutMs,
@@ -41,9 +42,9 @@ export class ClusterRates implements RatesPort {
   }
 
   sharers(pipelineId: string): number {
-    const { assignments } = this.#place.replicated.state;
+    const { state } = this.#place.replicated;
     const routers = Math.max(1, this.#peers.members.length);
-    return routers + assignments.ofPipeline(pipelineId).length;
+    return routers + runningPlaces(state, pipelineId).length;
   }
 
   async reserve(

@@ -24,6 +24,7 @@ import type { Flow } from "../records/flow/front/flow.ts";
 import { mergedPlaces } from "../records/traces/merged_places.ts";
 import { TraceHandler } from "../records/traces/trace_handler.ts";
 import { askRouters } from "./ask_routers.ts";
+import { sidecarsToAsk } from "../metadata/state/sidecar_reach.ts";
 import { askSidecars, type SidecarQuestion } from "./ask_sidecars.ts";
 import { traceTimeoutMs as timeoutMs } from "./limits.ts";
 
@@ -56,7 +57,7 @@ export class ClusterTraces implements Handlers<RecordTracesMethods> {
     const places = [...this.#committed(name)];
     const request = traceRecord.request.encode({ ...name, local: true });
     const answers = [
-      ...await this.#askSidecars(request),
+      ...await this.#askSidecars(name.sourceId, request),
       ...await this.#askRouters(request, call.signal),
     ];
     places.push(...(await this.#own.traceRecord(name, call)).places);
@@ -94,10 +95,13 @@ export class ClusterTraces implements Handlers<RecordTracesMethods> {
     });
   }
 
-  async #askSidecars(request: Uint8Array): Promise<readonly Answer[]> {
+  async #askSidecars(
+    sourceId: string,
+    request: Uint8Array,
+  ): Promise<readonly Answer[]> {
     const { replicated: { state }, dial } = this.#parts;
     const question = { method, request, timeoutMs, dial };
-    const answers = await askSidecars(state.sidecars.list(), question);
+    const answers = await askSidecars(sidecarsToAsk(state, sourceId), question);
     return answers.map((
       { sidecarId, answer },
     ) => [`sidecar ${sidecarId}`, answer]);

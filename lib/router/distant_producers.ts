@@ -24,6 +24,7 @@ import type { ChannelPool } from "../net/channel_pool.ts";
 import type { Dial } from "../net/rpc/dial.ts";
 import { isProgressOf } from "../records/flow/admission/progress_name.ts";
 import type { ProducersPort } from "../records/flow/flow_context.ts";
+import { mayAsk } from "../metadata/state/sidecar_reach.ts";
 import { askSidecars } from "./ask_sidecars.ts";
 import {
   type ClusterProducers,
@@ -88,7 +89,8 @@ export class DistantProducers implements ProducersPort, ClusterProducers {
   ): Promise<readonly number[]> {
     const { state } = this.#place.replicated;
     const sidecars = sidecarsTaking(state, claim.sourceId)
-      .filter(({ sidecarId }) => sidecarId !== asking);
+      .filter(({ sidecarId }) => sidecarId !== asking)
+      .filter((sidecar) => mayAsk(state, sidecar, claim.sourceId));
     const answers = await askSidecars(sidecars, {
       method: getHeldPartitions,
       request: heldRequest.encode(claim),

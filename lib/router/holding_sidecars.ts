@@ -5,7 +5,8 @@
 import { rawMethod } from "../../proto/service.ts";
 import { checkpointService } from "../../proto/services.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
-import type { State } from "../metadata/state/state.ts";
+import type { NamedState } from "../metadata/state/name_facts.ts";
+import { sidecarsToAsk } from "../metadata/state/sidecar_reach.ts";
 import type { Dial } from "../net/rpc/dial.ts";
 import { askSidecars } from "./ask_sidecars.ts";
 import type { HoldingSidecars } from "./handlers/checkpoint_handler.ts";
@@ -16,12 +17,13 @@ const codec = checkpointService.methods.skipRefusedRecords.request;
 
 /** The sidecars in the state. `dial` has the options to reach them. */
 export function holdingSidecars(
-  state: Pick<State, "sidecars">,
+  state: NamedState,
   dial: Dial,
 ): HoldingSidecars {
   return {
     skipRefused: async (skipped) => {
-      const answers = await askSidecars(state.sidecars.list(), {
+      const asked = sidecarsToAsk(state, skipped.sourceId);
+      const answers = await askSidecars(asked, {
         method,
         request: codec.encode(skipped),
         timeoutMs: activityTimeoutMs,

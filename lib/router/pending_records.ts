@@ -17,7 +17,8 @@ import {
   type RouterPlace,
 } from "../metadata/consensus/other_routers.ts";
 import { outlineOf } from "../metadata/state/pipeline_outline.ts";
-import { ChannelPool } from "../net/channel_pool.ts";
+import { sidecarsToAsk } from "../metadata/state/sidecar_reach.ts";
+import { type Callee, ChannelPool, urlOf } from "../net/channel_pool.ts";
 import type { Dial } from "../net/rpc/dial.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
 import { dataPlaneService } from "./handlers/data_plane_handler.ts";
@@ -123,21 +124,21 @@ class Search implements PendingSearch {
   }
 
   #sidecars(limits: Limits): Promise<PendingAt>[] {
-    const { pipelines, sidecars } = this.#parts.replicated.state;
-    const pipeline = pipelines.get(this.#pipelineId);
+    const { state } = this.#parts.replicated;
+    const pipeline = state.pipelines.get(this.#pipelineId);
     if (pipeline === undefined) return [];
     const used = new Set(
       outlineOf(pipeline).stages.map((each) => each.service),
     );
-    return sidecars.list()
+    return sidecarsToAsk(state, this.#pipelineId, "pipeline")
       .filter(({ expired, services }) =>
         !expired && services.some(({ serviceName }) => used.has(serviceName))
       )
-      .map(({ sidecarId, endpoint }) =>
+      .map((sidecar) =>
         answerOf(
-          `sidecar ${sidecarId} at ${endpoint}`,
+          `sidecar ${sidecar.sidecarId} at ${sidecar.endpoint}`,
           limits,
-          () => this.#ask(endpoint, limits),
+          () => this.#ask(sidecar, limits),
         )
       );
   }
@@ -175,9 +176,9 @@ class Search implements PendingSearch {
     }
   }
 
-  async #ask(url: string, limits: Limits): Promise<Pending> {
+  async #ask(callee: Callee, limits: Limits): Promise<Pending> {
     const request = pendingRequest.encode({ pipelineId: this.#pipelineId });
-    const answer = await this.#call(url, getPendingRecords, request, limits);
+    const answer = await this.#call(callee, getPendingRecords, request, limits);
     const { records, takesRecords } = pendingResponse.decode(answer);
     return { records: Number(records), takesRecords };
   }
@@ -197,14 +198,14 @@ class Search implements PendingSearch {
   }
 
   async #call(
-    url: string,
+    callee: Callee,
     method: Raw,
     request: Uint8Array,
     limits: Limits,
   ): Promise<Uint8Array> {
-    const forbidden = forbiddenAddress(url);
+    const forbidden = forbiddenAddress(urlOf(callee));
     if (forbidden) throw new ConveyorError(Code.PermissionDenied, forbidden);
-    const answer = this.#channels.call(url, method, request, limits);
+    const answer = this.#channels.call(callee, method, request, limits);
     return await abortable(answer, limits.signal);
   }
 }

@@ -72,7 +72,9 @@ export function replayPlace(
     const missing = served.filter(({ id }) =>
       !here.get(id)?.localEndpoint && !here.get(id)?.remoteSidecar
     );
-    const url = state.sidecars.get(sidecarId)?.endpoint;
+    const { endpoint: url, secret } = state.sidecars.get(sidecarId) ?? {};
+    // A sidecar with a secret relays nothing, and routers can call all its services.
+    if (secret !== undefined) continue;
     if (isEntered && missing.length === 0 && url) {
       return { kind: "sidecar", sidecarId, url, stageId: entry.id };
     }

@@ -13,6 +13,8 @@ import { ownEntry } from "../base/own_entry.ts";
 import { outlineOf } from "../metadata/state/pipeline_outline.ts";
 import type { State } from "../metadata/state/state.ts";
 import type { Dial } from "../net/rpc/dial.ts";
+import type { NamedState } from "../metadata/state/name_facts.ts";
+import { runningPlaces } from "../metadata/state/sidecar_reach.ts";
 import { askSidecars, type SidecarAnswer } from "./ask_sidecars.ts";
 import { dataPlaneService } from "./handlers/data_plane_handler.ts";
 import { idleStatus, sumOf } from "./handlers/stage_status.ts";
@@ -24,7 +26,7 @@ const activityResponse = sidecarDataService.methods.getActivity.response;
 const everything = new Uint8Array(0);
 
 export interface SidecarActivityParts {
-  readonly state: Pick<State, "assignments" | "pipelines" | "sidecars">;
+  readonly state: NamedState & Pick<State, "assignments">;
   readonly dial: Dial;
   readonly clock: Clock;
 }
@@ -65,7 +67,7 @@ export class SidecarActivity {
       : outlineOf(pipeline).stages.filter(({ stageType }) =>
         stageType === StageType.Source
       );
-    const held = state.assignments.ofPipeline(pipelineId);
+    const held = runningPlaces(state, pipelineId);
     const assigned = new Set(held.map(({ sidecarId }) => sidecarId));
     // A stage on a sidecar is listed even before its first record.
     const sums = new Map<string, StageStatus>(

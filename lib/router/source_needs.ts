@@ -23,9 +23,11 @@ import {
 } from "../metadata/state/pipeline_outline.ts";
 import { podReplicas, type PodState } from "../metadata/state/pod_replicas.ts";
 import type { State } from "../metadata/state/state.ts";
+import type { Reach } from "../net/access/reach.ts";
 import type { ServiceHost } from "../net/rpc/handler.ts";
 import { hasRouterWork } from "../plan/pod_share.ts";
 import { configOf } from "../plan/stored_plan.ts";
+import { mayCall } from "./replicas/pod_directory.ts";
 
 type NeedsState = PodState & Pick<State, "pipelines" | "sourceIdsOf">;
 
@@ -34,6 +36,9 @@ const serviceTypes: { readonly [type in StageType]?: ServiceType } = {
   [StageType.Lookup]: ServiceType.Lookup,
   [StageType.Sink]: ServiceType.Sink,
 };
+
+/** No sidecar has a pipeline with an empty id, so the source goes to a router. */
+const outOfReach: SourceNeeds = { pipelineIds: [""], needsRouter: true };
 
 /** The method of SidecarDataPlane that only routers serve. */
 export function addSourceNeeds(
@@ -45,12 +50,12 @@ export function addSourceNeeds(
     name,
     methods: { getSourceNeeds },
   }, {
-    getSourceNeeds: async ({ sources }, { signal }) => {
+    getSourceNeeds: async ({ sources }, { signal, reach }) => {
       for (const { sourceId } of sources) {
         requiredString("sources.source_id", sourceId);
       }
       const state = await replicated.upToDate(signal);
-      return { needs: sources.map((source) => sourceNeeds(state, source)) };
+      return { needs: sources.map((it) => sourceNeeds(state, it, reach)) };
     },
   });
 }
@@ -58,14 +63,19 @@ export function addSourceNeeds(
 function sourceNeeds(
   state: NeedsState,
   { sourceId, pipelineId }: PushInit,
+  reach: Reach | undefined,
 ): SourceNeeds {
+  if (reach?.has(sourceId) === false) return outOfReach;
   const pipelines = pipelinesTaking(state, sourceId)
     .filter((each) => pipelineId === "" || each.pipelineId === pipelineId);
+  if (pipelines.some((it) => reach?.has(it.pipelineId, "pipeline") === false)) {
+    return outOfReach;
+  }
   return {
     pipelineIds: pipelines.map((each) => each.pipelineId),
     needsRouter: pipelines.some((each) =>
       hasRouterWork(configOf(each)) ||
-      outlineOf(each).stages.some((stage) => needsRegistered(state, stage))
+      outlineOf(each).stages.some((stage) => needsRouter(state, stage, reach))
     ),
   };
 }
@@ -86,19 +96,23 @@ function pipelinesTaking(
   );
 }
 
-/** True if a registered service can run the stage, and no pod has one that works. */
-function needsRegistered(
+/** True if a router can call a service for the stage, and the sidecar can call none that works. */
+function needsRouter(
   state: PodState,
   { stageType, service: serviceName, groupId, labels }: StageOutline,
+  reach: Reach | undefined,
 ): boolean {
   const type = serviceTypes[stageType];
   if (!type || labels["conveyor/delivery"] === "pull") return false;
   const selector = { serviceName, groupId, labels: Object.entries(labels) };
   const selected = (listings: readonly Listing[]): Listing[] =>
     ofType(listings.filter((each) => isSelected(selector, each)), type);
-  const inPods = podReplicas(state, serviceName).map((each) =>
-    podListing(each)
+  const { callable = [], others = [] } = Object.groupBy(
+    podReplicas(state, serviceName),
+    (each) => mayCall(each, reach) ? "callable" : "others",
   );
-  return !selected(inPods).some((each) => each.isHealthy && !each.isDraining) &&
+  const inPods = selected(callable.map((each) => podListing(each)));
+  if (inPods.some((each) => each.isHealthy && !each.isDraining)) return false;
+  return selected(others.map((each) => podListing(each))).length > 0 ||
     selected(routerListings(state, serviceName)).some(({ pod }) => !pod);
 }

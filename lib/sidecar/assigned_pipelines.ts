@@ -28,6 +28,8 @@ import {
 import { placedPipeline } from "../records/pipeline/placed_pipeline.ts";
 import type { CompiledPipeline } from "../records/pipeline/types.ts";
 import { disabledPipelinesKeptMax } from "./limits.ts";
+import type { NameFacts } from "../net/access/reach.ts";
+import { factsOfPod } from "./pod_facts.ts";
 import type { RoutingTable } from "./routing_table.ts";
 
 /** The parts of the flow that run pipelines. */
@@ -72,6 +74,8 @@ export class AssignedPipelines {
   readonly #leaving: Map<string, () => void> = new Map();
   /** Disabled pipelines, the latest last. */
   readonly #disabled: Set<string> = new Set();
+  /** The sources of the pod that a pipeline out of this sidecar's reach reads. Their records go to a router. */
+  routerSources: readonly string[] = [];
 
   constructor(parts: AssignedPipelinesParts) {
     this.#parts = parts;
@@ -84,8 +88,16 @@ export class AssignedPipelines {
 
   /** Names of the sources whose records a pipeline takes. */
   get sourceNames(): ReadonlySet<string> {
-    return new Set(
-      [...this.#running.values()].flatMap(({ sources }) => sources),
+    return new Set([
+      ...this.#running.values().flatMap(({ sources }) => sources),
+      ...this.routerSources,
+    ]);
+  }
+
+  /** What this sidecar knows about names, for the limits of its callers. */
+  get facts(): NameFacts {
+    return factsOfPod(() =>
+      Array.from(this.#running.values(), ({ assignment }) => assignment)
     );
   }
 

@@ -10,7 +10,7 @@ import type { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Timestamp } from "../../proto/messages/google.ts";
 import type {
-  PodDirectory,
+  HeartbeatResponse,
   RegisterSidecarRequest,
   SidecarCommand,
   SidecarHeartbeatRequest,
@@ -171,7 +171,7 @@ export class ClusterAssignments {
     this.#registeredAt = registeredAt;
     this.#versions = answer.versions;
     this.#take(
-      answer.directory,
+      answer,
       () => assigned.replaceAll(answer.initialAssignments),
     );
     log.info("Sidecar registered", {
@@ -214,17 +214,24 @@ export class ClusterAssignments {
       this.#parts.replaced(replaced(sidecarId, answer.replacedBy));
       return;
     }
-    this.#take(answer.directory, () => {
+    this.#take(answer, () => {
       for (const command of answer.commands) this.#apply(command);
     });
     this.#versions = answer.versions;
   }
 
   /** One answer can change several readers of a source, and where that source belongs. */
-  #take(pods: PodDirectory | undefined, assign: () => void): void {
+  #take(
+    { directory, routerSources }: Pick<
+      HeartbeatResponse,
+      "directory" | "routerSources"
+    >,
+    assign: () => void,
+  ): void {
     const { assigned, onChange } = this.#parts;
     assigned.inOneStep(() => {
-      assigned.withPods(pods, assign);
+      assigned.routerSources = routerSources?.serviceNames ?? [];
+      assigned.withPods(directory, assign);
       onChange();
     });
   }

@@ -10,6 +10,7 @@ import type {
 import { quote } from "../base/errors.ts";
 import { systemRandom } from "../base/random.ts";
 import { podListing } from "../metadata/state/listings.ts";
+import { urlOf } from "../net/channel_pool.ts";
 import { portOf } from "../records/flow/calls/stage_ports.ts";
 import type {
   InstanceRequest,
@@ -69,10 +70,11 @@ export class RoutingTable implements ServiceDirectory {
     const { pool } = this.#parts = parts;
     this.#names = new RegisteredNames(parts.registrations);
     this.channels = {
-      call: async (url, method, request, limits, service) => {
+      call: async (callee, method, request, limits, service) => {
+        const url = urlOf(callee);
         addCount(this.#calls, url, 1);
         try {
-          return await pool.call(url, method, request, limits, service);
+          return await pool.call(callee, method, request, limits, service);
         } finally {
           addCount(this.#calls, url, -1);
         }

@@ -32,6 +32,7 @@ import {
   reflectionServices,
 } from "../net/rpc/reflection.ts";
 import { guardedServer } from "../net/access/guarded_server.ts";
+import { SidecarSecret } from "../net/access/sidecar_secret.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
 import { releaseBytes } from "../net/runtime/release_bytes.ts";
 import { Flow } from "../records/flow/front/flow.ts";
@@ -114,6 +115,7 @@ export class RunningSidecar {
   readonly #server: RpcServer;
   readonly #share = new ProcessShare(systemClock);
   readonly #metrics = new ProcessMetrics(systemScheduler, systemClock);
+  readonly #secret = new SidecarSecret();
   #http: HttpServer | undefined;
   /** Why it takes no records; undefined if it does. */
   #unready: string | undefined = starting;
@@ -135,6 +137,7 @@ export class RunningSidecar {
     const { sidecarId, drainTimeoutMs, heartbeatIntervalMs } = options;
     this.#options = options;
     this.#cluster = cluster;
+    options.guard.access.secret = this.#secret;
     this.#pool = ChannelPool.forServices({
       ...options.guard.dial,
       connectTimeoutMs: serviceConnectTimeoutMs,
@@ -207,6 +210,7 @@ export class RunningSidecar {
       scheduler: systemScheduler,
       drainTimeoutMs,
     });
+    options.guard.access.facts = this.#assigned.facts;
     this.#refusals = new SourceRefusals(
       sidecarId,
       (sourceId) =>
@@ -321,6 +325,7 @@ export class RunningSidecar {
       namespace,
       sidecarEndpoint: this.#ownUrl,
       localServices: this.#services.stated,
+      secret: this.#secret.text,
     };
   }
 

@@ -36,7 +36,8 @@ export function sourceOffsets(
       const { sourceId, partition } = request;
       requiredString("source_id", sourceId);
       // A client's call has an id. The router then calls each sidecar, without one.
-      if (call.metadata[requestIdKey]) {
+      // Only a router knows whether a limited caller reaches all readers.
+      if (call.metadata[requestIdKey] || call.reach) {
         return pass.unary(skipRefusedRecords, request, call);
       }
       offsets.skipRefused(sourceId, partition);

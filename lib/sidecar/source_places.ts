@@ -24,7 +24,7 @@ export interface SourcePlacesParts {
   readonly cluster: Pick<Transport, "unary">;
   readonly assigned: Pick<
     AssignedPipelines,
-    "pipelinesOf" | "hasRouterWork" | "hasOwnSource"
+    "pipelinesOf" | "hasRouterWork" | "hasOwnSource" | "routerSources"
   >;
   readonly flow: Pick<
     Flow,
@@ -272,6 +272,9 @@ export class SourcePlaces {
     const here = this.#pipelinesOf(source);
     const { assigned } = this.#parts;
     if (here.some((id) => assigned.hasRouterWork(id))) return "router";
+    const isWithheld = source.pipelineId === "" &&
+      assigned.routerSources.includes(source.sourceId);
+    if (isWithheld) return "router";
     if (!needs?.pipelineIds.length) return source.place;
     const hasAll = needs.pipelineIds.every((id) => here.includes(id));
     return hasAll && !needs.needsRouter ? "pod" : "router";

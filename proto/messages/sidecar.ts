@@ -259,6 +259,11 @@ export interface PodReplica {
    * sidecar then names it in each call.
    */
   registeredUrl?: string | undefined;
+  /**
+   * The token for calls of this service through its sidecar. Absent: the caller
+   * sends its node token.
+   */
+  token?: string | undefined;
 }
 
 /** A sidecar to register. */
@@ -279,6 +284,12 @@ export interface RegisterSidecarRequest {
   heartbeatInterval?: Duration | undefined;
   /** Absent: the answer has no directory. */
   directory?: DirectoryRequest | undefined;
+  /**
+   * A random token that the sidecar accepts from routers. It is required if the
+   * caller has the role `sidecar`: routers then never send it their own token.
+   * For a node token it is ignored.
+   */
+  secret?: string | undefined;
 }
 
 /** Answers a registration. */
@@ -304,6 +315,8 @@ export interface RegisterSidecarResponse {
   registeredAt?: Timestamp | undefined;
   /** The services of pods, if the request has asked for them. */
   directory?: PodDirectory | undefined;
+  /** Absent: there are none. */
+  routerSources?: RouterSources | undefined;
 }
 
 /** Health of a local service. */
@@ -382,6 +395,17 @@ export interface HeartbeatResponse {
   replacedBy: string;
   /** The services of pods, if the request has asked for them. */
   directory?: PodDirectory | undefined;
+  /** Absent: there are none. */
+  routerSources?: RouterSources | undefined;
+}
+
+/**
+ * The sources of a pod whose records must go to a router, because the sidecar's
+ * token does not reach a pipeline that reads them.
+ */
+export interface RouterSources {
+  /** Names of the services, sorted. */
+  serviceNames: string[];
 }
 
 /** A command for a sidecar. */

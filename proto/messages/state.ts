@@ -588,6 +588,16 @@ export interface Sidecar {
   told: { [key: string]: number };
   /** Whether the command to drain was sent to it. */
   toldDraining: boolean;
+  /**
+   * The token with which routers call it. Absent: it has a node token, and
+   * routers send theirs.
+   */
+  secret?: string | undefined;
+  /**
+   * The patterns of its token, such as "shop-*,carts". Set together with
+   * `secret`.
+   */
+  only?: string | undefined;
 }
 
 /** Deregisters a sidecar. */

@@ -9,7 +9,7 @@ import { rawMethod } from "../../../proto/service.ts";
 import { healthService } from "../../../proto/services.ts";
 import { Code, hasCode, UnansweredError } from "../../base/errors.ts";
 import { systemScheduler, type Timers } from "../../base/scheduler.ts";
-import type { ChannelPool } from "../../net/channel_pool.ts";
+import { type ChannelPool, urlOf } from "../../net/channel_pool.ts";
 import { spareConnectionMs } from "./limits.ts";
 
 const check = rawMethod(healthService.methods.check);
@@ -38,11 +38,12 @@ export class SpareConnections {
     this.#timers = timers;
   }
 
-  readonly call: ChannelPool["call"] = async (url, method, request, limits) => {
+  readonly call: ChannelPool["call"] = async (callee, ...call) => {
+    const url = urlOf(callee), [, , limits] = call;
     const channels = await this.#checked(url, limits.signal) ??
       this.#newChannels();
     try {
-      const answer = await channels.call(url, method, request, limits);
+      const answer = await channels.call(callee, ...call);
       if (this.#isClosed) await channels.close();
       else this.#keep(url, channels);
       return answer;

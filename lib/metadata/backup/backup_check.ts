@@ -16,6 +16,8 @@ export interface CheckedBackup {
   /** The stored configuration of each pipeline. */
   readonly configs: readonly Uint8Array[];
   readonly hasHistory: boolean;
+  /** True if a sidecar has a secret. An earlier version would send it the node token. */
+  readonly hasSecrets: boolean;
 }
 
 /** Checks one backup. DataLoss if it is damaged, FailedPrecondition if a newer version wrote it. */
@@ -32,7 +34,7 @@ export class BackupCheck {
   /** Finishes the check after the last byte. */
   finish(): CheckedBackup {
     const { head } = this.#reader;
-    const { services, pipelines, pipelineChanges } =
+    const { services, pipelines, pipelineChanges, sidecars } =
       this.#builder.finish().tables;
     const stored = pipelines.list();
     return {
@@ -42,6 +44,7 @@ export class BackupCheck {
       pipelineIds: new Set(stored.map(({ pipelineId }) => pipelineId)),
       configs: stored.map(({ config }) => config),
       hasHistory: pipelineChanges.size > 0,
+      hasSecrets: sidecars.list().some(({ secret }) => secret !== undefined),
     };
   }
 

@@ -55,7 +55,10 @@ export interface AssignmentsView {
   /** The assignments of a pipeline. */
   ofPipeline(pipelineId: string): readonly HeldAssignment[];
   /** The commands that a sidecar has not received yet. */
-  pendingCommands(sidecar: Readonly<Sidecar>): PendingCommands;
+  pendingCommands(
+    sidecar: Readonly<Sidecar>,
+    held?: readonly HeldAssignment[],
+  ): PendingCommands;
 }
 
 /** The assignments, by sidecar and pipeline. */
@@ -98,17 +101,21 @@ export class Assignments implements Aggregate, AssignmentsView {
   }
 
   /** The versions that a sidecar has after it received all its assignments. */
-  versions(sidecarId: string): { [pipelineId: string]: number } {
+  versions(
+    sidecarId: string,
+    held: readonly HeldAssignment[] = this.of(sidecarId),
+  ): { [pipelineId: string]: number } {
     return Object.fromEntries(
-      this.of(sidecarId).map((
+      held.map((
         { assignment, version },
       ) => [assignment.pipelineId, version]),
     );
   }
 
-  pendingCommands(sidecar: Readonly<Sidecar>): PendingCommands {
-    const { sidecarId, told, draining, toldDraining } = sidecar;
-    const held = this.of(sidecarId);
+  pendingCommands(
+    { sidecarId, told, draining, toldDraining }: Readonly<Sidecar>,
+    held: readonly HeldAssignment[] = this.of(sidecarId),
+  ): PendingCommands {
     const ids = new Set(held.map(({ assignment }) => assignment.pipelineId));
     const commands: MessageInit<SidecarCommand>[] = Object.keys(told)
       .filter((id) => !ids.has(id))
@@ -121,7 +128,7 @@ export class Assignments implements Aggregate, AssignmentsView {
     if (draining && !toldDraining) commands.push({ drain: {} });
     return {
       commands,
-      told: this.versions(sidecarId),
+      told: this.versions(sidecarId, held),
       toldDraining: draining,
     };
   }

@@ -113,6 +113,7 @@ export function levelsOf(
     levelOf(kind, levels),
     levelOfLabels(command),
     levelOfPipeline(command),
+    command.registerSidecar?.sidecar?.secret === undefined ? 0 : limitsLevel,
     levelOfSteps(command, levels),
   );
   let full = least;

@@ -37,6 +37,8 @@ export interface ListedPod {
   readonly localEndpoint: string;
   /** "none": the sidecar is of release 6 or earlier, and passes no calls. */
   readonly reach: "own" | "sidecar" | "none";
+  /** The token for calls through the sidecar. Absent if the sidecar takes a node token. */
+  readonly token?: string;
 }
 
 /** An empty name or group matches all services. */
@@ -60,7 +62,7 @@ const listingForRouter = memoized(podListing);
 
 /** `ownId` is the id of the sidecar that makes the calls, if a sidecar does. */
 export function podListing(replica: PodReplica, ownId?: string): Listing {
-  const { sidecarId, sidecarEndpoint, isHealthy, isDraining } = replica;
+  const { sidecarId, sidecarEndpoint, isHealthy, isDraining, token } = replica;
   const { serviceName, serviceType, localEndpoint, traits } = replica.service!;
   const reach = sidecarId === ownId ? "own" : traits ? "sidecar" : "none";
   return {
@@ -74,7 +76,7 @@ export function podListing(replica: PodReplica, ownId?: string): Listing {
     isDraining,
     url: reach === "own" ? localEndpoint : sidecarEndpoint,
     stated: traits?.exactlyOnce ? { exactlyOnce: true } : {},
-    pod: { sidecarId, localEndpoint, reach },
+    pod: { sidecarId, localEndpoint, reach, ...token && { token } },
   };
 }
 

@@ -5,13 +5,13 @@ import type { Labelled, NameFacts } from "../../net/access/reach.ts";
 import { outlineOf, type StageOutline } from "./pipeline_outline.ts";
 import type { State } from "./state.ts";
 
-type Named = Pick<
+export type NamedState = Pick<
   State,
   "pipelines" | "services" | "sidecars" | "sourceIdsOf"
 >;
 
 /** A restore replaces the parts of the state, so they are read at each question. */
-export function nameFactsOf(state: Named): NameFacts {
+export function nameFactsOf(state: NamedState): NameFacts {
   return {
     presentIds: (id) =>
       [state.pipelines.get(id), state.pipelines.shownAs(id)]
@@ -35,7 +35,7 @@ function presentId(pipeline: Readonly<Pipeline>): string {
 }
 
 function isInUse(
-  { pipelines, services, sidecars }: Named,
+  { pipelines, services, sidecars }: NamedState,
   name: string,
 ): boolean {
   const owner = name.slice(0, Math.max(0, name.lastIndexOf("/")));

@@ -2,6 +2,7 @@
 import type { PodReplica } from "../../../proto/messages/sidecar.ts";
 import type { Sidecar } from "../../../proto/messages/state.ts";
 import { bareHost, endpointUrl } from "../../base/address_forms.ts";
+import { serviceToken } from "../../net/access/sidecar_secret.ts";
 import type { State } from "./state.ts";
 import type { RegisteredService } from "./types.ts";
 import { memoized } from "../../base/memoized.ts";
@@ -65,6 +66,8 @@ const replicasIn = memoized((sidecar: Readonly<Sidecar>): PodReplica[] =>
     isHealthy: !sidecar.expired && !service.traits?.isUnhealthy &&
       !sidecar.unhealthy.includes(service.serviceName),
     isDraining: sidecar.draining,
+    ...sidecar.secret &&
+      { token: serviceToken(sidecar.secret, service.serviceName) },
   }))
 );
 

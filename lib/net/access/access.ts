@@ -2,6 +2,7 @@
 import { invalidArgument, notAccepted, quote } from "../../base/errors.ts";
 import { booleanOption, requiredObject } from "../../base/options.ts";
 import { type NameFacts, noFacts, Reach } from "./reach.ts";
+import type { SidecarSecret } from "./sidecar_secret.ts";
 import { showsSeries } from "./shown_answers.ts";
 import { allNames } from "../../base/name_patterns.ts";
 import { readerRoles, type Role } from "./roles.ts";
@@ -53,6 +54,8 @@ export class Access {
   readonly #isRequiredForMetrics: boolean;
   /** A router sets them when it has its state. */
   facts: NameFacts = noFacts;
+  /** A sidecar sets it. */
+  secret: Pick<SidecarSecret, "callerOf"> | undefined;
   #callers: Callers | undefined;
 
   /** Checks the options. InvalidArgument names the invalid one. */
@@ -87,7 +90,7 @@ export class Access {
 
   /** The owner of `token`, or undefined. Do not keep the answer: tokens can be revoked. */
   callerOfToken(token: string): Caller | undefined {
-    return this.#callers?.get(tokenKey(token));
+    return this.#callers?.get(tokenKey(token)) ?? this.secret?.callerOf(token);
   }
 
   /** Why a request with this header may not read `/metrics`. Undefined if it may. */

@@ -45,11 +45,11 @@ const byFilter: NamesRow = { fields: { "filter.pipelineId": "pipeline?" } };
 const bySourceAndReader: NamesRow = {
   fields: { sourceId: "name", pipelineId: "pipeline?" },
 };
-const pushed: Fields = {
+const inBatch: Fields = {
   "batch.records.id.sourceId": "name?",
   "batch.watermark.sourceId": "name?",
-  "givenUp.sourceId": "name?",
 };
+const pushed: Fields = { ...inBatch, "givenUp.sourceId": "name?" };
 
 export function outOfReach(name: string): string {
   return `the call names ${quote(name)}`;
@@ -248,7 +248,13 @@ export const methodNames: Readonly<
     GetHeldPartitions: { fields: { sourceId: "name", sidecarId: "name?" } },
     GetSourceNeeds: limitedByHandler,
     GetPendingRecords: byPipeline,
-    ReceiveRecords: clusterWide,
+    ReceiveRecords: {
+      fields: {
+        pipelineId: "pipeline",
+        sourceSidecarId: "name?",
+        ...inBatch,
+      },
+    },
     GetActivity: clusterWide,
   },
   "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: nameless },

@@ -143,7 +143,7 @@ export const methodRoles: Readonly<
   },
   "conveyor.sidecar.SidecarDataPlane": {
     PushRecords: sources,
-    ReceiveRecords: nodes,
+    ReceiveRecords: sidecars,
     GetPendingRecords: nodes,
     GetHeldPartitions: sidecars,
     GetActivity: nodes,

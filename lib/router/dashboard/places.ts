@@ -34,7 +34,8 @@ import {
   type RouterPlace,
 } from "../../metadata/consensus/other_routers.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
-import { ChannelPool } from "../../net/channel_pool.ts";
+import { runningPlaces } from "../../metadata/state/sidecar_reach.ts";
+import { type Callee, ChannelPool, urlOf } from "../../net/channel_pool.ts";
 import { warningsBehind } from "../../plan/replay_checks.ts";
 import { configOf } from "../../plan/stored_plan.ts";
 import type { ClusterProblems } from "../problems/cluster_problems.ts";
@@ -172,13 +173,13 @@ export class Places {
       );
     }
     for (
-      const { sidecarId } of state.assignments.ofPipeline(request.pipelineId)
+      const { sidecarId } of runningPlaces(state, request.pipelineId)
     ) {
       const sidecar = state.sidecars.get(sidecarId);
       if (!sidecar || sidecar.expired) continue;
       questions.set(
         `sidecar ${sidecarId}`,
-        () => this.#call(sidecar.endpoint, getStageErrors, request),
+        () => this.#call(sidecar, getStageErrors, request),
       );
     }
     return questions;
@@ -255,12 +256,12 @@ export class Places {
   }
 
   async #call<I, O>(
-    url: string,
+    callee: Callee,
     method: Method<I, O, "unary">,
     request: MessageInit<I>,
   ): Promise<O> {
     const answer = await this.#channels.call(
-      permitted(url),
+      permitted(callee),
       rawMethod(method),
       method.request.encode(request),
       { signal: this.#closing, timeoutMs: surveyTimeoutMs },
@@ -278,8 +279,8 @@ function at<Request extends { readonly filter?: DeadLetterFilter | undefined }>(
 }
 
 /** Dialling an address without permission would make Deno ask at the terminal. */
-function permitted(url: string): string {
-  const reason = forbiddenAddress(url);
-  if (reason === undefined) return url;
+function permitted(callee: Callee): Callee {
+  const reason = forbiddenAddress(urlOf(callee));
+  if (reason === undefined) return callee;
   throw new ConveyorError(Code.PermissionDenied, reason);
 }

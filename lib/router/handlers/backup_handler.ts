@@ -31,7 +31,10 @@ import type {
 import { compressed, decompressed } from "../../metadata/backup/compression.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { backupPieceBytes } from "../../metadata/limits.ts";
-import { restoreLevel } from "../../metadata/state/command_levels.ts";
+import {
+  limitsLevel,
+  restoreLevel,
+} from "../../metadata/state/command_levels.ts";
 import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import { snapshotVersion } from "../../metadata/state/snapshot_writer.ts";
 import type { State } from "../../metadata/state/state.ts";
@@ -344,10 +347,13 @@ function secondsOf(ms: number): bigint {
   return BigInt(Math.floor(ms / 1_000));
 }
 
-function levelOfBackup({ configs, hasHistory }: CheckedBackup): number {
+function levelOfBackup(
+  { configs, hasHistory, hasSecrets }: CheckedBackup,
+): number {
   const readable = configs.flatMap((config) => storedConfig(config) ?? []);
+  const levels = readable.map((config) => new Plan(config).level);
   return restoreLevel(
-    readable.map((config) => new Plan(config).level),
+    hasSecrets ? [...levels, limitsLevel] : levels,
     hasHistory,
   );
 }

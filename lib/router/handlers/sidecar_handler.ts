@@ -21,27 +21,36 @@ import {
   type WatchAssignmentsRequest,
 } from "../../../proto/messages/sidecar.ts";
 import type { Pipeline, Sidecar } from "../../../proto/messages/state.ts";
-import { dialUrl } from "../../base/address_forms.ts";
 import { requiredString } from "../../base/options.ts";
 import { durationOf, timestampOf } from "../../base/wire_time.ts";
 import type { LeaseKeeper } from "../../metadata/consensus/lease_keeper.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
-import { refusalError } from "../../metadata/state/answer.ts";
-import type { PendingCommands } from "../../metadata/state/assignments.ts";
-import { badSize } from "../../metadata/state/service_rules.ts";
-import { checkedSidecar } from "../../metadata/state/sidecar_rules.ts";
+import type {
+  HeldAssignment,
+  PendingCommands,
+} from "../../metadata/state/assignments.ts";
+import { reachOfSidecar } from "../../metadata/state/sidecar_reach.ts";
 import type { StateEvent } from "../../metadata/state/types.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { configForPods } from "../../plan/pod_share.ts";
 import { configOf } from "../../plan/stored_plan.ts";
 import { directoryFor } from "../replicas/pod_directory.ts";
 import { isReplaced } from "./is_replaced.ts";
-import { leaseTtlOf } from "./lease_ttl.ts";
 import { nameFrom, requestIdOf } from "./request_id.ts";
-import { newerThan, requireHeld } from "./sidecar_holder.ts";
+import { hasOtherLimits, newerThan, requireHeld } from "./sidecar_holder.ts";
 import { asTold, changedHealth, knowsAll, leaseOf } from "./sidecar_reports.ts";
+import { sidecarOf } from "./sidecar_request.ts";
+import { shareOf, withSafeRelays } from "./sidecar_share.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import { memoized } from "../../base/memoized.ts";
 import { configCodec } from "../../../proto/shared_codecs.ts";
+
+/** A sidecar, with the assignments that it may get. */
+interface Receiver {
+  readonly sidecar: Readonly<Sidecar>;
+  readonly held: readonly HeldAssignment[];
+  readonly reach: Reach | undefined;
+}
 
 /** Takes decoded requests. Its answers share objects with the state and with each other. */
 export class SidecarHandler {
@@ -57,35 +66,10 @@ export class SidecarHandler {
     request: RegisterSidecarRequest,
     context: CallContext,
   ): Promise<MessageInit<RegisterSidecarResponse>> {
-    const { sidecarId, podName, namespace } = request;
-    requiredString("sidecar_id", sidecarId);
-    // An address that no pod can dial is refused now, before records are sent there.
-    const endpoint = dialUrl("sidecar_endpoint", request.sidecarEndpoint);
-    const requestId = requestIdOf(context);
-    const registrationId = nameFrom(requestId);
-    const leaseTtlMs = leaseTtlOf(request.heartbeatInterval);
+    const { reach } = context, requestId = requestIdOf(context);
+    const sidecar = sidecarOf(request, nameFrom(requestId), reach);
+    const { sidecarId, registrationId, leaseTtlMs } = sidecar;
     const action = `register sidecar "${sidecarId}"`;
-    const sidecar: Sidecar = {
-      sidecarId,
-      podName,
-      namespace,
-      endpoint,
-      services: request.localServices,
-      registrationId,
-      leaseTtlMs,
-      registeredAtMs: 0,
-      expired: false,
-      draining: false,
-      unhealthy: [],
-      told: {},
-      toldDraining: false,
-    };
-    // The size is checked here: a request that every node refuses must not be sent to each of them.
-    const checked = checkedSidecar(sidecar, 0);
-    if ("refusal" in checked) throw refusalError(action, checked.refusal);
-    const traits = sidecar.services.map((each) => each.traits);
-    const tooLarge = badSize("local_services.traits", traits);
-    if (tooLarge) throw refusalError(action, tooLarge.refusal);
     await this.#replicated.change(
       action,
       { registerSidecar: { sidecar } },
@@ -94,19 +78,20 @@ export class SidecarHandler {
     );
     const { sidecars, assignments } = this.#replicated.state;
     const entered = sidecars.get(sidecarId);
-    const held = assignments.of(sidecarId);
+    const { held, ...rest } = shareOf(assignments.of(sidecarId), reach);
     // Made before any await, as pipelines may change later.
     const initialAssignments = held.map(({ assignment }) =>
-      this.#whole(assignment)
+      this.#whole(assignment, reach)
     );
     const directory = request.directory &&
-      directoryFor(this.#replicated.state, sidecarId, request.directory);
+      directoryFor(this.#replicated.state, sidecarId, request.directory, reach);
     const isEntered = entered?.registrationId === registrationId;
-    if (isEntered) await this.#tellRest(entered, context.signal);
+    if (isEntered) await this.#tellRest(entered, held, context.signal);
     return {
       success: true,
       registrationId,
       initialAssignments,
+      ...rest,
       ...directory && { directory },
       versions: Object.fromEntries(
         held.map(({ assignment, version }) => [
@@ -126,6 +111,11 @@ export class SidecarHandler {
     const { sidecarId, known } = request;
     requiredString("sidecar_id", sidecarId);
     const { state } = this.#replicated;
+    if (hasOtherLimits(state.sidecars.get(sidecarId), context)) {
+      await this.#leases.readInRound(context.signal);
+      const isStill = hasOtherLimits(state.sidecars.get(sidecarId), context);
+      if (isStill) return this.#refused(request);
+    }
     // A context creates its signal at the first use, and most heartbeats need none.
     const registrationId = this.#leases.renewAlone(leaseOf(request))
       ? request.registrationId
@@ -144,16 +134,18 @@ export class SidecarHandler {
       if (sidecar?.registrationId !== registrationId) {
         return this.#refused(request);
       }
+      const reach = context.reach ?? reachOfSidecar(state, sidecar);
+      const { held, ...rest } = shareOf(state.assignments.of(sidecarId), reach);
       const directory = request.directory &&
-        directoryFor(state, sidecarId, request.directory);
-      const { commands, versions } =
-        known && knowsAll(sidecar, known, state.assignments.of(sidecarId))
-          ? { commands: [], versions: known.versions }
-          : await this.#news(sidecar, known, context);
+        directoryFor(state, sidecarId, request.directory, reach);
+      const { commands, versions } = known && knowsAll(sidecar, known, held)
+        ? { commands: [], versions: known.versions }
+        : await this.#news({ sidecar, held, reach }, known, context);
       return {
         acknowledged: true,
         commands,
         versions,
+        ...rest,
         ...directory && { directory },
       };
     } catch (error) {
@@ -164,7 +156,7 @@ export class SidecarHandler {
 
   async *watchPipelineAssignments(
     request: WatchAssignmentsRequest,
-    { signal }: CallContext,
+    { signal, reach }: CallContext,
   ): AsyncGenerator<MessageInit<PipelineAssignmentEvent>, void, void> {
     const { sidecarId, registrationId, known } = request;
     requiredString("sidecar_id", sidecarId);
@@ -173,7 +165,7 @@ export class SidecarHandler {
     requireHeld(state.sidecars.get(sidecarId), sidecarId, registrationId);
     // Without an await, so that no change is missed between the two.
     const index = metadata.appliedIndex;
-    const held = state.assignments.of(sidecarId);
+    const { held } = shareOf(state.assignments.of(sidecarId), reach);
     const lost = new Set(Object.keys(known?.versions ?? {}));
     for (const { assignment } of held) lost.delete(assignment.pipelineId);
     for (const pipelineId of lost) {
@@ -182,7 +174,7 @@ export class SidecarHandler {
     for (const { assignment } of held) {
       yield {
         eventType: EventType.Assigned,
-        assignment: this.#whole(assignment),
+        assignment: this.#whole(assignment, reach),
       };
     }
     const changes = metadata.watch(
@@ -198,9 +190,11 @@ export class SidecarHandler {
       }
       if (event.kind !== "assignmentChanged") continue;
       const { change, assignment } = event;
+      // The event of a pipeline out of reach is empty. The next heartbeat says which sources it reads.
+      const isShown = reach?.has(assignment.pipelineId, "pipeline") ?? true;
       yield {
         eventType: eventTypes[change],
-        assignment: this.#whole(assignment),
+        ...isShown && { assignment: this.#whole(assignment, reach) },
       };
     }
   }
@@ -256,16 +250,22 @@ export class SidecarHandler {
   }
 
   async #news(
-    sidecar: Readonly<Sidecar>,
+    { sidecar, held, reach }: Receiver,
     known: KnownAssignments | undefined,
     context: CallContext,
   ): Promise<Pick<MessageInit<HeartbeatResponse>, "commands" | "versions">> {
     const { assignments } = this.#replicated.state;
     const pending = assignments.pendingCommands(
       known ? { ...sidecar, ...asTold(known) } : sidecar,
+      held,
     );
+    // A registration counts all placed pipelines as told, also the pipelines out of reach.
+    const mayName = (id: string) =>
+      known !== undefined || (reach?.has(id, "pipeline") ?? true);
     // Made before any await, as pipelines may change later.
-    const commands = pending.commands.map((command) => this.#complete(command));
+    const commands = pending.commands
+      .filter(({ revoke }) => !revoke || mayName(revoke.pipelineId ?? ""))
+      .map((command) => this.#complete(command, reach));
     if (!known && commands.length > 0) {
       await this.#tell(sidecar, pending, context.signal);
     }
@@ -283,9 +283,11 @@ export class SidecarHandler {
   /** Stores which assignments a sidecar has got, if they changed after its registration. */
   async #tellRest(
     sidecar: Readonly<Sidecar>,
+    held: readonly HeldAssignment[],
     signal: AbortSignal,
   ): Promise<void> {
-    const pending = this.#replicated.state.assignments.pendingCommands(sidecar);
+    const { assignments } = this.#replicated.state;
+    const pending = assignments.pendingCommands(sidecar, held);
     if (pending.commands.length === 0) return;
     try {
       await this.#tell(sidecar, pending, signal);
@@ -296,9 +298,12 @@ export class SidecarHandler {
   }
 
   /** Adds the configuration of its pipeline to a command. */
-  #complete(command: MessageInit<SidecarCommand>): MessageInit<SidecarCommand> {
+  #complete(
+    command: MessageInit<SidecarCommand>,
+    reach: Reach | undefined,
+  ): MessageInit<SidecarCommand> {
     const { assign, revoke } = command;
-    if (assign) return { assign: this.#whole(assign) };
+    if (assign) return { assign: this.#whole(assign, reach) };
     if (!revoke) return command;
     const { pipelines } = this.#replicated.state;
     const disabled = pipelines.get(revoke.pipelineId ?? "")?.enabled === false;
@@ -307,9 +312,11 @@ export class SidecarHandler {
 
   /** Adds the configuration to an assignment. The state stores it only once for each pipeline. */
   #whole(
-    assignment: MessageInit<PipelineAssignment>,
+    placed: MessageInit<PipelineAssignment>,
+    reach: Reach | undefined,
   ): MessageInit<PipelineAssignment> {
-    const { pipelines } = this.#replicated.state;
+    const { pipelines, sidecars } = this.#replicated.state;
+    const assignment = withSafeRelays(placed, sidecars, reach === undefined);
     const pipeline = pipelines.get(assignment.pipelineId ?? "");
     return pipeline === undefined
       ? assignment

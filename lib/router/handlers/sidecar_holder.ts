@@ -3,6 +3,7 @@ import type { SidecarHeartbeatRequest } from "../../../proto/messages/sidecar.ts
 import type { Sidecar } from "../../../proto/messages/state.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { msOf } from "../../base/wire_time.ts";
+import type { CallContext } from "../../net/rpc/handler.ts";
 
 /**
  * The holder, if it has replaced the registration of a heartbeat. A holder whose lease has expired
@@ -43,4 +44,13 @@ export function requireHeld(
     Code.FailedPrecondition,
     `Cannot ${action}: "${holder.endpoint}" has registered under the same id`,
   );
+}
+
+/** True if the caller's token has other limits than the registration. The sidecar must then register again. */
+export function hasOtherLimits(
+  holder: Readonly<Sidecar> | undefined,
+  { caller, reach }: Pick<CallContext, "caller" | "reach">,
+): boolean {
+  if (holder === undefined || caller === undefined) return false;
+  return holder.only !== reach?.patterns.toString();
 }

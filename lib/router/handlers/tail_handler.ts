@@ -22,7 +22,8 @@ import {
 } from "../../metadata/consensus/other_routers.ts";
 import { outlineOf } from "../../metadata/state/pipeline_outline.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
-import { ChannelPool } from "../../net/channel_pool.ts";
+import { runningPlaces } from "../../metadata/state/sidecar_reach.ts";
+import { type Callee, ChannelPool } from "../../net/channel_pool.ts";
 import { reopened } from "../../net/reopening.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
@@ -109,15 +110,17 @@ export class TailHandler {
   }
 
   /** The other routers, and the sidecars that have the pipeline, by URL. */
-  #others({ pipelineId }: TailRequest): ReadonlyMap<string, Origin> {
-    const { assignments, sidecars } = this.#place.replicated.state;
-    const others = new Map<string, Origin>();
+  #others({ pipelineId }: TailRequest): ReadonlyMap<string, Followed> {
+    const { state } = this.#place.replicated;
+    const others = new Map<string, Followed>();
     for (const [nodeId, url] of otherRouters(this.#place)) {
-      others.set(url, { nodeId: BigInt(nodeId) });
+      others.set(url, { origin: { nodeId: BigInt(nodeId) }, callee: url });
     }
-    for (const { sidecarId } of assignments.ofPipeline(pipelineId)) {
-      const url = sidecars.get(sidecarId)?.endpoint;
-      if (url) others.set(url, { sidecarId });
+    for (const { sidecarId } of runningPlaces(state, pipelineId)) {
+      const callee = state.sidecars.get(sidecarId);
+      if (callee) {
+        others.set(callee.endpoint, { origin: { sidecarId }, callee });
+      }
     }
     return others;
   }
@@ -129,7 +132,7 @@ export class TailHandler {
       !open.followed.has(url)
     );
     await Promise.all(
-      added.map(([url, origin]) =>
+      added.map(([url, { origin }]) =>
         new Promise<void>((onAnswer) => {
           open.followed.add(url);
           void open.merged.add(this.#other(origin, url, open, onAnswer))
@@ -148,11 +151,14 @@ export class TailHandler {
   ): AsyncGenerator<Uint8Array> {
     const bytes = tail.request.encode({ ...request, thisRouterOnly: true });
     let isReported = false;
-    while (!signal.aborted && this.#others(request).has(url)) {
+    while (!signal.aborted) {
+      // A sidecar has a new secret after each start.
+      const { callee } = this.#others(request).get(url) ?? {};
+      if (callee === undefined) return;
       try {
         for await (
           const answer of reopened(
-            () => channels.stream(url, rawTail, bytes, signal),
+            () => channels.stream(callee, rawTail, bytes, signal),
             { signal },
           )
         ) {
@@ -245,6 +251,11 @@ async function* samples(
 type Origin = { readonly nodeId: bigint } | { readonly sidecarId: string };
 
 /** The state of one call. */
+interface Followed {
+  readonly origin: Origin;
+  readonly callee: Callee;
+}
+
 interface OpenTail {
   readonly request: TailRequest;
   readonly merged: MergedBatches;

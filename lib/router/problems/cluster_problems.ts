@@ -17,6 +17,7 @@ import type { ProblemList } from "../../monitor/problems/problem_list.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import type { Dial } from "../../net/rpc/dial.ts";
 import { shownIds, storedIds } from "../../plan/shown_ids.ts";
+import { sidecarsToAsk } from "../../metadata/state/sidecar_reach.ts";
 import { askRouters } from "../ask_routers.ts";
 import { askSidecars, type SidecarQuestion } from "../ask_sidecars.ts";
 import { dataPlaneService } from "../handlers/data_plane_handler.ts";
@@ -71,7 +72,10 @@ export class ClusterProblems {
       askRouters(this.#node, question(own), signal, {
         includeExpired: true,
       }),
-      askSidecars(state.sidecars.list(), question(ofSidecars)),
+      askSidecars(
+        sidecarsToAsk(state, stored.pipelineId, "pipeline"),
+        question(ofSidecars),
+      ),
     ]);
     const news = [
       this.#own.report(own),

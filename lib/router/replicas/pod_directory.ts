@@ -29,6 +29,7 @@ import {
 import type { ServiceQuery } from "../../metadata/state/services.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { ServiceType } from "../../../proto/messages/sidecar.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import { podReplicasMax } from "../limits.ts";
 import { memoized } from "../../base/memoized.ts";
 import { isSameList } from "../../metadata/state/handing_over.ts";
@@ -49,13 +50,14 @@ export function directoryFor(
   state: Pick<State, "assignments" | "pods" | "sidecars">,
   sidecarId: string,
   known: DirectoryRequest,
+  reach?: Reach,
 ): PodDirectory {
   const names = new Set(known.serviceNames);
   for (const { assignment } of state.assignments.of(sidecarId)) {
     for (const { serviceName } of assignment.stages) names.add(serviceName);
   }
   const lists = (names.has("") ? [""] : [...names].sort())
-    .map((name) => state.pods.named(name))
+    .map((name) => callableBy(state.pods.named(name), reach))
     .filter(({ length }) => length > 0);
   const sidecar = state.sidecars.get(sidecarId);
   const last = sidecar && lastMade.get(sidecar);
@@ -67,6 +69,29 @@ export function directoryFor(
   if (sidecar) lastMade.set(sidecar, { lists, version });
   const news = version === known.version ? [] : shares;
   return { version, replicas: news.flatMap((it) => inTurn(it, sidecarId)) };
+}
+
+/**
+ * True if a sidecar with this reach may call the replica. A sidecar with a node token has no reach, and may be of a
+ * version that sends its token with each call. So the two kinds of sidecars never call each other.
+ */
+export function mayCall(
+  { token, sidecarId, service }: PodReplica,
+  reach: Reach | undefined,
+): boolean {
+  if (reach === undefined) return token === undefined;
+  return token !== undefined && reach.has(sidecarId) &&
+    reach.has(service!.serviceName);
+}
+
+/** For each list, its parts by the patterns of a token. Sidecars with the same patterns share a part, and its hash. */
+const callableParts = memoized((_: Replicas) => new Map<string, Replicas>());
+
+function callableBy(all: Replicas, reach: Reach | undefined): Replicas {
+  if (all.length === 0) return all;
+  const parts = callableParts(all), key = `${reach?.patterns ?? ""}`;
+  if (!parts.has(key)) parts.set(key, all.filter((it) => mayCall(it, reach)));
+  return parts.get(key)!;
 }
 
 /** Of very many equal replicas, a sidecar gets only the next ones after its own id. It needs no source of another pod. */

@@ -293,10 +293,12 @@ export class ReplicaDirectory {
     const registered = pod
       ? undefined
       : new CalledName({ name, url }, this.#registrations);
+    const secret = pod?.reach === "sidecar" ? pod.token : undefined;
+    const callee = secret === undefined ? url : { endpoint: url, secret };
     const direct: InstanceConnection = {
       call: (method, request, limits) =>
         this.#channels.call(
-          url,
+          callee,
           method,
           request,
           limits,
@@ -311,9 +313,9 @@ export class ReplicaDirectory {
 }
 
 /** An instance that is listed again with the same data keeps the count of its calls. */
-const keyOf = memoized(({ id, name, url, weight, stated }: Listing): string =>
-  JSON.stringify([id, name, url, weight, stated])
-);
+const keyOf = memoized((
+  { id, name, url, weight, stated, pod }: Listing,
+): string => JSON.stringify([id, name, url, weight, stated, pod?.token]));
 
 function isOwn({ pod }: Listing): boolean {
   return pod?.reach === "own";

@@ -1,0 +1,57 @@
+// Pure
+/**
+ * The part of its assignments that a sidecar gets. Placement knows nothing of tokens, because all versions must place
+ * alike. So a pipeline that is out of a sidecar's reach is left out here, and the routers run it.
+ */
+import type { MessageInit } from "../../../proto/codec.ts";
+import { StageType } from "../../../proto/messages/router.ts";
+import type {
+  PipelineAssignment,
+  RouterSources,
+} from "../../../proto/messages/sidecar.ts";
+import type { HeldAssignment } from "../../metadata/state/assignments.ts";
+import type { SidecarsView } from "../../metadata/state/sidecars.ts";
+import type { Reach } from "../../net/access/reach.ts";
+
+export interface SidecarShare {
+  readonly held: readonly HeldAssignment[];
+  /** Absent if no pipeline that is left out reads a source of the pod. */
+  readonly routerSources?: RouterSources;
+}
+
+export function shareOf(
+  placed: readonly HeldAssignment[],
+  reach: Reach | undefined,
+): SidecarShare {
+  if (reach === undefined) return { held: placed };
+  const { held = [], leftOut = [] } = Object.groupBy(
+    placed,
+    ({ assignment }) =>
+      reach.has(assignment.pipelineId, "pipeline") ? "held" : "leftOut",
+  );
+  const names = leftOut.flatMap(({ assignment }) => assignment.stages)
+    .filter((it) => it.stageType === StageType.Source && it.localEndpoint)
+    .map(({ serviceName }) => serviceName);
+  const serviceNames = [...new Set(names)].sort();
+  return { held, ...names.length > 0 && { routerSources: { serviceNames } } };
+}
+
+/** A sidecar relays records with its own token. So only sidecars with a node token learn of each other in this way. */
+export function withSafeRelays(
+  assignment: MessageInit<PipelineAssignment>,
+  sidecars: Pick<SidecarsView, "get">,
+  hasNodeToken: boolean,
+): MessageInit<PipelineAssignment> {
+  type Stage = NonNullable<typeof assignment.stages>[number];
+  const isSafe = ({ remoteSidecar }: Stage) =>
+    remoteSidecar === undefined || hasNodeToken &&
+      sidecars.get(remoteSidecar.sidecarId ?? "")?.secret === undefined;
+  const { stages = [] } = assignment;
+  if (stages.every(isSafe)) return assignment;
+  return {
+    ...assignment,
+    stages: stages.map((stage) =>
+      isSafe(stage) ? stage : { ...stage, remoteSidecar: undefined }
+    ),
+  };
+}

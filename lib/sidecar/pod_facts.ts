@@ -1,0 +1,20 @@
+// Pure
+/** What a sidecar knows about names. A router checks each call that the sidecar passes on, with all facts. */
+import type { PipelineAssignment } from "../../proto/messages/sidecar.ts";
+import { type NameFacts, noFacts } from "../net/access/reach.ts";
+
+export function factsOfPod(
+  assignments: () => readonly PipelineAssignment[],
+): NameFacts {
+  return {
+    ...noFacts,
+    presentIds: (id) =>
+      assignments().filter(({ pipelineId }) => pipelineId === id)
+        .map(({ config }) => config?.shownId ?? id),
+    isInUse: (name) =>
+      assignments().some(({ pipelineId, config, stages }) =>
+        [pipelineId, config?.shownId].includes(name) ||
+        stages.some(({ serviceName }) => serviceName === name)
+      ),
+  };
+}
