@@ -34,6 +34,34 @@ export const leakMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "a limited token can join the group of another team",
+  job: "integration/teams_methods",
+  filter: "each limited role",
+  edits: [{
+    file: "lib/net/access/method_names.ts",
+    from: "JoinGroup: byMember,",
+    to: "JoinGroup: byService,",
+  }],
+}, {
+  name: "a router sends its node token to a team's pod",
+  job: "integration/teams_pods",
+  filter: "records its headers",
+  edits: [{
+    file: "lib/router/pending_records.ts",
+    from: "this.#ask(sidecar, limits)",
+    to: "this.#ask(sidecar.endpoint, limits)",
+  }],
+}, {
+  name:
+    "a team's pod ignores the pipeline of another team that reads its source",
+  job: "integration/teams_pods",
+  filter: "never gets that pipeline",
+  edits: [{
+    file: "lib/sidecar/assigned_pipelines.ts",
+    from: "...this.routerSources,",
+    to: "",
+  }],
+}, {
   name: "access lets a viewer read the record that a stage is stuck on",
   job: "lib/net/access/method_roles",
   filter: "keeps records",

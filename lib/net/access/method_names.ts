@@ -8,7 +8,7 @@ import type { RegisterSidecarRequest } from "../../../proto/messages/sidecar.ts"
 import type { KeepDeadLettersRequest } from "../../../proto/messages/dead_letters.ts";
 import { quote } from "../../base/errors.ts";
 import { sourceIdLabel } from "../../base/labels.ts";
-import type { Labelled, NameKind, Reach } from "./reach.ts";
+import type { NameKind, Reach } from "./reach.ts";
 import * as shown from "./shown_answers.ts";
 
 /** By the path of a field in the request. A field with `?` may be empty. */
@@ -55,12 +55,13 @@ export function outOfReach(name: string): string {
   return `the call names ${quote(name)}`;
 }
 
-function refusalOfLabels(service: Labelled, reach: Reach): string | undefined {
-  const sourceId = service.labels[sourceIdLabel];
-  if (sourceId && !reach.has(sourceId)) return outOfReach(sourceId);
-  return reach.isSelectedByOthers(service)
-    ? "a pipeline with another name selects services by these labels"
-    : undefined;
+/** A source can count its records under the id in a label. */
+function refusalOfLabels(
+  { labels }: { readonly labels?: Readonly<Record<string, string>> } = {},
+  reach: Reach,
+): string | undefined {
+  const sourceId = labels?.[sourceIdLabel];
+  return sourceId && !reach.has(sourceId) ? outOfReach(sourceId) : undefined;
 }
 
 function refusalOfLetters(
@@ -100,11 +101,8 @@ export const methodNames: Readonly<
         "identity.groupId": "name?",
         sidecarId: "name?",
       },
-      refusal: ({ identity, metadata }: RegisterRequest, reach) =>
-        refusalOfLabels(
-          { type: identity?.serviceType ?? 0, labels: metadata?.labels ?? {} },
-          reach,
-        ),
+      refusal: ({ metadata }: RegisterRequest, reach) =>
+        refusalOfLabels(metadata, reach),
     },
     Deregister: byService,
     Heartbeat: byService,
@@ -229,9 +227,9 @@ export const methodNames: Readonly<
         "localServices.traits.groupIds": "name?",
       },
       refusal: ({ localServices }: RegisterSidecarRequest, reach) =>
-        localServices.map(({ serviceType: type, traits }) =>
-          refusalOfLabels({ type, labels: traits?.labels ?? {} }, reach)
-        ).find(Boolean),
+        localServices.map(({ traits }) => refusalOfLabels(traits, reach)).find(
+          Boolean,
+        ),
     },
     Heartbeat: bySidecar,
     WatchPipelineAssignments: bySidecar,

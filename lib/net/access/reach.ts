@@ -2,12 +2,6 @@
 /** Decides which names a limited token reaches. Many names are made of others, such as `PIPELINE/STAGE`. */
 import type { NamePatterns } from "../../base/name_patterns.ts";
 
-export interface Labelled {
-  /** A `ServiceType`. 0 stands for any. */
-  readonly type: number;
-  readonly labels: Readonly<Record<string, string>>;
-}
-
 /** What a process knows about the names of its cluster. */
 export interface NameFacts {
   /** The present ids of the pipelines that `id` can mean. A renamed pipeline is stored under its first id. */
@@ -16,8 +10,6 @@ export interface NameFacts {
   serviceName(serviceId: string): string | undefined;
   /** The ids of the pipelines that read a source. */
   readers(sourceId: string): readonly string[];
-  /** The ids of the pipelines that would select a service by its labels alone. */
-  selectors(service: Labelled): readonly string[];
   /** True if a pipeline, a source, a service or a sidecar has this name. */
   isInUse(name: string): boolean;
 }
@@ -27,7 +19,6 @@ export const noFacts: NameFacts = {
   presentIds: () => [],
   serviceName: () => undefined,
   readers: () => [],
-  selectors: () => [],
   isInUse: () => false,
 };
 
@@ -81,12 +72,6 @@ export class Reach {
   hasProcess(process: string): boolean {
     const [, sidecarId] = /^sidecar (.*)/s.exec(process) ?? [];
     return sidecarId === undefined || this.#hasName(sidecarId);
-  }
-
-  /** True if a pipeline out of reach would select the service, whatever its name is. */
-  isSelectedByOthers(service: Labelled): boolean {
-    const ids = this.#facts.selectors(service);
-    return ids.some((id) => !this.has(id, "pipeline"));
   }
 
   /** True if something outside the patterns has this name. */

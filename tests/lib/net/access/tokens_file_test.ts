@@ -41,3 +41,32 @@ Deno.test("parseTokensFile() names a bad line and never quotes it", () => {
     assert(!message.includes("s3cret"));
   }
 });
+
+Deno.test("parseTokensFile() reads the patterns in the first word, and limits each sidecar", () => {
+  const only = (first: string) =>
+    parseTokensFile("tokens", `${first} sha256:${abc} a`).get(tokenKey("abc"))!
+      .only?.toString();
+  assertEquals(
+    ["source:shop-*,urn:carts", "sidecar", "source"].map(only),
+    ["shop-*,urn:carts", "*", undefined],
+  );
+});
+
+Deno.test("parseTokensFile() refuses a bad pattern with its place and the rule", () => {
+  for (
+    const [first, rule] of [
+      ["source:", "pattern 1 must not be empty"],
+      ["source:a, b", "pattern 2 must not be empty"],
+      ["source:a,*-s3cret", 'pattern 2 may have "*" only at its end'],
+      ["source:'s3cret'", "pattern 1 must be a name or a prefix"],
+      ["node:a*", "the role node cannot be limited"],
+    ]
+  ) {
+    const { message } = assertThrows(
+      () => parseTokensFile("tokens", `\n${first} sha256:${abc}`),
+      ConveyorError,
+      `"tokens": line 2: ${rule}`,
+    );
+    assert(!message.includes("s3cret"));
+  }
+});

@@ -1,0 +1,36 @@
+import { assertEquals } from "@std/assert";
+import { levelsOf } from "../../../../lib/metadata/state/command_levels.ts";
+import {
+  runningPlaces,
+  sidecarsToAsk,
+} from "../../../../lib/metadata/state/sidecar_reach.ts";
+import {
+  Machine,
+  orders,
+  sidecarNamed,
+} from "../../../fixtures/state/machine.ts";
+
+const limitedTo = (only: string) => ({ secret: "s".repeat(32), only });
+
+Deno.test("routers tell a sidecar no name that its token does not reach", () => {
+  const machine = new Machine(), { state } = machine;
+  const pods = { a: {}, b: limitedTo("shop,orders"), c: limitedTo("shop") };
+  for (const [id, more] of Object.entries(pods)) {
+    machine.run({ registerSidecar: sidecarNamed(id, ["shop"], more) });
+  }
+  machine.run({
+    createPipeline: { pipelineId: "orders", config: orders, enabled: true },
+  });
+  const ids = (found: readonly { sidecarId: string }[]) =>
+    found.map(({ sidecarId }) => sidecarId).sort().join();
+  assertEquals(ids(sidecarsToAsk(state, "payroll")), "a");
+  assertEquals(ids(sidecarsToAsk(state, "")), "a,b,c");
+  assertEquals(ids(state.assignments.ofPipeline("orders")), "a,b,c");
+  assertEquals(ids(runningPlaces(state, "orders")), "a,b");
+});
+
+Deno.test("a registration with a secret is written only at a level that knows secrets", () => {
+  const least = (more: object) =>
+    levelsOf({ registerSidecar: sidecarNamed("a", [], more) }).least;
+  assertEquals([least({}), least(limitedTo("*"))], [0, 11]);
+});
