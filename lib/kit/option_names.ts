@@ -19,6 +19,7 @@ const sharedNames = optionNames<Omit<ConnectorOptions, keyof RpcServerOptions>>(
     signals: true,
     onError: true,
     register: true,
+    requiredToken: true,
   },
 ).concat(rpcServerNames);
 const registerNames = optionNames<RegisterOptions>({

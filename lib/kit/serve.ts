@@ -37,6 +37,11 @@ import {
   resolveRegisterOptions,
 } from "./register_options.ts";
 import { Registration } from "./registration.ts";
+import {
+  requiredTokenOption,
+  tokenGate,
+  type ValidTokens,
+} from "./required_token.ts";
 import { RunningWork } from "./running_work.ts";
 
 /** Options of every service. */
@@ -75,6 +80,18 @@ export interface ConnectorOptions extends RpcServerOptions {
   readonly onError?: (where: string, error: unknown) => void;
   /** Registers the server with a router while it runs. @default none */
   readonly register?: RegisterOptions;
+  /**
+   * The token that callers must send as `authorization: Bearer …`, as a stage with `url` and `token`
+   * does. Other calls fail with `Unauthenticated`, but health checks need no token. Each token of a
+   * list is valid. A function is called for each call, so tokens can change. Open streams go on.
+   * Calls by a registration or a sidecar have no token, so `register` is refused. The value
+   * `undefined` is refused too, so that an unset variable does not open the service.
+   * @default no token is required
+   */
+  readonly requiredToken?:
+    | string
+    | readonly string[]
+    | (() => string | readonly string[]);
 }
 
 /** A service that can be closed. A program can implement it, so new fields go to {@link RunningService}. */
@@ -104,6 +121,8 @@ export interface ResolvedConnectorOptions {
   readonly order: RecordOrder;
   readonly drainTimeoutMs: number;
   readonly signals: boolean;
+  /** Undefined if the service requires no token. */
+  readonly validTokens?: ValidTokens | undefined;
   /** Reports an error that no caller gets. Never throws. */
   readonly report: (where: string, error: unknown) => void;
 }
@@ -130,6 +149,7 @@ export function resolveConnectorOptions(
       drainTimeoutMs,
     ),
     signals: booleanOption("signals", options.signals, true),
+    validTokens: requiredTokenOption(options),
     report: reporter(options),
   };
 }
@@ -158,15 +178,20 @@ export async function serveHandlers<
   options: ConnectorOptions = {},
   { running = new RunningWork(), leave, finish, closed }: DrainSteps = {},
 ): Promise<RunningService> {
-  const { address, drainTimeoutMs, signals, report } = resolveConnectorOptions(
-    options,
-  );
+  const { address, drainTimeoutMs, signals, validTokens, report } =
+    resolveConnectorOptions(
+      options,
+    );
   const register = options.register === undefined
     ? undefined
     : resolveRegisterOptions(options.register, service.name);
   const draining = new AbortController();
   const health = new Health([service.name]);
-  const server = new RpcServer(options, report);
+  const server = new RpcServer(
+    options,
+    report,
+    validTokens && tokenGate(validTokens, report),
+  );
   let registration: Registration | undefined;
   const ownCalls = register && new OwnCalls(
     server,

@@ -151,6 +151,8 @@ export async function serveSource(
       {
         ...options,
         onError: resolved.report,
+        // The copy above lacks the methods and getters of a class.
+        ...resolved.validTokens && { requiredToken: resolved.validTokens },
         ...register && {
           register: pulledFrom(
             register,

@@ -6,6 +6,7 @@ import {
   isTooLargeForProxy,
   UnansweredError,
 } from "../../../base/errors.ts";
+import { isRefusedToken } from "../../../net/refused_token.ts";
 import { type Symptom, symptomOf } from "../scheduling/symptom.ts";
 import type { CallingBatch } from "./next_call.ts";
 import type { StageScope } from "./stage_scope.ts";
@@ -16,6 +17,7 @@ const decoder = new TextDecoder();
 export function seenIn(error: ConveyorError, calling: CallingBatch): Seen {
   const { code, message } = error;
   if (isTooLargeForProxy(error.cause)) return { code, noAnswer: "proxy" };
+  if (isRefusedToken(error)) return { code, noAnswer: "refused" };
   const noAnswer = error instanceof UnansweredError ? error.reason : undefined;
   const words = code === Code.ResourceExhausted
     ? { message }
