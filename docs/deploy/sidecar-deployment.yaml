@@ -1,4 +1,5 @@
 # Pods that serve the transform "model", beside the chart's release "conveyor". Needs Kubernetes 1.29.
+# The release needs the value `tokens.sidecar: true`, which creates the Secret "conveyor-sidecar".
 # Set both images, and use the pods in a pipeline: { id: ask, transform: model, parallelism: auto }
 #   kubectl apply -f docs/deploy/sidecar-deployment.yaml
 apiVersion: apps/v1
@@ -60,7 +61,7 @@ spec:
             - name: CONVEYOR_HTTP_ADDR
               value: "0.0.0.0:9464" # with IPv6: "[::]:9464"
             - { name: CONVEYOR_TOKENS_FILE, value: /tokens/tokens }
-            - { name: CONVEYOR_NODE_TOKEN_FILE, value: /tokens/node }
+            - { name: CONVEYOR_NODE_TOKEN_FILE, value: /tokens/sidecar }
             - { name: CONVEYOR_LOG_FORMAT, value: json }
           ports:
             - { name: sidecar, containerPort: 9091 }
@@ -88,5 +89,7 @@ spec:
       volumes:
         - name: tokens
           secret:
-            secretName: conveyor-tokens
-            items: [{ key: tokens, path: tokens }, { key: node, path: node }]
+            secretName: conveyor-sidecar
+            items:
+              - { key: tokens, path: tokens }
+              - { key: sidecar, path: sidecar }

@@ -56,7 +56,7 @@ test("kubernetes.yaml is current; if not, run: deno task manifest", () => {
 test("The chart passes Helm's lint, also with the values of the manual", () => {
   const manual = Deno.readTextFileSync("docs/tasks/deploy.md");
   const example = parse(/^# shop\.yaml[^`]+/m.exec(manual)![0]);
-  for (const values of [example, everything]) {
+  for (const values of [example, everything, { tokens: { sidecar: true } }]) {
     helm(["lint", "--strict"], values);
   }
 });
@@ -179,6 +179,9 @@ test("A wrong value is refused with its name", () => {
     [{ pipelines: files, pipelinesConfigMap: "mine" }, "cannot both be set"],
     [{ grants: { hosts: ["postgres://db"] } }, "/grants/hosts/0"],
     [{ tokens: { mode: "disabled", secret: "mine" } }, "tokens.secret"],
+    [{ tokens: { mode: "disabled", sidecar: true } }, "tokens.sidecar cannot"],
+    [{ tokens: { secret: "mine", sidecar: true } }, "your own tokens file"],
+    [{ tokens: { sidecar: "yes" } }, "/tokens/sidecar"],
     [{ fullnameOverride: "a.b" }, "/fullnameOverride"],
     [{ podTemplate: { hostname: "a" } }, "'hostname' not allowed"],
     [{ podTemplate: { metadata: { labels: { app: "a" } } } }, "app must stay"],

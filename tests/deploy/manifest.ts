@@ -12,10 +12,14 @@ const head =
 `;
 
 /** Runs Helm on the chart, without a cluster. Throws with its error. */
-export function helm(args: readonly string[], values: object = {}): string {
+export function helm(
+  args: readonly string[],
+  values: object = {},
+  chart = "docs/deploy/chart",
+): string {
   const { status, stdout, stderr } = spawnSync(
     helmProgram,
-    [...args, "docs/deploy/chart", "--values=-"],
+    [...args, chart, "--values=-"],
     {
       input: JSON.stringify(values),
       encoding: "utf8",

@@ -48,6 +48,9 @@ tokens:
   # Your own Secret, with the keys "tokens" (the tokens file), "node" and "operator". Without it, the
   # chart draws a token for each role. Argo CD and `helm template` need your own.
   secret: ""
+  # Draws a token of the role sidecar into the Secret NAME-sidecar, for the pods of applications.
+  # A change restarts the routers in turn. An image that does not know this role does not start.
+  sidecar: false
 
 tls:
   # A Secret with tls.crt, tls.key and ca.crt. The certificate needs the names

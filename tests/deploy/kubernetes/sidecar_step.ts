@@ -66,6 +66,7 @@ async function install({ routers, traffic }: Site): Promise<void> {
   await routers.upgrade({
     fullnameOverride: routers.name,
     openshift: true,
+    tokens: { sidecar: true },
     podTemplate: {
       spec: { securityContext: { runAsUser: user, fsGroup: user } },
     },

@@ -27,6 +27,12 @@
 {{- if and .tokens.secret (eq .tokens.mode "disabled") }}
   {{- fail "tokens.secret cannot be set while tokens.mode is disabled" }}
 {{- end }}
+{{- if and .tokens.sidecar (eq .tokens.mode "disabled") }}
+  {{- fail "tokens.sidecar cannot be set while tokens.mode is disabled" }}
+{{- end }}
+{{- if and .tokens.sidecar .tokens.secret }}
+  {{- fail "tokens.sidecar cannot be set with tokens.secret: add a token of the role sidecar to your own tokens file" }}
+{{- end }}
 {{- $taken := dict "grpc" 50051 "raft" 50052 "http" 9464 }}
 {{- range $key, $port := .ports }}
   {{- if or (hasKey $taken $key) (has (int $port) (values $taken)) }}

@@ -13,6 +13,10 @@
 {{ .Values.tokens.secret | default (print (include "conveyor.name" .) "-tokens") }}
 {{- end }}
 
+{{- define "conveyor.sidecarSecret" -}}
+{{ include "conveyor.name" . }}-sidecar
+{{- end }}
+
 {{/* Empty if the routers serve no files. */}}
 {{- define "conveyor.pipelinesConfigMap" -}}
 {{ if .Values.pipelines }}{{ include "conveyor.name" . }}-pipelines{{ else }}{{ .Values.pipelinesConfigMap }}{{ end }}

@@ -70,7 +70,18 @@ spec:
     {{- with $pipelines }}
     - { name: pipelines, configMap: { name: {{ quote . }} } }
     {{- end }}
-    {{- if $hasTokens }}
+    {{- if .Values.tokens.sidecar }}
+    - name: tokens
+      projected:
+        sources:
+          - secret:
+              name: {{ include "conveyor.sidecarSecret" . | quote }}
+              items: [{ key: tokens, path: tokens }]
+          - secret:
+              name: {{ include "conveyor.tokensSecret" . | quote }}
+              items: [{ key: node, path: node }]
+        defaultMode: 0440
+    {{- else if $hasTokens }}
     - name: tokens
       secret:
         secretName: {{ include "conveyor.tokensSecret" . | quote }}

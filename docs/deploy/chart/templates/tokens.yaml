@@ -22,4 +22,28 @@ metadata:
 immutable: true
 data:
   {{- toYaml $data | nindent 2 }}
+{{- if .Values.tokens.sidecar }}
+{{- $sidecarName := include "conveyor.sidecarSecret" . }}
+{{- $lines := b64dec $data.tokens | trim }}
+{{- $sidecarData := (lookup "v1" "Secret" .Release.Namespace $sidecarName).data }}
+{{- if not $sidecarData }}
+  {{- $token := print "conveyor_" (randAlphaNum 43) }}
+  {{- $file := printf "%s\nsidecar sha256:%s sidecar\n" $lines (sha256sum $token) }}
+  {{- $sidecarData = dict "sidecar" (b64enc $token) "tokens" (b64enc $file) }}
+{{- else if ne $lines (regexReplaceAll "\nsidecar .*\n$" (b64dec $sidecarData.tokens) "") }}
+  {{- fail (printf "The Secret %s has other tokens than %s. Delete %s, upgrade again, and restart all routers and sidecars" $sidecarName $name $sidecarName) }}
+{{- end }}
+---
+# The Secret above cannot gain a line, and older routers refuse the role sidecar. So this Secret has a
+# copy of the tokens file with that line. It has no other token, so applications can mount it.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $sidecarName }}
+  labels: { app: {{ include "conveyor.name" . }} }
+  annotations: { helm.sh/resource-policy: keep }
+immutable: true
+data:
+  {{- toYaml $sidecarData | nindent 2 }}
+{{- end }}
 {{- end }}
