@@ -20,6 +20,14 @@ import { permittedAt } from "./method_roles.ts";
 type Call = grpc.ServerInterceptingCallInterface;
 type Identity = ReturnType<Access["identify"]>;
 
+export type LimitedCaller = Pick<Caller, "name" | "only">;
+
+/** A call that does not come by gRPC, as the log names it. */
+export interface OtherCall {
+  readonly client: string;
+  readonly path: string;
+}
+
 export class CallGate {
   readonly #access: Access;
   readonly #warnings = new RareWarnings();
@@ -89,6 +97,15 @@ export class CallGate {
     for (const check of this.#streams.values()) check();
   }
 
+  /** As `Guard.refusalBeyondLimits`. */
+  refusalBeyondLimits(
+    { client, path }: OtherCall,
+    caller: LimitedCaller,
+    why: string | undefined,
+  ): string | undefined {
+    return this.#beyondLimits(path, { getPeer: () => client }, caller, why);
+  }
+
   #refusalOf(path: string, call: Call, caller: Identity): string | undefined {
     const lacked = missingRole(permittedAt(path) as readonly Role[], caller);
     if (lacked !== undefined) {
@@ -121,8 +138,8 @@ export class CallGate {
 
   #beyondLimits(
     path: string,
-    call: Call,
-    { name, only }: Caller,
+    call: Pick<Call, "getPeer">,
+    { name, only }: LimitedCaller,
     why: string | undefined,
   ): string | undefined {
     if (why === undefined) return undefined;
@@ -143,7 +160,7 @@ export class CallGate {
   #noted(
     served: string,
     path: string,
-    call: Call,
+    call: Pick<Call, "getPeer">,
     reason: string,
   ): string | undefined {
     this.#callsWithoutRole++;

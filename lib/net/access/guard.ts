@@ -27,7 +27,7 @@ import {
   warnOfExpiries,
 } from "../tls/expiry.ts";
 import { Access, accessNames, type AccessOptions } from "./access.ts";
-import { CallGate } from "./call_gate.ts";
+import { CallGate, type LimitedCaller, type OtherCall } from "./call_gate.ts";
 import { exposureWarning, type Listened } from "./exposure.ts";
 import { warnOfUnknownOptions } from "../../base/unknown_options.ts";
 
@@ -130,6 +130,16 @@ export class Guard {
       this.#renewDial({ ...this.#dialTls, ...dialTls });
       this.#checkExpiries();
     }
+  }
+
+  /** Counts and logs a call that is out of reach for the reason `why`. Returns its refusal, or undefined if it is served. */
+  refusalBeyondLimits(
+    call: OtherCall,
+    caller: LimitedCaller,
+    why: string | undefined,
+  ): string | undefined {
+    // A limited caller comes from a tokens file, so there is a gate.
+    return this.#gate!.refusalBeyondLimits(call, caller, why);
   }
 
   get expiries(): readonly Expiry[] {
