@@ -6,6 +6,7 @@ import {
 } from "../../../proto/messages/dead_letters.ts";
 import { invalidArgument } from "../../base/errors.ts";
 import { msOf } from "../../base/wire_time.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import {
   filtersOf,
   onRouters,
@@ -16,6 +17,7 @@ import {
 import { lettersPerPage, rowsMax, shownBytesMax } from "./limits.ts";
 import type { Places } from "./places.ts";
 import type { Query } from "./query.ts";
+import { shownTexts } from "./shown_texts.ts";
 import type { DiscardTally, Letter, LetterPage, ReplayTally } from "./types.ts";
 
 /** The groups of the dead letters that the query selects, and the newest of these before the id `before`. */
@@ -23,8 +25,14 @@ export async function listLetters(
   places: Places,
   query: Query,
   closing: AbortSignal,
+  reach: Reach | undefined,
 ): Promise<LetterPage> {
-  const { ids, groups, warnings } = await selectLetters(places, query, closing);
+  const { ids, groups, warnings } = await selectLetters(
+    places,
+    query,
+    closing,
+    reach,
+  );
   const before = query.text("before");
   const found: Letter[] = [];
   const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
@@ -49,8 +57,14 @@ export async function replayLetters(
   places: Places,
   query: Query,
   closing: AbortSignal,
+  reach: Reach | undefined,
 ): Promise<ReplayTally> {
-  const { ids, groups, warnings } = await ofPipeline(places, query, closing);
+  const { ids, groups, warnings } = await ofPipeline(
+    places,
+    query,
+    closing,
+    reach,
+  );
   const tally = { settled: 0, failed: 0 };
   const reasons = new Map<number, string>();
   const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
@@ -81,8 +95,9 @@ export async function discardLetters(
   places: Places,
   query: Query,
   closing: AbortSignal,
+  reach: Reach | undefined,
 ): Promise<DiscardTally> {
-  const { ids, warnings } = await ofPipeline(places, query, closing);
+  const { ids, warnings } = await ofPipeline(places, query, closing, reach);
   let discarded = 0;
   const failures = await onRouters(ids.keys(), closing, async (id, signal) => {
     for (const filter of filtersOf(ids.get(id))) {
@@ -99,18 +114,21 @@ export async function* letterLines(
   places: Places,
   { ids, warnings }: Selection,
   closing: AbortSignal,
+  reach: Reach | undefined,
 ): AsyncGenerator<Uint8Array> {
   const encoder = new TextEncoder();
   const line = (value: unknown): Uint8Array =>
     encoder.encode(formText(value) + "\n");
-  for (const error of warnings) yield line({ error });
+  const failure = (error: string) => line(shownTexts({ error }, reach));
+  for (const error of warnings) yield failure(error);
   for (const [nodeId, own] of ids) {
     try {
       for await (const letter of lettersAt(places, nodeId, own, closing)) {
-        yield line(letterForm(letter));
+        const errorMessage = shownTexts(letter.errorMessage, reach);
+        yield line(letterForm({ ...letter, errorMessage }));
       }
     } catch (error) {
-      yield line({ error: routerFailure(nodeId, error) });
+      yield failure(routerFailure(nodeId, error));
     }
   }
 }
@@ -120,9 +138,10 @@ function ofPipeline(
   places: Places,
   query: Query,
   closing: AbortSignal,
+  reach: Reach | undefined,
 ): Promise<Selection> {
   if (query.text("pipeline") !== "") {
-    return selectLetters(places, query, closing);
+    return selectLetters(places, query, closing, reach);
   }
   throw invalidArgument("pipeline", "must name a pipeline", "");
 }

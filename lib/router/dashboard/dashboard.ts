@@ -5,6 +5,7 @@ import { log } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { onBeat } from "../../base/scheduler.ts";
 import type { State } from "../../metadata/state/state.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { audit } from "../handlers/audit.ts";
 import {
@@ -13,7 +14,7 @@ import {
   listLetters,
   replayLetters,
 } from "./cluster_letters.ts";
-import { LatestProblems } from "./latest_problems.ts";
+import { ProblemLists } from "./latest_problems.ts";
 import { selectLetters } from "./letter_selection.ts";
 import { surveyMs } from "./limits.ts";
 import { LiveStreams } from "./live_streams.ts";
@@ -22,6 +23,9 @@ import { pageFiles } from "./page_files.ts";
 import { passingRecords } from "./passing_records.ts";
 import { type OwnRouter, Places, type PlacesParts } from "./places.ts";
 import { Query } from "./query.ts";
+import { type LimitGuard, requestLimit } from "./request_limit.ts";
+import { isRoute, type Route } from "./route_names.ts";
+import { shownTexts } from "./shown_texts.ts";
 import { stageFailures } from "./stage_failures.ts";
 import { Survey } from "./survey.ts";
 import type { Session, StageFailures, Switched } from "./types.ts";
@@ -55,10 +59,28 @@ const statuses: Partial<Record<Code, number>> = {
   [Code.ResourceExhausted]: 429,
 };
 
-export type DashboardParts = PlacesParts & Omit<LoginsParts, "clock">;
+export type DashboardParts = PlacesParts & Omit<LoginsParts, "clock"> & {
+  readonly guard: LimitGuard;
+};
+
+type Right = "mayRead" | "mayReadFiles" | "mayOperate";
+
+/** A request whose names are in the reach of its login. */
+interface Call {
+  readonly route: Route;
+  readonly headers: Headers;
+  readonly search: string;
+  readonly query: Query;
+  readonly session: Session;
+  /** Undefined if the login is served everything. */
+  readonly reach: Reach | undefined;
+  /** For a stream: true while its login has this right, and the same limits. */
+  readonly stillMay: (right: Right) => boolean;
+}
 
 export class Dashboard {
   readonly #closing = new AbortController();
+  readonly #guard: LimitGuard;
   readonly #logins: Logins;
   readonly #own: OwnRouter;
   readonly #places: Places;
@@ -72,13 +94,14 @@ export class Dashboard {
     const places = this.#places = new Places(parts, this.#closing.signal);
     const { state } = parts.replicated;
     this.#state = state;
+    this.#guard = parts.guard;
     this.#own = parts.own;
     const survey = new Survey({ state, clock, places: () => places.refresh() });
     this.#survey = survey;
-    const problems = new LatestProblems(() => places.problems(), clock);
+    const problems = new ProblemLists((reach) => places.problems(reach), clock);
     this.#logins = new Logins({ ...parts, clock });
-    this.#streams = new LiveStreams((search) =>
-      frameOf({ ...parts, survey, places, problems }, new Query(search))
+    this.#streams = new LiveStreams((search, reach) =>
+      frameOf({ ...parts, survey, places, problems }, new Query(search), reach)
     );
     this.#running = this.#run(survey, problems);
   }
@@ -114,123 +137,133 @@ export class Dashboard {
     }
     // A live stream reads the headers after the request has ended.
     const headers = new Headers(request.headers);
-    const session = () => this.#logins.sessionOf(headers);
     if (method === "POST" && pathname.startsWith("/api/")) {
       requireOwnOrigin(headers);
     }
-    switch (`${method} ${pathname}`) {
+    const route = `${method} ${pathname}`;
+    if (!isRoute(route)) return undefined;
+    const session = this.#logins.sessionOf(headers), query = new Query(search);
+    const { reach, holds } = requestLimit(this.#guard, route, query, session);
+    const stillMay = (right: Right): boolean => {
+      const now = this.#logins.sessionOf(headers);
+      return now[right] && holds(now);
+    };
+    const call = { route, headers, search, query, session, reach, stillMay };
+    try {
+      return await this.#serve(call);
+    } catch (error) {
+      if (!reach || !(error instanceof ConveyorError)) throw error;
+      throw new ConveyorError(error.code, shownTexts(error.message, reach));
+    }
+  }
+
+  async #serve(call: Call): Promise<Response> {
+    const { route, headers, query, session, reach } = call;
+    switch (route) {
       case "GET /api/session":
-        return json(session());
+        return json(session);
       case "POST /api/login":
         return withCookie(this.#logins.logIn(headers));
       case "POST /api/logout":
         return withCookie(this.#logins.logOut(headers));
       case "GET /api/live":
-        return respond("text/event-stream", this.#live(search, session));
+        return respond("text/event-stream", this.#live(call));
       case "GET /api/records":
         return respond(
           "text/event-stream",
           passingRecords(
             this.#own,
-            new Query(search),
-            this.#operator(session()),
-            () => session().mayOperate,
+            query,
+            this.#operator(call),
+            () => call.stillMay("mayOperate"),
           ),
         );
       case "GET /api/errors":
-        return json(await this.#failures(new Query(search), session()));
+        return json(await this.#failures(call), reach);
       case "POST /api/pause":
       case "POST /api/resume":
-        return json(await this.#switch(pathname, search, session()));
+        return json(await this.#switch(call), reach);
       case "GET /api/file": {
-        requireFileReader(session());
+        requireFileReader(session);
         const { pipelineText } = await import("./pipeline_text.ts");
-        return json(pipelineText(this.#state, new Query(search)));
+        return json(pipelineText(this.#state, query));
       }
       case "GET /api/letters":
       case "GET /api/download":
       case "POST /api/replay":
       case "POST /api/discard":
-        return await this.#letters(pathname, search, session());
-      default:
-        return undefined;
+        return await this.#letters(call);
     }
   }
 
-  #live(search: string, session: () => Session): ReadableStream<Uint8Array> {
-    requireViewer(session());
+  #live(
+    { search, session, reach, stillMay }: Call,
+  ): ReadableStream<Uint8Array> {
+    requireViewer(session);
     // A condition is a part of the file, so browsers with and without that right get different frames.
-    const { mayReadFiles } = session(), view = new URLSearchParams(search);
+    const { mayReadFiles } = session, view = new URLSearchParams(search);
     view.set("files", `${mayReadFiles}`);
     return this.#streams.open(
       `${view}`,
-      () => mayReadFiles ? session().mayReadFiles : session().mayRead,
+      () => stillMay(mayReadFiles ? "mayReadFiles" : "mayRead"),
+      reach,
     );
   }
 
   /** An error can quote a record, so errors need the same role as dead letters. */
-  #failures(query: Query, session: Session): Promise<StageFailures> {
+  #failures({ query, session }: Call): Promise<StageFailures> {
     requireOperator(session);
     const { traffic } = this.#survey;
     return stageFailures(this.#state, this.#places, traffic, query);
   }
 
   /** The context of an operator's call. Throws for any other browser. */
-  #operator(session: Session): CallContext {
+  #operator({ session, reach }: Call): CallContext {
     requireOperator(session);
     const { signal } = this.#closing, caller = session.name ?? "loopback";
-    return { signal, metadata: {}, caller, peer: "dashboard" };
+    return { signal, metadata: {}, caller, reach, peer: "dashboard" };
   }
 
-  async #switch(
-    pathname: string,
-    search: string,
-    session: Session,
-  ): Promise<Switched> {
-    const by = this.#operator(session), { admin } = this.#own;
-    const pipelineId = new Query(search).text("pipeline");
-    const { error, warnings = [] } = pathname === "/api/resume"
+  async #switch(call: Call): Promise<Switched> {
+    const by = this.#operator(call), { admin } = this.#own;
+    const pipelineId = call.query.text("pipeline");
+    const { error, warnings = [] } = call.route === "POST /api/resume"
       ? await admin.enablePipeline({ pipelineId }, by)
       : await admin.disablePipeline({ pipelineId, drain: false }, by);
     await this.#streams.update();
     return { warnings: error ? [error] : warnings };
   }
 
-  async #letters(
-    pathname: string,
-    search: string,
-    session: Session,
-  ): Promise<Response> {
-    const by = this.#operator(session);
+  async #letters(call: Call): Promise<Response> {
+    const by = this.#operator(call), { search, query, reach } = call;
     const places = this.#places, { signal } = this.#closing;
-    const query = new Query(search);
-    switch (pathname) {
-      case "/api/replay": {
-        const tally = await replayLetters(places, query, signal);
+    switch (call.route) {
+      case "POST /api/replay": {
+        const tally = await replayLetters(places, query, signal, reach);
         const { settled, failed } = tally;
         audit(by, "letters replay", { search, settled, failed });
-        return json(tally);
+        return json(tally, reach);
       }
-      case "/api/discard": {
-        const tally = await discardLetters(places, query, signal);
+      case "POST /api/discard": {
+        const tally = await discardLetters(places, query, signal, reach);
         const { discarded } = tally;
         audit(by, "letters discard", { search, discarded });
-        return json(tally);
+        return json(tally, reach);
       }
-      case "/api/download": {
-        const selection = await selectLetters(places, query, signal);
-        const lines = letterLines(places, selection, signal);
+      case "GET /api/download": {
+        const selection = await selectLetters(places, query, signal, reach);
+        const lines = letterLines(places, selection, signal, reach);
         const file = respond("application/jsonl", ReadableStream.from(lines));
         const disposition = 'attachment; filename="dead-letters.jsonl"';
         file.headers.set("content-disposition", disposition);
         return file;
       }
       default:
-        return json(await listLetters(places, query, signal));
+        return json(await listLetters(places, query, signal, reach), reach);
     }
   }
 
-  async #run(survey: Survey, problems: LatestProblems): Promise<void> {
+  async #run(survey: Survey, problems: ProblemLists): Promise<void> {
     const { signal } = this.#closing;
     while (true) {
       await pause(surveyMs, signal, onBeat());
@@ -286,8 +319,8 @@ function respond(type: string, body: BodyInit, status = 200): Response {
   });
 }
 
-function json(value: object): Response {
-  return respond("application/json", JSON.stringify(value));
+function json(value: object, reach?: Reach): Response {
+  return respond("application/json", JSON.stringify(shownTexts(value, reach)));
 }
 
 function withCookie(cookie: string): Response {

@@ -7,10 +7,12 @@ import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { msOf } from "../../base/wire_time.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import { letterIdsMax } from "../../records/limits.ts";
 import { lettersTimeoutMs } from "./limits.ts";
 import type { Places } from "./places.ts";
 import type { Query } from "./query.ts";
+import { shownTexts } from "./shown_texts.ts";
 import type { ReasonGroup } from "./types.ts";
 
 export interface Selection {
@@ -25,7 +27,11 @@ export async function selectLetters(
   places: Places,
   query: Query,
   closing: AbortSignal,
+  reach: Reach | undefined,
 ): Promise<Selection> {
+  const asked = query.text("reason");
+  // The page sends a reason back as it was shown. The routers cannot find one with a hidden name.
+  const isHidden = reach !== undefined && /\*|\(hidden\)/.test(asked);
   const id = query.text("id"), upTo = query.text("upTo");
   const request = {
     filter: {
@@ -34,7 +40,7 @@ export async function selectLetters(
       stageId: query.text("stage"),
       errorCode: query.text("code"),
     },
-    reason: query.text("reason"),
+    reason: isHidden ? "" : asked,
     text: query.text("find"),
   };
   const ids = new Map<number, string[]>();
@@ -46,13 +52,17 @@ export async function selectLetters(
     async (nodeId, signal) => {
       const own: string[] = [];
       ids.set(nodeId, own);
-      for await (const found of places.search(nodeId, request, signal)) {
+      for await (
+        const found of places.search(nodeId, request, { signal, reach })
+      ) {
         if (signal.aborted) return;
         for (const group of found.groups) {
+          const reason = shownTexts(group.reason, reach);
+          if (isHidden && reason !== asked) continue;
           const some = group.deadLetterIds.filter((id) => !upTo || id <= upTo);
           if (some.length === 0) continue;
           own.push(...some);
-          const { pipelineId: pipeline, stageId: stage, reason } = group;
+          const { pipelineId: pipeline, stageId: stage } = group;
           const name = { pipeline, stage, code: group.errorCode, reason };
           const key = JSON.stringify(name), newest = some.at(-1)!;
           const { count = 0, upTo: known = "", failedAtMs = 0 } =

@@ -1,25 +1,29 @@
 /**
- * Sends frames to browsers as server-sent events. Browsers with the same view share one frame. A browser that has not
- * read its last frame gets no new one, so nothing queues up.
+ * Sends frames to browsers as server-sent events. Browsers with the same view and the same limits share one frame. A
+ * browser that has not read its last frame gets no new one, so nothing queues up.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import { streamsMax } from "./limits.ts";
 
 interface Watcher {
   /** The query string that selects its view. */
   readonly search: string;
+  readonly reach: Reach | undefined;
   readonly mayRead: () => boolean;
   readonly events: ReadableStreamDefaultController<Uint8Array>;
 }
 
+type FrameOf = (search: string, reach: Reach | undefined) => Promise<unknown>;
+
 const encoder = new TextEncoder();
 
 export class LiveStreams {
-  readonly #frameOf: (search: string) => Promise<unknown>;
+  readonly #frameOf: FrameOf;
   readonly #watchers = new Set<Watcher>();
 
-  constructor(frameOf: (search: string) => Promise<unknown>) {
+  constructor(frameOf: FrameOf) {
     this.#frameOf = frameOf;
   }
 
@@ -28,7 +32,11 @@ export class LiveStreams {
   }
 
   /** Opens a stream that begins with the present frame. It ends when `mayRead` returns false. */
-  open(search: string, mayRead: () => boolean): ReadableStream<Uint8Array> {
+  open(
+    search: string,
+    mayRead: () => boolean,
+    reach?: Reach,
+  ): ReadableStream<Uint8Array> {
     if (this.#watchers.size >= streamsMax) {
       throw new ConveyorError(
         Code.ResourceExhausted,
@@ -38,8 +46,8 @@ export class LiveStreams {
     let watcher: Watcher;
     return new ReadableStream({
       start: (events) => {
-        this.#watchers.add(watcher = { search, mayRead, events });
-        return this.#send(search, [watcher]);
+        this.#watchers.add(watcher = { search, reach, mayRead, events });
+        return this.#send([watcher]);
       },
       cancel: () => void this.#watchers.delete(watcher),
     });
@@ -53,8 +61,11 @@ export class LiveStreams {
     const ready = this.#watchers.values().filter(({ events }) =>
       events.desiredSize! > 0
     );
-    const views = Map.groupBy(ready, ({ search }) => search);
-    await Promise.all(views.entries().map((view) => this.#send(...view)));
+    const views = Map.groupBy(
+      ready,
+      ({ search, reach }) => `${reach?.patterns ?? ""} ${search}`,
+    );
+    await Promise.all(views.values().map((same) => this.#send(same)));
   }
 
   /** Ends all streams. */
@@ -62,11 +73,14 @@ export class LiveStreams {
     for (const watcher of this.#watchers) this.#end(watcher);
   }
 
-  async #send(search: string, watchers: readonly Watcher[]): Promise<void> {
+  async #send(watchers: readonly Watcher[]): Promise<void> {
+    const { search, reach } = watchers[0]!;
     try {
-      const frame = JSON.stringify(await this.#frameOf(search));
+      const frame = JSON.stringify(await this.#frameOf(search, reach));
       const event = encoder.encode(`data: ${frame}\n\n`);
       for (const watcher of watchers) {
+        // The tokens can change while a frame waits for other routers.
+        if (!watcher.mayRead()) this.#end(watcher);
         if (this.#watchers.has(watcher)) watcher.events.enqueue(event);
       }
     } catch (error) {

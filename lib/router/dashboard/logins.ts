@@ -38,9 +38,10 @@ export class Logins {
     const caller = login && login.endsMs > clock.monotonicMs() &&
       access.callerOfToken(login.token);
     if (caller) {
-      const { name, role } = caller;
+      const { name, role, only } = caller;
       return {
         name,
+        ...only && { only: `${only}` },
         hasTokens,
         mayRead: readerRoles.includes(role),
         mayReadFiles: readerRoles.includes(role),

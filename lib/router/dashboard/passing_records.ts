@@ -7,6 +7,7 @@ import { shownBytes } from "./cluster_letters.ts";
 import { passingPerSecond } from "./limits.ts";
 import type { OwnRouter } from "./places.ts";
 import type { Query } from "./query.ts";
+import { shownTexts } from "./shown_texts.ts";
 import type { PassingRecords } from "./types.ts";
 
 const { response } = recordTailService.methods.tail;
@@ -39,9 +40,8 @@ export function passingRecords(
       );
       if (left.signal.aborted) return;
       if (event && mayRead()) {
-        return events.enqueue(
-          new TextEncoder().encode(`data: ${JSON.stringify(event)}\n\n`),
-        );
+        const text = JSON.stringify(shownTexts(event, context.reach));
+        return events.enqueue(new TextEncoder().encode(`data: ${text}\n\n`));
       }
       events.close();
       await cancel();

@@ -5,6 +5,7 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { changeText, earlierVersions } from "../../metadata/state/history.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
 import { pauseWarnings } from "../../plan/paused_readers.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
@@ -20,7 +21,7 @@ import { causesOf } from "./blame.ts";
 import { overviewGraphsMax, rowsMax } from "./limits.ts";
 import { shapeOf } from "./pipeline_shape.ts";
 import type { Query } from "./query.ts";
-import type { Survey } from "./survey.ts";
+import { shownPipelines, type ShownSurvey } from "./shown_parts.ts";
 import { PipelineTraffic, StageTraffic } from "./traffic.ts";
 import type {
   ChangeRow,
@@ -41,7 +42,7 @@ const ranks = ["critical", "warning", "used", "idle", "disabled"] as const;
 
 /** What is known about the pipelines, besides their files. */
 interface Facts {
-  readonly survey: Survey;
+  readonly survey: ShownSurvey;
   readonly gaps: readonly OpenGaps[];
   /** The open problems, by the shown id of their pipeline. */
   readonly problems: ReadonlyMap<string, readonly ListedProblem[]>;
@@ -49,9 +50,10 @@ interface Facts {
 
 export async function overview(
   state: State,
-  survey: Survey,
+  survey: ShownSurvey,
   query: Query,
   open: readonly ListedProblem[] = [],
+  reach?: Reach,
 ): Promise<Overview> {
   const { traffic } = survey;
   const problems = Map.groupBy(open, ({ pipelineId }) => pipelineId);
@@ -65,7 +67,8 @@ export async function overview(
     if (!enabled && !known?.figures.waiting) return "disabled";
     return known ? "used" : "idle";
   };
-  const found = state.pipelines.list().filter(({ pipelineId }) =>
+  const listed = shownPipelines(state.pipelines, reach).list();
+  const found = listed.filter(({ pipelineId }) =>
     query.finds(shownIds(state.pipelines, pipelineId).pipelineId)
   );
   const byRank = Object.groupBy(found, rankOf);
@@ -76,7 +79,7 @@ export async function overview(
   }
   return {
     kind: "overview",
-    trend: traffic.cluster.trend,
+    trend: survey.trend,
     pipelines: {
       rows: shown.map((pipeline) => rowOf(state, pipeline, facts)),
       total: found.length,
@@ -87,9 +90,10 @@ export async function overview(
 
 export async function pipelineView(
   state: State,
-  survey: Survey,
+  survey: ShownSurvey,
   query: Query,
   open: readonly ListedProblem[] = [],
+  reach?: Reach,
 ): Promise<PipelineView> {
   const stored = storedIds(state.pipelines, query.text("pipeline"));
   const id = stored.pipelineId;
@@ -106,7 +110,8 @@ export async function pipelineView(
   const readers = graph.stages.filter((stage) =>
     graph.buffer && stage.id.endsWith(readerSuffix)
   ).map((stage) => hostedName(id, stored.stage(stage.id)));
-  const sourceIds = [...state.sourceIdsOf(pipeline), ...readers];
+  const sourceIds = [...state.sourceIdsOf(pipeline), ...readers]
+    .filter((sourceId) => reach?.has(sourceId) ?? true);
   const sources = sourceIds.slice(0, rowsMax).flatMap(
     (sourceId) => {
       const own = progressName(sourceId, id);

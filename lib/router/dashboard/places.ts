@@ -33,6 +33,7 @@ import {
   otherRouters,
   type RouterPlace,
 } from "../../metadata/consensus/other_routers.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
 import { runningPlaces } from "../../metadata/state/sidecar_reach.ts";
 import { type Callee, ChannelPool, urlOf } from "../../net/channel_pool.ts";
@@ -146,9 +147,10 @@ export class Places {
   }
 
   /** The open and ended problems of the cluster. */
-  problems(): ReturnType<OwnRouter["problems"]> {
+  problems(reach?: Reach): ReturnType<OwnRouter["problems"]> {
     const everything = { includeEnded: true, pipelineId: "" };
     return this.#parts.own.problems(everything, this.#closing, {
+      reach,
       kept: {
         call: async (url, ...rest) =>
           await this.#channels.call(permitted(url), ...rest),
@@ -232,9 +234,12 @@ export class Places {
   search(
     nodeId: number,
     request: SearchDeadLettersRequest,
-    signal: AbortSignal,
+    context: {
+      readonly signal: AbortSignal;
+      readonly reach: Reach | undefined;
+    },
   ): AsyncIterable<FoundDeadLetters> {
-    return this.#parts.own.letters.search(at(nodeId, request), { signal });
+    return this.#parts.own.letters.search(at(nodeId, request), context);
   }
 
   discard(

@@ -6,10 +6,10 @@ import {
 } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { quote } from "../../base/errors.ts";
-import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import { selectedBy } from "../../plan/selected_services.ts";
 import { shownId } from "../../plan/shown_ids.ts";
 import { configOf } from "../../plan/stored_plan.ts";
+import type { PipelineList } from "./shown_parts.ts";
 import type { StageTraffic, Traffic } from "./traffic.ts";
 
 export interface ServiceUse {
@@ -28,7 +28,7 @@ type UsesByKey = ReadonlyMap<string, readonly ServiceUse[]>;
 /** The state replaces the object of a pipeline at each change. */
 const ofPipeline = new WeakMap<Readonly<Pipeline>, readonly ServiceUse[]>();
 const ofCluster = new WeakMap<
-  PipelinesView,
+  PipelineList,
   {
     readonly lists: readonly (readonly ServiceUse[])[];
     readonly uses: UsesByKey;
@@ -44,7 +44,7 @@ export function serviceTypeText(type: ServiceType): string {
 }
 
 /** The uses in all enabled pipelines. */
-export function serviceUses(pipelines: PipelinesView): UsesByKey {
+export function serviceUses(pipelines: PipelineList): UsesByKey {
   const lists = pipelines.list().map(usesOf);
   const known = ofCluster.get(pipelines);
   const isCurrent = known?.lists.length === lists.length &&
@@ -57,7 +57,7 @@ export function serviceUses(pipelines: PipelinesView): UsesByKey {
 
 /** The stages that have had records or trouble, by the key of their service. */
 export function serviceTraffic(
-  pipelines: PipelinesView,
+  pipelines: PipelineList,
   traffic: Traffic,
 ): ReadonlyMap<string, readonly StageTraffic[]> {
   const found = new Map<string, StageTraffic[]>();

@@ -14,7 +14,7 @@ import { sidecarsAskedAtOnce } from "../limits.ts";
 import { pointMs, surveyMsMax } from "./limits.ts";
 import { type Place, silenceOf } from "./places.ts";
 import { type Report, Traffic } from "./traffic.ts";
-import type { LetterGroup } from "./types.ts";
+import type { LetterGroup, Trend } from "./types.ts";
 import { shownIds } from "../../plan/shown_ids.ts";
 
 /** Each process, pipeline and stage adds this to the pause after a survey: about 200 times its CPU time. */
@@ -29,6 +29,13 @@ export interface SurveyParts {
   readonly clock: Clock;
 }
 
+/** A warning, with the names that decide who may see it. */
+export interface Notice {
+  readonly text: string;
+  readonly process: string;
+  readonly source?: string;
+}
+
 export class Survey {
   readonly traffic: Traffic = new Traffic((id) => this.#stagesOf(id));
   /** The routers that answered, by name. */
@@ -36,6 +43,8 @@ export class Survey {
   /** The stored dead letters of these routers, by shown ids. */
   letters: readonly LetterGroup[] = [];
   /** Processes that did not answer, and sources that sidecars refuse. */
+  notices: readonly Notice[] = [];
+  /** The texts of the notices, sorted. */
   warnings: readonly string[] = [];
   /** The names of the processes that did not answer. */
   missing: readonly string[] = [];
@@ -49,6 +58,10 @@ export class Survey {
   constructor(parts: SurveyParts) {
     this.#parts = parts;
     this.#lastMs = parts.clock.monotonicMs();
+  }
+
+  get trend(): Trend {
+    return this.traffic.cluster.trend;
   }
 
   /** The least time between two surveys while a browser watches. */
@@ -71,7 +84,7 @@ export class Survey {
     const { clock, state } = this.#parts;
     const startMs = clock.monotonicMs();
     const places = this.#parts.places();
-    const { reports, routers, warnings } = await askAll(places, isWatched);
+    const { reports, routers, notices } = await askAll(places, isWatched);
     const seconds = Math.max(1, startMs - this.#lastMs) / 1_000;
     const lags = [...routers.values()].flatMap(({ lags }) => lags);
     this.traffic.add(reports, clock.nowMs(), seconds, lags);
@@ -88,7 +101,8 @@ export class Survey {
     this.missing = places.map(({ name }) => name).filter((name) =>
       !reports.has(name)
     );
-    this.warnings = warnings.sort();
+    this.notices = notices;
+    this.warnings = notices.map(({ text }) => text).sort();
     this.#lastMs = startMs;
     const stages = reports.values().flatMap((report) => Object.values(report))
       .reduce((sum, { stages }) => sum + Object.keys(stages).length, 0);
@@ -129,7 +143,7 @@ async function askAll(places: readonly Place[], isWatched: boolean) {
   const request = isWatched ? { lagWaitMs: 0 } : {};
   const reports = new Map<string, Report>();
   const routers = new Map<string, RouterActivity>();
-  const warnings: string[] = [];
+  const notices: Notice[] = [];
   const left = places.values();
   const ask = async (): Promise<void> => {
     for (const { name, activity } of left) {
@@ -138,15 +152,17 @@ async function askAll(places: readonly Place[], isWatched: boolean) {
         reports.set(name, pipelines);
         if (router) routers.set(name, router);
         for (const [source, reason] of Object.entries(refusedSources)) {
-          warnings.push(`Source "${source}" is refused by ${name}: ${reason}`);
+          const text = `Source "${source}" is refused by ${name}: ${reason}`;
+          notices.push({ text, process: name, source });
         }
       } catch (error) {
-        warnings.push(`The figures leave out ${name}: ${silenceOf(error)}`);
+        const text = `The figures leave out ${name}: ${silenceOf(error)}`;
+        notices.push({ text, process: name });
       }
     }
   };
   await Promise.all(places.slice(0, sidecarsAskedAtOnce).map(ask));
-  return { reports, routers, warnings };
+  return { reports, routers, notices };
 }
 
 function letterGroups(routers: Iterable<RouterActivity>): LetterGroup[] {

@@ -4,6 +4,8 @@
 export interface Session {
   /** The name of its token. Undefined if it is not logged in. */
   readonly name: string | undefined;
+  /** The patterns that its token is limited to, such as `shop-*,carts`. */
+  readonly only?: string;
   readonly mayRead: boolean;
   /** True if it may call GetPipeline too. A file can hold passwords. */
   readonly mayReadFiles: boolean;

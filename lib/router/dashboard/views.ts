@@ -15,13 +15,15 @@ import {
 } from "../../metadata/state/position_page.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { RegisteredService } from "../../metadata/state/types.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import { cursorsInWords } from "../../hosting/stages/replicated_cursors.ts";
 import { bannerOf } from "./banner.ts";
-import type { LatestProblems } from "./latest_problems.ts";
+import type { ProblemLists } from "./latest_problems.ts";
 import { reasonsMax, rowsMax, surveyMs } from "./limits.ts";
 import { letterCount, overview, pipelineView } from "./pipeline_views.ts";
 import { type Heartbeats, type Places, routerName } from "./places.ts";
 import type { Query } from "./query.ts";
+import type { ViewName } from "./route_names.ts";
 import {
   serviceKey,
   serviceTraffic,
@@ -29,6 +31,13 @@ import {
   type ServiceUse,
   serviceUses,
 } from "./service_uses.ts";
+import {
+  shownPipelines,
+  shownSidecars,
+  type ShownSurvey,
+  shownSurvey,
+} from "./shown_parts.ts";
+import { shownTexts } from "./shown_texts.ts";
 import type { Survey } from "./survey.ts";
 import type { StageTraffic } from "./traffic.ts";
 import type {
@@ -46,13 +55,27 @@ import type {
 export interface ViewParts extends RouterPlace {
   readonly survey: Survey;
   readonly places: Places;
-  readonly problems: LatestProblems;
+  readonly problems: ProblemLists;
 }
 
-export async function frameOf(parts: ViewParts, query: Query): Promise<Frame> {
-  const { nodeId, survey, replicated: { metadata } } = parts;
-  const report = await parts.problems.get();
-  const view = await viewOf(parts, query, report.open).catch((error): View => {
+/** What the login of a browser may see. */
+interface Shown {
+  readonly reach: Reach | undefined;
+  readonly survey: ShownSurvey;
+  readonly open: readonly ListedProblem[];
+}
+
+/** The caller has checked that the names in `query` are in reach. */
+export async function frameOf(
+  parts: ViewParts,
+  query: Query,
+  reach: Reach | undefined,
+): Promise<Frame> {
+  const { nodeId, replicated: { metadata } } = parts;
+  const report = await parts.problems.get(reach);
+  const survey = shownSurvey(parts.survey, reach);
+  const shown = { reach, survey, open: report.open };
+  const view = await viewOf(parts, query, shown).catch((error): View => {
     if (!(error instanceof ConveyorError)) throw error;
     return { kind: "error", message: error.message };
   });
@@ -65,34 +88,36 @@ export async function frameOf(parts: ViewParts, query: Query): Promise<Frame> {
     );
   }
   const deadLetters = letterCount(survey.letters);
-  return {
+  const frame = {
     nowMs: systemClock.nowMs(),
     nodeId,
     deadLetters,
     warnings,
     problems: bannerOf(report, view.kind === "pipeline" ? view.graph.id : ""),
     missing: firstRows(survey.missing),
-    intervalMs: Math.max(surveyMs, survey.watchedPauseMs),
+    intervalMs: Math.max(surveyMs, parts.survey.watchedPauseMs),
     view,
   };
+  return shownTexts(frame, reach);
 }
 
 async function viewOf(
   parts: ViewParts,
   query: Query,
-  open: readonly ListedProblem[],
+  shown: Shown,
 ): Promise<View> {
-  const { replicated: { state }, survey, places } = parts;
-  const view = query.text("view");
+  const { replicated: { state }, places } = parts;
+  const { reach, survey, open } = shown;
+  const view = query.text("view") as ViewName;
   switch (view) {
     case "":
-      return await overview(state, survey, query, open);
+      return await overview(state, survey, query, open, reach);
     case "pipeline":
-      return await pipelineView(state, survey, query, open);
+      return await pipelineView(state, survey, query, open, reach);
     case "letters":
       return lettersView(survey, query);
     case "services":
-      return servicesView(state, survey, await places.heartbeats(), query);
+      return servicesView(state, shown, await places.heartbeats(), query);
     case "nodes":
       return nodesView(parts);
     case "source":
@@ -109,7 +134,7 @@ function firstRows<T>(all: readonly T[]): Rows<T> {
   return { rows: all.slice(0, rowsMax), total: all.length };
 }
 
-function lettersView({ letters }: Survey, query: Query): LettersView {
+function lettersView({ letters }: ShownSurvey, query: Query): LettersView {
   const names = (["pipeline", "stage", "code"] as const).filter((name) =>
     query.text(name) !== ""
   );
@@ -123,11 +148,13 @@ function lettersView({ letters }: Survey, query: Query): LettersView {
 const calm = new Set(["healthy", "flowing", "waiting", "idle"]);
 
 function servicesView(
-  { services, sidecars, pipelines }: State,
-  survey: Survey,
+  state: State,
+  { reach, survey }: Shown,
   heartbeats: Heartbeats,
   query: Query,
 ): ServicesView {
+  const { services, sidecars } = state;
+  const pipelines = shownPipelines(state.pipelines, reach);
   const rankOf = ({ health }: ServiceRow) => calm.has(health) ? 1 : 0;
   const keyOf = ({ type, name }: ServiceRow) => serviceKey(type, name);
   const uses = serviceUses(pipelines);
@@ -155,11 +182,9 @@ function servicesView(
     const key = keyOf(row);
     return uses.has(key) ? { ...row, calls: callsOf(stages.get(key)) } : row;
   });
-  const found = missing.concat(
-    withCalls,
-    sidecars.list().map(sidecarRow),
-    addressed,
-  )
+  const found = missing.concat(withCalls)
+    .filter(({ name }) => reach?.has(name) ?? true)
+    .concat(shownSidecars(sidecars.list(), reach).map(sidecarRow), addressed)
     .filter(({ id, name, address }) => query.finds(id, name, address))
     .sort((a, b) => rankOf(a) - rankOf(b));
   return { kind: "services", services: firstRows(found) };
@@ -180,7 +205,7 @@ interface ServiceState {
 /** A service at an address sends no heartbeats, so it has the state of its stages. */
 function stateOf(
   stages: readonly StageTraffic[],
-  survey: Survey,
+  survey: ShownSurvey,
 ): ServiceState {
   const [trouble] = stages.flatMap(({ troubles }) => [...troubles.keys()]);
   if (trouble) return { health: "in trouble", trouble };

@@ -14,6 +14,8 @@ interface Live {
   /** The route to which the frame belongs. */
   route: Route;
   isLost: boolean;
+  /** Why the router refuses this view to a limited login. */
+  refusal?: string;
   /** True if the tab was hidden since the last frame, which can then be hours old. */
   wasHidden?: boolean;
 }
@@ -48,6 +50,7 @@ export async function connect(): Promise<void> {
   }
   if (!live.session.mayRead) {
     delete live.frame;
+    delete live.refusal;
     live.isLost = false;
   }
   watch();
@@ -66,11 +69,16 @@ export function watch(): void {
   if (document.hidden || !live.session.mayRead) return;
   const route = currentRoute();
   const narrow = narrowScreen.matches ? "yes" : "";
-  stream = new EventSource(`api/live?${searchOf({ ...route, narrow })}`);
-  stream.onerror = lost;
+  const url = `api/live?${searchOf({ ...route, narrow })}`;
+  const opened = stream = new EventSource(url);
+  stream.onerror = () =>
+    live.session?.only && opened.readyState === EventSource.CLOSED
+      ? showRefusal(opened)
+      : lost();
   stream.onmessage = ({ data }) => {
     if (route.view !== live.route.view) scrollTo(0, 0);
     live.frame = JSON.parse(data);
+    delete live.refusal;
     live.route = route;
     live.wasHidden = false;
     live.isLost = false;
@@ -78,6 +86,21 @@ export function watch(): void {
     changed();
   };
   expectFrame();
+}
+
+/** An EventSource does not say why it has failed, so the page asks again. */
+async function showRefusal(failed: EventSource): Promise<void> {
+  const response = await fetch(failed.url).catch(() => undefined);
+  const refusal = response?.status === 403
+    ? await response.text()
+    : void response?.body?.cancel();
+  if (stream !== failed) return;
+  if (refusal === undefined) return lost();
+  clearTimeout(timer);
+  delete live.frame;
+  live.refusal = refusal;
+  live.isLost = false;
+  changed();
 }
 
 function expectFrame(): void {

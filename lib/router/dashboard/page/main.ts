@@ -23,7 +23,7 @@ const tabs = [
 ] as const;
 
 function draw(): void {
-  const { frame, session, isLost } = live;
+  const { frame, session, isLost, refusal } = live;
   render(document.body, [
     header(),
     h(
@@ -32,6 +32,7 @@ function draw(): void {
       h(
         "div.stack",
         { role: "alert" },
+        refusal && notice("bad", refusal),
         isLost &&
           notice(
             "bad",

@@ -72,7 +72,7 @@ Deno.test("Logins gives each token the rights of its role", () => {
     ["viewer", "node", "operator"].map((role) => rights(logIn(role))),
     ["read", "read", "operate"],
   );
-  for (const role of ["source", "service"]) {
+  for (const role of ["source", "service", "sidecar"]) {
     assertThrows(() => logIn(role), Error, `found ${role}`);
   }
   assertThrows(() => logIn("other"), Error, "does not know");
