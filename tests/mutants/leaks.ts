@@ -62,6 +62,24 @@ export const leakMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "the dashboard sends a limited login the frame of another login",
+  job: "lib/router/dashboard/live_streams",
+  filter: "same limits",
+  edits: [{
+    file: "lib/router/dashboard/live_streams.ts",
+    from: '${reach?.patterns ?? ""} ',
+    to: "",
+  }],
+}, {
+  name: "the dashboard lists the dead letters of other teams",
+  job: "integration/teams_dashboard",
+  filter: "only its team",
+  edits: [{
+    file: "lib/router/dashboard/letter_selection.ts",
+    from: "{ signal, reach }",
+    to: "{ signal, reach: undefined }",
+  }],
+}, {
   name: "access lets a viewer read the record that a stage is stuck on",
   job: "lib/net/access/method_roles",
   filter: "keeps records",
