@@ -132,13 +132,7 @@ export class ClusterAssignments {
         failures++;
         const leaseMs = this.#intervalMs * leaseTtlPerHeartbeat;
         this.#parts.assigned.missRouters(leaseMs);
-        const isRefused = hasCode(error, Code.PermissionDenied);
-        const event = isRefused
-          ? "The router refuses this sidecar: check --node-token-file"
-          : "No router answers, trying again";
-        log.warn(event, {
-          reason: messageOf(error),
-        });
+        log.warn(failureEvent(error), { reason: messageOf(error) });
       }
       const pauseMs = failures === 0 ? this.#intervalMs : Math.min(
         this.#intervalMs,
@@ -308,4 +302,13 @@ function replaced(sidecarId: string, holder: string): ConveyorError {
     Code.AlreadyExists,
     `Sidecar "${sidecarId}" replaced: ${holder} has registered under the same id`,
   );
+}
+
+function failureEvent(error: unknown): string {
+  if (hasCode(error, Code.PermissionDenied)) {
+    return "The router refuses this sidecar: check --node-token-file";
+  }
+  return hasCode(error, Code.FailedPrecondition)
+    ? "The router refuses this sidecar, trying again"
+    : "No router answers, trying again";
 }
