@@ -7,7 +7,7 @@ import type {
   PipelineAssignment,
   PodDirectory,
 } from "../../proto/messages/sidecar.ts";
-import { quote } from "../base/errors.ts";
+import { Code, hasCode, quote } from "../base/errors.ts";
 import { systemRandom } from "../base/random.ts";
 import { podListing } from "../metadata/state/listings.ts";
 import { urlOf } from "../net/channel_pool.ts";
@@ -41,6 +41,8 @@ export interface RoutingTableParts {
   /** Routers of the cluster, for stages whose records are pulled. */
   readonly routers: readonly string[];
   readonly registrations?: ListRegistrations;
+  /** Called if another sidecar refuses its token. That sidecar has restarted, and the cluster has its new token. */
+  readonly onOldToken?: () => void;
 }
 
 interface Routes {
@@ -75,6 +77,12 @@ export class RoutingTable implements ServiceDirectory {
         addCount(this.#calls, url, 1);
         try {
           return await pool.call(callee, method, request, limits, service);
+        } catch (error) {
+          const hasToken = typeof callee !== "string";
+          if (hasToken && hasCode(error, Code.PermissionDenied)) {
+            parts.onOldToken?.();
+          }
+          throw error;
         } finally {
           addCount(this.#calls, url, -1);
         }

@@ -172,6 +172,7 @@ export class RunningSidecar {
       ownUrl: () => this.#ownUrl,
       services: this.#services,
       routers: options.routers,
+      onOldToken: () => this.#assignments.nudge(),
     });
     this.#passed = new PassedCalls(
       sidecarId,

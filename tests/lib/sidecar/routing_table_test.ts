@@ -1,10 +1,14 @@
 /** Goal: a sidecar finds the replicas and relays of a stage. Method: made-up addresses, which nothing dials. */
 import { assertEquals } from "@std/assert";
+import { rawMethod } from "../../../proto/service.ts";
+import { podService } from "../../../proto/services.ts";
+import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { nextTurn } from "../../../lib/base/pause.ts";
 import type { InstanceRequest } from "../../../lib/records/flow/ports.ts";
 import { compilePipeline } from "../../../lib/records/pipeline/pipeline.ts";
 import { RoutingTable } from "../../../lib/sidecar/routing_table.ts";
 import { podReplicas } from "../../../lib/metadata/state/pod_replicas.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { edge, pipelineConfig, stage } from "../../fixtures/flow/pipelines.ts";
 import { UnpluggedPool } from "../../fixtures/net/unplugged_pool.ts";
 import { podOf } from "../../fixtures/sidecars/local_instances.ts";
@@ -135,4 +139,33 @@ Deno.test("RoutingTable closes the connection to a pod once no pipeline relays t
   assertEquals(kept, []);
   table.delete("q");
   assertEquals(kept, [[]]);
+});
+
+Deno.test("a sidecar asks for the new token at once if a restarted sidecar refuses the old one", async () => {
+  const pool = new UnpluggedPool(), endpoint = "http://localhost:4";
+  let asked = 0;
+  const { channels } = new RoutingTable({
+    sidecarId: "pod-1",
+    pool,
+    ownUrl: () => "http://localhost:3",
+    services: podOf([], new Set()),
+    routers,
+    onOldToken: () => asked++,
+  });
+  for (
+    const [callee, code, total] of [
+      [endpoint, Code.PermissionDenied, 0],
+      [{ endpoint, secret: "old" }, Code.Unavailable, 0],
+      [{ endpoint, secret: "old" }, Code.PermissionDenied, 1],
+    ] as const
+  ) {
+    pool.call = () => Promise.reject(new ConveyorError(code, "no"));
+    const method = rawMethod(podService.methods.passCall);
+    const limits = { signal: new AbortController().signal, timeoutMs: 1_000 };
+    await rejection(
+      channels.call(callee, method, new Uint8Array(), limits),
+      code,
+    );
+    assertEquals(asked, total);
+  }
 });
