@@ -11,6 +11,7 @@ import {
   AdminClient,
   CheckpointClient,
   Code,
+  type ConnectOptions,
   ConveyorError,
   RegistryClient,
   SourceClient,
@@ -194,18 +195,21 @@ async function tryHosted(url: string, isUpdated: boolean): Promise<void> {
 }
 
 /** Waits until all routers have the same state. */
-async function compareStates(urls: readonly string[]): Promise<void> {
+export async function compareStates(
+  urls: readonly string[],
+  options: ConnectOptions = {},
+): Promise<void> {
   const untilMs = performance.now() + patienceMs;
   for (;;) {
-    const states = await Promise.all(urls.map(stateAt));
+    const states = await Promise.all(urls.map((url) => stateAt(url, options)));
     if (new Set(states).size === 1) return;
     assert(performance.now() < untilMs, `the states differ: ${states}`);
   }
 }
 
 /** A digest of the state of a router. */
-async function stateAt(url: string): Promise<string> {
-  await using backups = await BackupClient.connect(url);
+async function stateAt(url: string, options: ConnectOptions): Promise<string> {
+  await using backups = await BackupClient.connect(url, options);
   const { snapshotId } = await backups.create();
   const bytes = await allOf(backups.download(snapshotId));
   await backups.delete(snapshotId);
