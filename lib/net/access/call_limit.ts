@@ -88,21 +88,9 @@ export class CallLimit {
 
   /** Why the request is out of reach. Undefined if it is not. Throws WireError if it is malformed. */
   refusalOf(request: Uint8Array): string | undefined {
-    if (this.#reach.patterns.matchesAll) return undefined;
-    const { names, required, rpc } = this.#rule;
-    const missing = required.length > 0 ? new Set(required) : undefined;
-    let refusal: string | undefined;
-    visitTexts(request, names, (field, start, end) => {
-      missing?.delete(field);
-      refusal ??= this.#refusalOfText(field, request, start, end);
-    });
-    const [absent] = missing ?? [];
-    refusal ??= absent && mustName(absent);
-    if (refusal !== undefined) return refusal;
-    return this.#rule.refusal?.(
-      codecOf(rpc.request).decode(request) as never,
-      this.#reach,
-    );
+    const { refusal, rpc } = this.#rule;
+    return this.#refusalOfNames(request) ??
+      refusal?.(codecOf(rpc.request).decode(request) as never, this.#reach);
   }
 
   /** The answer as the caller may see it. Undefined if a stream must leave it out. */
@@ -125,6 +113,19 @@ export class CallLimit {
     }));
     const options = { details, metadata, retryDelayMs };
     return new ConveyorError(code, shown(message), options);
+  }
+
+  #refusalOfNames(request: Uint8Array): string | undefined {
+    if (this.#reach.patterns.matchesAll) return undefined;
+    const { names, required } = this.#rule;
+    const missing = required.length > 0 ? new Set(required) : undefined;
+    let refusal: string | undefined;
+    visitTexts(request, names, (field, start, end) => {
+      missing?.delete(field);
+      refusal ??= this.#refusalOfText(field, request, start, end);
+    });
+    const [absent] = missing ?? [];
+    return refusal ?? (absent && mustName(absent));
   }
 
   #refusalOfText(

@@ -5,6 +5,7 @@
  */
 import type { RegisterRequest } from "../../../proto/messages/registry.ts";
 import type { RegisterSidecarRequest } from "../../../proto/messages/sidecar.ts";
+import type { ChangePipelinesRequest } from "../../../proto/messages/joint_changes.ts";
 import type { KeepDeadLettersRequest } from "../../../proto/messages/dead_letters.ts";
 import { quote } from "../../base/errors.ts";
 import { sourceIdLabel } from "../../base/labels.ts";
@@ -71,6 +72,14 @@ function refusalOfLetters(
   return letters.some(({ pipelineId }) => pipelineId === "")
     ? 'the call leaves "letters.pipeline_id" empty'
     : undefined;
+}
+
+/** The readers of a source pause and resume together, with the same call that applies them. */
+function refusalOfChanges(
+  { apply, retire, successors }: ChangePipelinesRequest,
+): string | undefined {
+  const edits = apply.length + retire.length + successors.length;
+  return edits > 0 ? applying.refused : undefined;
 }
 
 function allOf(row: NamesRow, ...methods: string[]): Record<string, NamesRow> {
@@ -148,7 +157,12 @@ export const methodNames: Readonly<
     GetMetrics: { shown: shown.metrics },
     ...allOf(applying, "CreatePipeline", "UpdatePipeline", "DeletePipeline"),
   },
-  "conveyor.router.JointChanges": { ChangePipelines: applying },
+  "conveyor.router.JointChanges": {
+    ChangePipelines: {
+      fields: { enable: "pipeline?", disable: "pipeline?" },
+      refusal: refusalOfChanges,
+    },
+  },
   "conveyor.history.PipelineHistory": {
     ListChanges: byPipeline,
     GetVersion: byPipeline,
