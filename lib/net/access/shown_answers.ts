@@ -14,11 +14,15 @@ import type {
 } from "../../../proto/messages/registry.ts";
 import type { GetMetricsResponse } from "../../../proto/messages/router.ts";
 import type { TailResponse } from "../../../proto/messages/tail.ts";
-import type { RecordTrace } from "../../../proto/messages/trace.ts";
+import {
+  RecordState,
+  type RecordTrace,
+} from "../../../proto/messages/trace.ts";
+import type { MessageInit } from "../../../proto/codec.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { Reach } from "./reach.ts";
 
-const otherSidecar = "(hidden)";
+const hiddenName = "(hidden)";
 
 export function services(
   answer: ListServicesResponse,
@@ -45,7 +49,7 @@ function service(
   const { identity, pod } = found;
   if (!reach.has(identity?.name ?? "")) return undefined;
   if (pod === undefined || reach.has(pod.sidecarId)) return found;
-  return { ...found, pod: { ...pod, sidecarId: otherSidecar } };
+  return { ...found, pod: { ...pod, sidecarId: hiddenName } };
 }
 
 export function endpoints(
@@ -113,11 +117,23 @@ export function deadLetter(letter: DeadLetter, reach: Reach): DeadLetter {
   );
 }
 
-export function trace(answer: RecordTrace, reach: Reach): RecordTrace {
+/** While another pipeline has the record, no place says "settled". Without the state there, the record would seem lost. */
+export function trace(
+  answer: RecordTrace,
+  reach: Reach,
+): MessageInit<RecordTrace> {
+  const { own = [], foreign = [] } = Object.groupBy(
+    answer.places,
+    ({ pipelineId: id }) =>
+      id === "" || reach.has(id, "pipeline") ? "own" : "foreign",
+  );
+  const states = new Set(foreign.map(({ state }) => state))
+    .difference(new Set([RecordState.Settled, RecordState.Refused]));
   return {
-    places: answer.places.filter(({ pipelineId }) =>
-      pipelineId === "" || reach.has(pipelineId, "pipeline")
-    ),
+    places: [
+      ...own,
+      ...Array.from(states, (state) => ({ state, pipelineId: hiddenName })),
+    ],
     unanswered: withKeys(answer.unanswered, (each) => reach.hasProcess(each)),
   };
 }
@@ -125,7 +141,7 @@ export function trace(answer: RecordTrace, reach: Reach): RecordTrace {
 export function tail(answer: TailResponse, reach: Reach): TailResponse {
   const { sidecarId } = answer;
   if (!sidecarId || reach.has(sidecarId)) return answer;
-  return { ...answer, sidecarId: otherSidecar };
+  return { ...answer, sidecarId: hiddenName };
 }
 
 export function metrics(
