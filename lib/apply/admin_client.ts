@@ -164,9 +164,11 @@ export class AdminClient extends Client {
     options: CallOptions,
   ): Promise<MessageInit<PipelineConfig>> {
     const config = pipelineMessage(written);
+    // Any id will do, but a limited token may ask only for its own.
+    const request = { pipelineId: config.id || "any" };
     await requireSupport(
       config,
-      () => this.call(methods.getPipeline, { pipelineId: "any" }, options),
+      () => this.call(methods.getPipeline, request, options),
     );
     return config;
   }
