@@ -156,4 +156,12 @@ export const neighbourMutants: readonly Mutant[] = [{
     from: "waitingSourceShare = 1 / 8",
     to: "waitingSourceShare = 0",
   }],
+}, {
+  name: "neighbours: the advice for a pause names the reader of another team",
+  job: "integration/teams_marker",
+  edits: [{
+    file: "lib/net/access/hidden_names.ts",
+    from: "conveyor (?:disable|enable)",
+    to: "conveyor enable",
+  }],
 }];
