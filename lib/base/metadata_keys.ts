@@ -18,6 +18,9 @@ export const leaderlessKey = "conveyor-leaderless";
  */
 export const requestIdKey = "conveyor-request-id-bin";
 
+/** Trailer of a call that names something beyond the limits of its token. */
+export const beyondLimitsKey = "conveyor-beyond-limits";
+
 /** Length of a request id. */
 export const requestIdBytes = 16;
 

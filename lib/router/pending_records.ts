@@ -130,7 +130,7 @@ class Search implements PendingSearch {
     const used = new Set(
       outlineOf(pipeline).stages.map((each) => each.service),
     );
-    return sidecarsToAsk(state, this.#pipelineId, "pipeline")
+    return sidecarsToAsk(state, this.#pipelineId, "storedPipeline")
       .filter(({ expired, services }) =>
         !expired && services.some(({ serviceName }) => used.has(serviceName))
       )

@@ -68,7 +68,11 @@ function sourceNeeds(
   if (reach?.has(sourceId) === false) return outOfReach;
   const pipelines = pipelinesTaking(state, sourceId)
     .filter((each) => pipelineId === "" || each.pipelineId === pipelineId);
-  if (pipelines.some((it) => reach?.has(it.pipelineId, "pipeline") === false)) {
+  if (
+    pipelines.some((it) =>
+      reach?.has(it.pipelineId, "storedPipeline") === false
+    )
+  ) {
     return outOfReach;
   }
   return {

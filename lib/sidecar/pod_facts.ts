@@ -1,5 +1,5 @@
 // Pure
-/** What a sidecar knows about names. A router checks each call that the sidecar passes on, with all facts. */
+/** What a sidecar knows about names. If it passes a caller's token on, a router checks that call again with all facts. */
 import type { PipelineAssignment } from "../../proto/messages/sidecar.ts";
 import { type NameFacts, noFacts } from "../net/access/reach.ts";
 

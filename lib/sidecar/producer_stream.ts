@@ -1,5 +1,6 @@
 /** The requests of one push stream at a sidecar. The sidecar can end them early, and the producer then connects again. */
 import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
+import { beyondLimitsKey } from "../base/metadata_keys.ts";
 import type { CallContext } from "../net/rpc/handler.ts";
 import { streamSourcesMax } from "./limits.ts";
 import type {
@@ -104,6 +105,7 @@ export class ProducerStream
   errorFor(thrown: unknown): unknown {
     const isEarly = this.place === "router" &&
       hasCode(thrown, Code.PermissionDenied, Code.Unauthenticated) &&
+      !thrown.metadata[beyondLimitsKey] &&
       this.#sources.entries().every((it) => this.#places.liesInPods(...it));
     if (!isEarly) return thrown;
     return new ConveyorError(

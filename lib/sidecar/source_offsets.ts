@@ -5,7 +5,8 @@
 import type { CheckpointServiceMethods } from "../../proto/messages/checkpoint.ts";
 import { checkpointService } from "../../proto/services.ts";
 import { abortable } from "../base/abortable.ts";
-import { requestIdKey } from "../base/metadata_keys.ts";
+import { Code, hasCode } from "../base/errors.ts";
+import { beyondLimitsKey, requestIdKey } from "../base/metadata_keys.ts";
 import { requiredString } from "../base/options.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
 import type { Transport } from "../net/transport.ts";
@@ -55,7 +56,15 @@ export function sourceOffsets(
       // Each caller that may push to this sidecar may know its offsets. Cursors can have keys of rows.
       const answer = request.includeCursors
         ? await pass.unary(getSourceOffset, asked, call)
-        : (await routers.unary(getSourceOffset, asked, { signal })).message;
+        : await routers.unary(getSourceOffset, asked, { signal }).then(
+          ({ message }) => message,
+          // The caller's token can reach more than that of the sidecar.
+          (error) =>
+            hasCode(error, Code.PermissionDenied) &&
+              error.metadata[beyondLimitsKey]
+              ? pass.unary(getSourceOffset, asked, call)
+              : Promise.reject(error),
+        );
       const positions = Object.entries(answer.offsets)
         .map(([partition, next]) => [Number(partition), next] as const);
       for (const [each, next] of positions) flow.resumesAt(name, each, next);

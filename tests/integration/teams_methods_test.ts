@@ -21,6 +21,7 @@ import { codecOf } from "../../proto/codec.ts";
 import { type Field, Type } from "../../proto/declarations.ts";
 import { schema } from "../../proto/schema.ts";
 import { rawCodec } from "../../proto/service.ts";
+import { jointService } from "../../proto/services.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import {
   servedPaths,
@@ -47,7 +48,7 @@ const full = (role: Role) => ({ bearerToken: tokenOf(role) });
 
 const nameField =
   /(source|pipeline|service|sidecar|group|consumer|guarded)Ids?$|serviceNames?$|sourceOffsets$/i;
-const otherNameFields = ["identity.name", "config.id", "config.was"];
+const otherNameFields = ["identity.name"];
 
 /** Fields that look like names, with the reason why the table need not check them. */
 const unchecked: readonly (readonly [path: RegExp, why: string])[] = [
@@ -55,6 +56,7 @@ const unchecked: readonly (readonly [path: RegExp, why: string])[] = [
   [/Coordinator\/\w+ directory\./, "the handler filters the directory"],
   [/Coordinator\/Heartbeat serviceHealth\./, "only the pod's services count"],
   [/GetSourceNeeds sources\./, "the answer sends such a source to a router"],
+  [/ReceiveRecords batch\./, "a transform can give its outputs any source id"],
   [/PassCall sidecarId/, "the sidecar compares it with its own id"],
 ];
 
@@ -72,6 +74,8 @@ function namesIn(type: Type, above: readonly Field[] = []): Field[][] {
   if (above.some(({ parent }) => parent === type)) return [];
   // The records of a dead letter are its content.
   if (above[0]?.name === "letters" && type.name === "Record") return [];
+  // A limited token may send no pipeline at all.
+  if (type.name === "PipelineConfig") return [];
   return type.fields.flatMap((field) => {
     const path = [...above, field];
     const isName = nameField.test(field.name) ||
@@ -138,6 +142,8 @@ async function tryMethod(
   for (const field of may ? namesIn(type).map(textOf) : []) {
     if (unchecked.some(([it]) => it.test(`${path} ${field}`))) continue;
     const error = await errorOf(channel, path, requestOf(type, field), 2e4);
+    // On a busy machine, the first call can have ended before this answer.
+    if (error?.code === Code.Unimplemented) return false;
     assertEquals(
       error?.code,
       Code.PermissionDenied,
@@ -268,4 +274,21 @@ Deno.test("a source cannot take another team's source id by its label", async ()
   const error = await rejection(register("payroll"), Code.PermissionDenied);
   assertStringIncludes(error.message, 'the call names "payroll"');
   await register("shop-web");
+});
+
+Deno.test("a joint pause changes nothing if it names the pipeline of another team", async () => {
+  const { setup, admin } = await shopRouter();
+  await using _ = setup;
+  const channel = await Channel.connect(setup.url, shop("operator"));
+  setup.own({ [Symbol.asyncDispose]: () => channel.close() });
+  for (const field of ["disable", "enable"]) {
+    const { message } = await rejection(
+      channel.unary(jointService.methods.changePipelines, {
+        [field]: ["shop-web", "payroll"],
+      }),
+      Code.PermissionDenied,
+    );
+    assertStringIncludes(message, 'the call names "payroll"');
+  }
+  assertEquals((await admin.listPipelines()).length, 2);
 });

@@ -2,16 +2,11 @@
  * Goal: a pod gets no token that is stronger than its own, and no pipeline of another team, while all records arrive.
  * Method: a router and sidecars in this process, and a mock pod that records each header.
  */
-import {
-  createServer,
-  type ServerHttp2Session,
-  type ServerHttp2Stream,
-} from "node:http2";
-import type { AddressInfo } from "node:net";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import {
   AdminClient,
   Code,
+  ConveyorError,
   type PodService,
   RouterServer,
   Sidecar,
@@ -20,7 +15,7 @@ import {
 import { serveSink, serveSource } from "@conveyor/grpc/connector";
 import { CoordinatorClient } from "../../clients/coordinator_client.ts";
 import { configureLog } from "../../lib/base/log.ts";
-import { serviceToken } from "../../lib/net/access/sidecar_secret.ts";
+import { serviceToken } from "../../lib/base/service_token.ts";
 import { Channel } from "../../lib/net/channel.ts";
 import { onlyItem } from "../../lib/net/only_item.ts";
 import { tailService } from "../../lib/router/handlers/tail_handler.ts";
@@ -48,6 +43,7 @@ class Cluster extends AsyncDisposableStack {
   url = "";
   http = "";
   admin!: AdminClient;
+  podsCheckTokens = true;
 
   async start(): Promise<this> {
     const dataDir = await Deno.makeTempDir();
@@ -73,7 +69,7 @@ class Cluster extends AsyncDisposableStack {
     nodeToken: string,
     ...services: PodService[]
   ): Promise<string> {
-    const access = { tokens, nodeToken };
+    const access = { nodeToken, ...this.podsCheckTokens && { tokens } };
     const sidecar = new Sidecar({
       sidecarId,
       services,
@@ -117,26 +113,22 @@ class Cluster extends AsyncDisposableStack {
     return (await this.admin.metrics())["conveyor_records_accepted_total"]!;
   }
 
-  /** A server that refuses each call. Resolves with its URL. It adds `METHOD TOKEN` of each call to `seen`. */
-  async mockPod(seen: Set<string>, headerTexts: Set<string>): Promise<string> {
-    const sessions: ServerHttp2Session[] = [];
-    const server = createServer()
-      .on("session", (session) => sessions.push(session))
-      .on("stream", (stream: ServerHttp2Stream, headers) => {
-        stream.on("error", () => {});
-        const method = headers[":path"]!.split("/").at(-1);
-        seen.add(`${method} ${headers.authorization?.replace("Bearer ", "")}`);
-        headerTexts.add(JSON.stringify(headers));
-        const type = { "content-type": "application/grpc" };
+  /** Starts a server that refuses each call, and returns its URL. It adds `METHOD TOKEN` of each call to `seen`. */
+  mockPod(seen: Set<string>, headerTexts: Set<string>): string {
+    const stop = new AbortController();
+    const { addr } = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, signal: stop.signal, onListen() {} },
+      ({ url, headers }) => {
+        const token = headers.get("authorization")?.replace("Bearer ", "");
+        seen.add(`${url.split("/").at(-1)} ${token}`);
+        headerTexts.add(JSON.stringify([...headers]));
         const status = { "grpc-status": `${Code.Unavailable}` };
-        stream.respond({ ...type, ...status }, { endStream: true });
-      });
-    await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
-    this.defer(() => {
-      for (const session of sessions) session.destroy();
-      server.close();
-    });
-    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+        const type = { "content-type": "application/grpc" };
+        return new Response(null, { headers: { ...type, ...status } });
+      },
+    );
+    this.defer(() => stop.abort());
+    return `http://127.0.0.1:${addr.port}`;
   }
 }
 
@@ -168,7 +160,7 @@ Deno.test(
       await CoordinatorClient.connect(cluster.url, { bearerToken: shopPod }),
     );
     await coordinator.register(
-      mockRegistration(await cluster.mockPod(seen, headerTexts)),
+      mockRegistration(cluster.mockPod(seen, headerTexts)),
     );
     const sources = ["shop-web", "shop-peer", "shop-old"];
     for (const id of sources) {
@@ -217,6 +209,14 @@ Deno.test(
       },
     );
     await errors.body?.cancel();
+    const live = await fetch(`${cluster.http}/api/live`, {
+      headers: { cookie: await cluster.login() },
+    });
+    // The dashboard has asked the pod when it lists it as missing.
+    for await (const text of live.body!.pipeThrough(new TextDecoderStream())) {
+      if (/"missing":\{"rows":\[[^\]]*shop-mock/.test(text)) break;
+    }
+    assertEquals(live.status, 200);
     const tails = await Channel.connect(cluster.url, operator);
     cluster.defer(() => tails.close());
     const place = { pipelineId: "shop-web", stageId: "s1" };
@@ -365,3 +365,62 @@ Deno.test("a sidecar without a secret cannot use the role sidecar", async () => 
     "its version needs a token of the role node",
   );
 });
+
+Deno.test(
+  "behind a limited sidecar, the producer's own token decides about other sources",
+  unchecked,
+  async () => {
+    await using cluster = await new Cluster().start();
+    cluster.podsCheckTokens = false;
+    const store = await cluster.sink("hr-store");
+    await cluster.pod("hr-1", teamToken("hr", "sidecar"), store);
+    await cluster.admin.createPipeline(
+      pipelineThrough("hr-a", "hr-web", store.name),
+    );
+    const url = await cluster.pod("shop-1", shopPod, web);
+    const hr = cluster.use(
+      await SourceClient.connectToSidecar(url, "hr-web", {
+        bearerToken: teamToken("hr", "source"),
+      }),
+    );
+    await hr.push(numbers(2));
+    assertEquals((await hr.resumePositions()).get(0), 3n);
+    for (const at of [url, await cluster.pod("any", tokenOf("sidecar"), web)]) {
+      const { message } = await rejection(
+        (await cluster.producer(at, "hr-web")).push(numbers(1, 3)),
+        Code.PermissionDenied,
+      );
+      assertStringIncludes(message, '"shop source" is limited to shop-*');
+    }
+    assertEquals(store.stored, [1, 2]);
+  },
+);
+
+Deno.test(
+  "the error of a pod's service reaches an operator as the service wrote it",
+  unchecked,
+  async () => {
+    await using cluster = await new Cluster().start();
+    const text = 'the rows for "shop-a" are locked';
+    const { address } = cluster.use(
+      await serveSink(() => {
+        throw new ConveyorError(Code.Unavailable, text);
+      }, served),
+    );
+    await cluster.admin.createPipeline(
+      pipelineThrough("shop-a", web.name, "shop-store"),
+    );
+    const url = `http://${address}`;
+    await cluster.pod("shop-1", shopPod, web, { name: "shop-store", url });
+    const source = await SourceClient.connect(cluster.url, web.name, operator);
+    const stop = new AbortController();
+    source.push(numbers(1), stop).catch(() => {});
+    const trouble = async () =>
+      (await cluster.admin.getPipeline("shop-a"))?.status?.stageStatuses.s1
+        ?.trouble ?? "";
+    await until(async () => (await trouble()).includes("are locked"));
+    assertStringIncludes(await trouble(), text);
+    stop.abort();
+    await source.close().catch(() => {});
+  },
+);

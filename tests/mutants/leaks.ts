@@ -43,6 +43,15 @@ export const leakMutants: readonly Mutant[] = [{
     to: "JoinGroup: byService,",
   }],
 }, {
+  name: "the dashboard sends the node token to a team's pod",
+  job: "integration/teams_pods",
+  filter: "records its headers",
+  edits: [{
+    file: "lib/router/dashboard/places.ts",
+    from: "this.#call(sidecar, getActivity, {})",
+    to: "this.#call(sidecar.endpoint, getActivity, {})",
+  }],
+}, {
   name: "a router sends its node token to a team's pod",
   job: "integration/teams_pods",
   filter: "records its headers",

@@ -2,7 +2,7 @@
 import type { PodReplica } from "../../../proto/messages/sidecar.ts";
 import type { Sidecar } from "../../../proto/messages/state.ts";
 import { bareHost, endpointUrl } from "../../base/address_forms.ts";
-import { serviceToken } from "../../net/access/sidecar_secret.ts";
+import { serviceToken } from "../../base/service_token.ts";
 import type { State } from "./state.ts";
 import type { RegisteredService } from "./types.ts";
 import { memoized } from "../../base/memoized.ts";

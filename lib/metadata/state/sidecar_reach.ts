@@ -47,6 +47,6 @@ export function runningPlaces(
 ): readonly HeldAssignment[] {
   return state.assignments.ofPipeline(pipelineId).filter(({ sidecarId }) =>
     reachOfSidecar(state, state.sidecars.get(sidecarId))
-      ?.has(pipelineId, "pipeline") ?? true
+      ?.has(pipelineId, "storedPipeline") ?? true
   );
 }

@@ -6,6 +6,7 @@
 import { plainClient } from "../../base/address_forms.ts";
 import type { PeerCertificate } from "node:tls";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { beyondLimitsKey } from "../../base/metadata_keys.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import { RareWarnings } from "../rare_warnings.ts";
 import type { grpc } from "../runtime/grpc.ts";
@@ -127,7 +128,9 @@ export class CallGate {
         const why = limit.refusalOf(request);
         const reason = this.#beyondLimits(path, call, caller, why);
         if (reason === undefined) return;
-        throw refusal = new ConveyorError(Code.PermissionDenied, reason);
+        throw refusal = new ConveyorError(Code.PermissionDenied, reason, {
+          metadata: { [beyondLimitsKey]: ["true"] },
+        });
       },
       shownAnswer: (answer) => isRequired ? limit.shownAnswer(answer) : answer,
       // A handler can wrap the refusal of a later request in an error of its own.

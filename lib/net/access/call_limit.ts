@@ -27,10 +27,11 @@ interface Rule extends NamesRow {
   readonly sentences: Choice<true>;
 }
 
-/** Fields in which a router writes sentences. Other texts are a user's data, which no call may change. */
+/** Fields with errors and other sentences. All other texts stay as they are, because they can be a user's data. */
 const sentenceField =
   /^(advice|alert|conditionFailure|detail|doubt|effects|error|errorMessage|lagWarnings|message|note|place|places|process|reason|subject|summary|text|trouble|unanswered|waitsFor|warnings?|wayOut|what)$/;
-const usersMessage = /^(Record|PipelineConfig|FileDescriptorResponse)$/;
+const usersMessage =
+  /^(Record|PipelineConfig|PassedError|FileDescriptorResponse)$/;
 
 function holdsSentences({ name, resolvedType }: Field): boolean {
   return resolvedType instanceof Type
@@ -143,7 +144,7 @@ export class CallLimit {
       return undefined;
     }
     return field.kind === "sharedSource" && this.#reach.has(name)
-      ? `a pipeline with another name reads ${quote(name)} too`
+      ? `a pipeline with another name may read ${quote(name)} too`
       : outOfReach(name);
   }
 

@@ -3,6 +3,7 @@
  * Where the messages of each method have their names. A limited token may call a method if its role may, and if it
  * reaches each of these names. A method without a row is refused to it.
  */
+import type { PreviewEditRequest } from "../../../proto/messages/history.ts";
 import type { RegisterRequest } from "../../../proto/messages/registry.ts";
 import type { RegisterSidecarRequest } from "../../../proto/messages/sidecar.ts";
 import type { ChangePipelinesRequest } from "../../../proto/messages/joint_changes.ts";
@@ -39,6 +40,7 @@ const bySharedSource: NamesRow = { fields: { sourceId: "sharedSource" } };
 const byService: NamesRow = { fields: { serviceId: "serviceId" } };
 const bySidecar: NamesRow = { fields: { sidecarId: "name" } };
 const byPipeline: NamesRow = { fields: { pipelineId: "pipeline" } };
+const byStoredPipeline: NamesRow = { fields: { pipelineId: "storedPipeline" } };
 const byMember: NamesRow = {
   fields: { serviceId: "serviceId", groupId: "name" },
 };
@@ -46,11 +48,11 @@ const byFilter: NamesRow = { fields: { "filter.pipelineId": "pipeline?" } };
 const bySourceAndReader: NamesRow = {
   fields: { sourceId: "name", pipelineId: "pipeline?" },
 };
-const inBatch: Fields = {
+const pushed: Fields = {
   "batch.records.id.sourceId": "name?",
   "batch.watermark.sourceId": "name?",
+  "givenUp.sourceId": "name?",
 };
-const pushed: Fields = { ...inBatch, "givenUp.sourceId": "name?" };
 
 export function outOfReach(name: string): string {
   return `the call names ${quote(name)}`;
@@ -167,14 +169,9 @@ export const methodNames: Readonly<
     ListChanges: byPipeline,
     GetVersion: byPipeline,
     PreviewEdit: {
-      fields: {
-        pipelineId: "pipeline?",
-        "config.id": "pipeline?",
-        "config.was": "pipeline?",
-        "config.shownId": "pipeline?",
-        "config.stages.serviceSelector.serviceName": "name?",
-        "config.stages.serviceSelector.groupId": "name?",
-      },
+      fields: { pipelineId: "pipeline?" },
+      // A preview reads the secrets that a file names, to compare its servers.
+      refusal: ({ config }: PreviewEditRequest) => config && applying.refused,
     },
   },
   "conveyor.router.SourceAdmin": {
@@ -191,7 +188,7 @@ export const methodNames: Readonly<
     ...allOf(byFilter, "List", "Search", "Stats", "Replay", "Discard"),
     Get: { shown: shown.deadLetter },
     Keep: {
-      fields: { "letters.pipelineId": "pipeline?" },
+      fields: { "letters.pipelineId": "storedPipeline?" },
       refusal: refusalOfLetters,
     },
     ListHolders: nameless,
@@ -220,7 +217,7 @@ export const methodNames: Readonly<
     ...allOf(clusterWide, "PromoteLearner", "RemoveNode", "TransferLeadership"),
   },
   "conveyor.cluster.StagePlacement": {
-    ReserveRate: byPipeline,
+    ReserveRate: byStoredPipeline,
     ...allOf(clusterWide, "CheckStages", "FindSharers", "SeeMark", "RunStep"),
     ...allOf(clusterWide, "CallStage", "GetKeys", "FetchKeys", "GetGroupCalls"),
   },
@@ -259,13 +256,10 @@ export const methodNames: Readonly<
     },
     GetHeldPartitions: { fields: { sourceId: "name", sidecarId: "name?" } },
     GetSourceNeeds: limitedByHandler,
-    GetPendingRecords: byPipeline,
+    GetPendingRecords: byStoredPipeline,
+    // A transform can give its outputs any source id, and a relay counts nothing under it.
     ReceiveRecords: {
-      fields: {
-        pipelineId: "pipeline",
-        sourceSidecarId: "name?",
-        ...inBatch,
-      },
+      fields: { pipelineId: "storedPipeline", sourceSidecarId: "name?" },
     },
     GetActivity: clusterWide,
   },

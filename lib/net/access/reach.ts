@@ -4,12 +4,21 @@ import type { NamePatterns } from "../../base/name_patterns.ts";
 
 /** What a process knows about the names of its cluster. */
 export interface NameFacts {
-  /** The present ids of the pipelines that `id` can mean. A renamed pipeline is stored under its first id. */
+  /**
+   * The present ids of the pipelines that `id` can mean. A renamed pipeline stays stored under its first id, which a
+   * later pipeline can have too. The pipeline that is stored under `id` comes first.
+   */
   presentIds(id: string): readonly string[];
   /** The name of the registered service with this id. */
   serviceName(serviceId: string): string | undefined;
-  /** The ids of the pipelines that read a source. */
-  readers(sourceId: string): readonly string[];
+  /**
+   * The stored ids of the pipelines that read a source. A stopped service has no known name, so if no reader is known,
+   * these are the readers of each name that `mayBe` accepts.
+   */
+  readers(
+    sourceId: string,
+    mayBe: (name: string) => boolean,
+  ): readonly string[];
   /** True if a pipeline, a source, a service or a sidecar has this name. */
   isInUse(name: string): boolean;
 }
@@ -24,11 +33,12 @@ export const noFacts: NameFacts = {
 
 /**
  * What a name stands for. A `name` is that of a source, a service, a group, a consumer or a sidecar.
- * A `sharedSource` is a source that the call changes for all its readers.
+ * Routers and sidecars know a `storedPipeline` by its first id. A `sharedSource` is a source that the call changes for all its readers.
  */
 export type NameKind =
   | "name"
   | "pipeline"
+  | "storedPipeline"
   | "serviceId"
   | "checkpoint"
   | "sharedSource";
@@ -52,6 +62,8 @@ export class Reach {
         return this.#hasName(name);
       case "pipeline":
         return this.#presentIds(name).every((id) => this.patterns.matches(id));
+      case "storedPipeline":
+        return this.patterns.matches(this.#presentIds(name)[0]!);
       case "serviceId":
         return this.#hasName(name) && this.hasServiceWithId(name);
       case "checkpoint":
@@ -59,7 +71,8 @@ export class Reach {
           this.has(name.replace(cursorEnding, ""), "serviceId");
       case "sharedSource":
         return this.#hasName(name) &&
-          this.#facts.readers(name).every((id) => this.has(id, "pipeline"));
+          this.#facts.readers(name, (each) => this.#hasName(each))
+            .every((id) => this.has(id, "storedPipeline"));
     }
   }
 
@@ -83,7 +96,7 @@ export class Reach {
   #hasName(name: string): boolean {
     const [, sourceId, pipelineId = ""] = progressForm.exec(name) ?? [];
     if (sourceId !== undefined) {
-      return this.#hasName(sourceId) && this.has(pipelineId, "pipeline");
+      return this.#hasName(sourceId) && this.has(pipelineId, "storedPipeline");
     }
     const slash = name.lastIndexOf("/");
     if (slash < 0) return this.patterns.matches(name);

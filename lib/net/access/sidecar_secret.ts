@@ -2,15 +2,10 @@
  * A pod belongs to a team, so it must never see the token of a router or of another sidecar. Its sidecar makes a
  * secret at each start, and routers call it with that. Other sidecars get a token for one service, made from the secret.
  */
-import { createHmac, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { NamePatterns } from "../../base/name_patterns.ts";
+import { serviceNameIn, serviceToken } from "../../base/service_token.ts";
 import { type Caller, tokenKey } from "./tokens_file.ts";
-
-/** The token with which one service can be called through the sidecar that has `secret`. */
-export function serviceToken(secret: string, serviceName: string): string {
-  const proof = createHmac("sha256", secret).update(serviceName);
-  return `${encodeURIComponent(serviceName)}/${proof.digest("base64url")}`;
-}
 
 export class SidecarSecret {
   readonly text: string = randomBytes(32).toString("base64url");
@@ -27,13 +22,5 @@ export class SidecarSecret {
     const only = NamePatterns.exactly(name);
     this.#callers.set(key, { role: "sidecar", name: "a peer", only });
     return this.#callers.get(key);
-  }
-}
-
-function serviceNameIn(token: string): string {
-  try {
-    return decodeURIComponent(token.split("/")[0]!);
-  } catch {
-    return "";
   }
 }

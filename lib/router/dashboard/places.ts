@@ -139,9 +139,9 @@ export class Places {
             ? await own.activity(request)
             : await this.#call(this.#urlOf(id), getActivity, request),
       })),
-      ...sidecars.map(({ sidecarId, endpoint }) => ({
-        name: `sidecar ${sidecarId}`,
-        activity: () => this.#call(endpoint, getActivity, {}),
+      ...sidecars.map((sidecar) => ({
+        name: `sidecar ${sidecar.sidecarId}`,
+        activity: () => this.#call(sidecar, getActivity, {}),
       })),
     ];
   }
@@ -152,8 +152,8 @@ export class Places {
     return this.#parts.own.problems(everything, this.#closing, {
       reach,
       kept: {
-        call: async (url, ...rest) =>
-          await this.#channels.call(permitted(url), ...rest),
+        call: async (callee, ...rest) =>
+          await this.#channels.call(permitted(callee), ...rest),
       },
     });
   }

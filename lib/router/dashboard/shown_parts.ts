@@ -18,7 +18,7 @@ export function shownPipelines(
   reach: Reach | undefined,
 ): PipelineList {
   if (reach === undefined) return all;
-  const isOwn = (id: string) => reach.has(id, "pipeline");
+  const isOwn = (id: string) => reach.has(id, "storedPipeline");
   return {
     get: (id) => isOwn(id) ? all.get(id) : undefined,
     list: () => all.list().filter(({ pipelineId }) => isOwn(pipelineId)),

@@ -6,9 +6,6 @@ import type { Reach } from "../../net/access/reach.ts";
 /** These fields hold a user's data, which must stay as it is. Any other text counts as a sentence of the router. */
 const usersField = /^(condition|description|fields|payload)$/;
 const processField = /^places?$/;
-/** The warning about a shared source ends with a command that lists all readers, without double quotes. */
-const readerList = /(?<=conveyor (?:disable|enable) ).*/s;
-const shellWord = /'(?:'\\''|[^'])*'|\S+/g;
 
 /** A copy of a text or of a value for JSON. Without a reach, it is `answer` itself. */
 export function shownTexts<Answer>(
@@ -23,7 +20,7 @@ function shown(value: unknown, field: string, reach: Reach): unknown {
     // A sidecar that has left is no known name, so `withoutForeignNames` would keep it.
     return processField.test(field) && !reach.hasProcess(value)
       ? "sidecar (hidden)"
-      : shownSentence(value, reach);
+      : withoutForeignNames(value, reach);
   }
   if (value === null || typeof value !== "object") return value;
   if (Array.isArray(value)) return value.map((it) => shown(it, field, reach));
@@ -32,16 +29,5 @@ function shown(value: unknown, field: string, reach: Reach): unknown {
       name,
       usersField.test(name) ? each : shown(each, name, reach),
     ]),
-  );
-}
-
-function shownSentence(text: string, reach: Reach): string {
-  return withoutForeignNames(text, reach).replace(
-    readerList,
-    (list) =>
-      list.replace(shellWord, (word) => {
-        const id = word.replace(/^'(.*)'$/s, "$1").replaceAll("'\\''", "'");
-        return reach.isForeign(id) ? "(hidden)" : word;
-      }),
   );
 }

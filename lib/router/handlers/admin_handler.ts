@@ -253,7 +253,9 @@ export class AdminHandler implements AdminHandlers {
     const state = await this.#replicated.upToDate(signal);
     const wanted = Iterator.from(state.pipelines.from(pageToken))
       .filter(({ enabled }) => enabled || includeDisabled)
-      .filter(({ pipelineId }) => reach?.has(pipelineId, "pipeline") ?? true);
+      .filter(({ pipelineId }) =>
+        reach?.has(pipelineId, "storedPipeline") ?? true
+      );
     if (!includeStatus) return { pipelines: Array.from(wanted, fileOf) };
     const { page, nextPageToken } = firstPage(wanted);
     const lags = includeLag ? await this.#activity.lags(signal) : undefined;

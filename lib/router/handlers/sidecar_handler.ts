@@ -191,7 +191,8 @@ export class SidecarHandler {
       if (event.kind !== "assignmentChanged") continue;
       const { change, assignment } = event;
       // The event of a pipeline out of reach is empty. The next heartbeat says which sources it reads.
-      const isShown = reach?.has(assignment.pipelineId, "pipeline") ?? true;
+      const isShown = reach?.has(assignment.pipelineId, "storedPipeline") ??
+        true;
       yield {
         eventType: eventTypes[change],
         ...isShown && { assignment: this.#whole(assignment, reach) },
@@ -261,7 +262,7 @@ export class SidecarHandler {
     );
     // A registration counts all placed pipelines as told, also the pipelines out of reach.
     const mayName = (id: string) =>
-      known !== undefined || (reach?.has(id, "pipeline") ?? true);
+      known !== undefined || (reach?.has(id, "storedPipeline") ?? true);
     // Made before any await, as pipelines may change later.
     const commands = pending.commands
       .filter(({ revoke }) => !revoke || mayName(revoke.pipelineId ?? ""))

@@ -27,7 +27,7 @@ export function shareOf(
   const { held = [], leftOut = [] } = Object.groupBy(
     placed,
     ({ assignment }) =>
-      reach.has(assignment.pipelineId, "pipeline") ? "held" : "leftOut",
+      reach.has(assignment.pipelineId, "storedPipeline") ? "held" : "leftOut",
   );
   const names = leftOut.flatMap(({ assignment }) => assignment.stages)
     .filter((it) => it.stageType === StageType.Source && it.localEndpoint)

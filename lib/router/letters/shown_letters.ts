@@ -3,7 +3,11 @@ import type { DeadLetterFilter } from "../../../proto/messages/dead_letters.ts";
 import { lettersService } from "../../../proto/services.ts";
 import { invalidArgument, quote } from "../../base/errors.ts";
 import { NamePatterns } from "../../base/name_patterns.ts";
-import { shownIds } from "../../plan/shown_ids.ts";
+import {
+  type NamedState,
+  nameFactsOf,
+} from "../../metadata/state/name_facts.ts";
+import { Reach } from "../../net/access/reach.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import type {
   DeadLetterHandler,
@@ -19,7 +23,7 @@ export type OwnLetters = Pick<DeadLetterHandler, keyof DeadLetterHandler>;
 
 const letterCodec = lettersService.methods.get.response;
 
-export function shownLetters(state: HasPipelines, own: OwnLetters): OwnLetters {
+export function shownLetters(state: NamedState, own: OwnLetters): OwnLetters {
   const stored = <
     Request extends { readonly filter?: DeadLetterFilter | undefined },
   >(request: Request): Request => ({
@@ -55,16 +59,12 @@ export function shownLetters(state: HasPipelines, own: OwnLetters): OwnLetters {
 }
 
 function withReach(
-  { pipelines }: HasPipelines,
+  state: NamedState,
   filter: DeadLetterFilter,
 ): ResolvedFilter {
   if (!filter.only) return filter;
-  const patterns = NamePatterns.of(filter.only);
-  const isInReach = (id: string) =>
-    patterns.matches(
-      pipelines.withRenames.has(id) ? shownIds(pipelines, id).pipelineId : id,
-    );
-  return { ...filter, isInReach };
+  const reach = new Reach(NamePatterns.of(filter.only), nameFactsOf(state));
+  return { ...filter, isInReach: (id) => reach.has(id, "storedPipeline") };
 }
 
 /** A filter has one stage id, which can have another stored id in each pipeline. */

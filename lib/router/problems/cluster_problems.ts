@@ -73,7 +73,7 @@ export class ClusterProblems {
         includeExpired: true,
       }),
       askSidecars(
-        sidecarsToAsk(state, stored.pipelineId, "pipeline"),
+        sidecarsToAsk(state, stored.pipelineId, "storedPipeline"),
         question(ofSidecars),
       ),
     ]);

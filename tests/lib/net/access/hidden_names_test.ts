@@ -20,3 +20,14 @@ Deno.test("withoutForeignNames() keeps the team's own stages and tables", () => 
   const text = 'stage "löhne" cannot write table "hr-1"';
   assertEquals(shown(text), text);
 });
+
+Deno.test("withoutForeignNames() hides foreign names in lists without quotes", () => {
+  assertEquals(
+    shown("no source has all partitions of: shop-1, hr-1"),
+    "no source has all partitions of: shop-1, ****",
+  );
+  const note = shown(
+    "it stays, because only it has 2 dead letters of shop, 1 dead letter of hr",
+  );
+  assertEquals([note.includes("of shop"), note.includes("hr")], [true, false]);
+});

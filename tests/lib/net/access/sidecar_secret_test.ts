@@ -1,8 +1,6 @@
 import { assertEquals } from "@std/assert";
-import {
-  serviceToken,
-  SidecarSecret,
-} from "../../../../lib/net/access/sidecar_secret.ts";
+import { serviceToken } from "../../../../lib/base/service_token.ts";
+import { SidecarSecret } from "../../../../lib/net/access/sidecar_secret.ts";
 
 Deno.test("SidecarSecret knows routers, and gives the token of a service only that name", () => {
   const secret = new SidecarSecret();

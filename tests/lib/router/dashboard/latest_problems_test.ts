@@ -5,7 +5,7 @@ import {
 } from "../../../../lib/router/dashboard/latest_problems.ts";
 import { problemsAgeMsMax } from "../../../../lib/router/dashboard/limits.ts";
 import { problemReport } from "../../../fixtures/routers/problem_report.ts";
-import { reachOf } from "../../../fixtures/routers/team_reach.ts";
+import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 
 Deno.test("LatestProblems asks once for many browsers, and never gives an old list", async () => {
   let nowMs = 0;

@@ -5,7 +5,7 @@ import {
   refusalOf,
   type Route,
 } from "../../../../lib/router/dashboard/route_names.ts";
-import { reachOf } from "../../../fixtures/routers/team_reach.ts";
+import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 
 Deno.test("refusalOf() checks the names of a route or a view, and refuses an unknown view", () => {
   const presentIds = (id: string) => id === "shop-sold" ? ["zebra"] : [];

@@ -9,7 +9,7 @@ import {
   PipelineTraffic,
   Traffic,
 } from "../../../../lib/router/dashboard/traffic.ts";
-import { reachOf } from "../../../fixtures/routers/team_reach.ts";
+import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 
 const reach = reachOf("shop*");
 

@@ -1,6 +1,6 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
 import { shownTexts } from "../../../../lib/router/dashboard/shown_texts.ts";
-import { reachOf } from "../../../fixtures/routers/team_reach.ts";
+import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 
 const reach = reachOf("shop*");
 
@@ -34,6 +34,6 @@ Deno.test("shownTexts() hides the foreign readers in an advised command", () => 
       "together: conveyor enable shop zebra 'a zebra'\\''s' shop-2",
       reach,
     ),
-    "together: conveyor enable shop (hidden) (hidden) shop-2",
+    "together: conveyor enable shop ***** ************** shop-2",
   );
 });
