@@ -127,8 +127,13 @@ Deno.test("schema adds only what the wire contract permits", () => {
     // The question whether a source lies wholly in pods.
     "conveyor.sidecar.GetSourceNeedsRequest",
     "conveyor.sidecar.GetSourceNeedsResponse",
+    // The role `sidecar`, here and below.
+    "conveyor.sidecar.HeartbeatResponse",
     // The address under which a service of a pod has registered.
     "conveyor.sidecar.PodReplica",
+    "conveyor.sidecar.RegisterSidecarRequest",
+    "conveyor.sidecar.RegisterSidecarResponse",
+    "conveyor.sidecar.RouterSources",
     "conveyor.sidecar.SidecarDataPlane",
     "conveyor.sidecar.SourceNeeds",
     // The partitions that one of several nodes pulls.

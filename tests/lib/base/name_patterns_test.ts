@@ -15,7 +15,9 @@ Deno.test("NamePatterns matches whole names and prefixes, with their case", () =
 
 Deno.test("NamePatterns.exactly() takes a star and a comma as parts of the name", () => {
   const patterns = NamePatterns.exactly("a,*");
-  assertEquals(["a,*", "a,b", "a"].filter((it) => patterns.matches(it)), ["a,*"]);
+  assertEquals(["a,*", "a,b", "a"].filter((it) => patterns.matches(it)), [
+    "a,*",
+  ]);
   assertEquals(NamePatterns.exactly("*").matchesAll, false);
 });
 

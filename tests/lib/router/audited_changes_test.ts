@@ -25,7 +25,7 @@ Deno.test("each rpc and each post of the dashboard is a listed change, or needs 
     .filter((rpc) => !withoutLine.some((form) => form.test(rpc)));
   assertEquals(rpcs.sort(), Object.keys(changes).sort());
   assertEquals(
-    readSource("lib/router/dashboard/dashboard.ts").match(
+    readSource("lib/router/dashboard/route_names.ts").match(
       /(?<="POST \/api\/)\w+/g,
     )?.slice(),
     ["login", "logout", ...Object.keys(dashboardChanges)],

@@ -25,6 +25,7 @@ function setUp() {
     }),
     assigned: {
       pipelinesOf: () => facts.here,
+      routerSources: [],
       hasOwnSource: () => facts.isOwn,
       hasRouterWork: () => facts.hasFunction,
     },

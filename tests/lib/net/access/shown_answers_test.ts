@@ -26,7 +26,10 @@ Deno.test("watermarks() keeps the time of the global watermark, but not its sour
     ({ sourceId, partition: 1 }) as never
   );
   assertEquals<unknown>(
-    shown.watermarks({ watermarks: [own!, other!], globalWatermark: other }, reach),
+    shown.watermarks(
+      { watermarks: [own!, other!], globalWatermark: other },
+      reach,
+    ),
     { watermarks: [own], globalWatermark: { sourceId: "", partition: 1 } },
   );
 });

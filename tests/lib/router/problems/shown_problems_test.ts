@@ -4,7 +4,12 @@ import type { ListedProblem } from "../../../../proto/messages/router.ts";
 import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 
 function problem(kind: string, more: Partial<ListedProblem> = {}) {
-  const plain = { pipelineId: "", subject: "", detail: "", places: ["router 1"] };
+  const plain = {
+    pipelineId: "",
+    subject: "",
+    detail: "",
+    places: ["router 1"],
+  };
   return { ...plain, kind, ...more } as ListedProblem;
 }
 
