@@ -35,13 +35,13 @@ export const spareKeptMs = 400;
 /** Bytes that the decoder of Zstandard yields at a time. */
 export const zstdChunkBytes = 64 * 1024;
 
-/** Time between looks at the heap of a server's main thread, and the shortest time between two trims. */
+/** Time between looks at the heap of the main thread, and the shortest time between two trims of `once`. */
 export const heapLookMs = 1_000;
 export const heapTrimMs = 60_000;
 /** A heap that uses more waits longer in proportion, so that its trims take no larger share of the time. */
 export const cheapTrimBytes = 48 * 1024 * 1024;
-/** After this many connections have closed, the next trim does not wait: short-lived producers leave much garbage. */
-export const heapTrimConnections = 1_000;
+/** A router loads the code of its pipelines after its first trim. For so long, a second trim can follow. */
+export const startTrimMs = 5_000;
 /** A heap that has grown by this much since its last trim is trimmed again. */
 export const heapSlackBytes = 12 * 1024 * 1024;
 /** A server that has grown by this much returns the free memory of glibc. */

@@ -12,6 +12,7 @@ import { exitCodes } from "../base/exit_codes.ts";
 import { print, systemCodeOf, thisSystem } from "../base/platform.ts";
 import { denoAdvice } from "../base/systems.ts";
 import { launcherVariable } from "./launcher_watch.ts";
+import { v8FlagsFor } from "./v8_flags.ts";
 import { packagedDeno } from "../apply/packaged_deno.ts";
 
 const isWindows = process.platform === "win32";
@@ -27,21 +28,15 @@ const denoFlags = [
   "--node-modules-dir=manual",
 ];
 
-/**
- * Without this flag, Deno's code cache lacks each function that is compiled at its first call. A server
- * does not get it, because it takes about 10 MiB.
- */
-function cacheFlags(command: string | undefined): readonly string[] {
-  const isServer = command === "serve" || command === "sidecar";
-  return isServer ? [] : ["--v8-flags=--no-lazy"];
-}
-
 /** Runs the command line of this process under Deno. Resolves with the exit code. */
 export async function runInDeno(
   program: string = process.argv[1]!,
 ): Promise<number> {
   const words = process.argv.slice(2);
-  const flags = [...denoFlags, ...cacheFlags(words[0])];
+  const flags = [
+    ...denoFlags,
+    ...v8FlagsFor(words[0], process.env.DENO_V8_FLAGS),
+  ];
   const args = ["run", ...flags, realpathSync(program), ...words];
   const packaged = packagedDeno();
   const pipes = words.flatMap((word) => descriptorPath.exec(word)?.[1] ?? [])

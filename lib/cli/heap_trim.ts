@@ -1,7 +1,6 @@
 /**
- * Returns the unused heap of the main thread to the system. Under the lightest steady load, V8
- * lets the young generation grow to 64 MiB, and only a flag of `deno` itself could limit it. A full
- * collection makes it small again.
+ * Returns the unused heap of the main thread to the system, by a full collection. That stops every pipeline, so a
+ * server does it only at its start, and when its memory is tight. `serverV8Flag` keeps its heap small in between.
  */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -12,16 +11,15 @@ import {
   heapLookMs,
   heapSlackBytes,
   heapTrimBytesMax,
-  heapTrimConnections,
   heapTrimMs,
   onceFrugalBytes,
   onceUntrimmedBytes,
+  startTrimMs,
   tightMemoryShare,
 } from "../base/limits.ts";
 import { memoryBounds } from "../base/memory_limit.ts";
 import { onBeat } from "../base/scheduler.ts";
 import { openMallocTrim } from "./malloc_trim.ts";
-import { closedConnections } from "../base/closed_connections.ts";
 
 export interface HeapSize {
   readonly heapTotal: number;
@@ -31,20 +29,15 @@ export interface HeapSize {
 /** The heap after its last trim, or at the start. */
 export interface Trim extends Pick<HeapSize, "heapTotal"> {
   readonly atMs: number;
-  /** The count of closed connections at that time. */
-  readonly closed: number;
 }
 
 export function needsTrim(
   heap: HeapSize,
   last: Trim,
   nowMs: number,
-  closed: number,
 ): boolean {
   const pauseMs = heapTrimMs * Math.max(1, heap.heapUsed / cheapTrimBytes);
-  const isDue = nowMs - last.atMs >= pauseMs ||
-    closed - last.closed >= heapTrimConnections;
-  return isDue &&
+  return nowMs - last.atMs >= pauseMs &&
     heap.heapTotal - last.heapTotal >= heapSlackBytes &&
     heap.heapUsed <= heapTrimBytesMax;
 }
@@ -65,26 +58,29 @@ export function untrimmedBytes(limitBytes: number): number {
   return hasRoom ? onceUntrimmedBytes : 0;
 }
 
-/** Trims the heap now, and whenever it has grown. Only a server that loads more code gains by an early second trim. */
+/** Trims the heap now, and when memory is tight. Only a server that loads more code gains by an early second trim. */
 export function keepHeapTrimmed(hasAllCode = false): Disposable {
   // Loading the modules has made the young generation grow.
   trimHeap();
-  return trimWhenGrown(Infinity, hasAllCode ? performance.now() : -Infinity);
+  return trimWhenGrown(
+    Infinity,
+    hasAllCode ? 0 : performance.now() + startTrimMs,
+  );
 }
 
 /** For a run with an end. A trim stops the flow, and the pages that it returns are soon needed again. */
 export function trimWhenLarge(): Disposable {
   const firstRss = untrimmedBytes(memoryBounds().limitBytes);
-  return trimWhenGrown(onceFrugalBytes, -Infinity, firstRss);
+  return trimWhenGrown(onceFrugalBytes, Infinity, firstRss);
 }
 
-/** Begins when the process first has `firstRss` bytes. From `frugalRss` on, memory counts as tight. */
+/** Begins when the process first has `firstRss` bytes. From `frugalRss` on, memory counts as tight. From `untilMs` on, only that counts. */
 function trimWhenGrown(
   frugalRss: number,
-  trimmedAtMs: number,
+  untilMs: number,
   firstRss = 0,
 ): Disposable {
-  let last = { ...heapNow(), atMs: trimmedAtMs };
+  let last = { ...heapNow(), atMs: -Infinity };
   const malloc = openMallocTrim(frugalRss);
   // A process that has just grown is likely to grow again, so the next looks come sooner.
   let quickLooks = 0;
@@ -96,10 +92,8 @@ function trimWhenGrown(
     const tightRss = Math.min(limitRss, frugalRss + swing);
     // V8 knows nothing of the limit, and lets 64 MiB of dead buffers collect.
     const isTight = memory.rss >= Math.max(tightRss, leastRss + heapSlackBytes);
-    if (
-      isTight ||
-      needsTrim(memory, last, performance.now(), closedConnections.count)
-    ) {
+    const nowMs = performance.now();
+    if (isTight || nowMs < untilMs && needsTrim(memory, last, nowMs)) {
       trimHeap();
       last = heapNow();
       const left = Deno.memoryUsage();
@@ -132,6 +126,5 @@ function heapNow(): Trim {
   return {
     heapTotal: Deno.memoryUsage().heapTotal,
     atMs: performance.now(),
-    closed: closedConnections.count,
   };
 }

@@ -16,7 +16,6 @@ import type { ReceivedHeaders, SentHeaders } from "./protocol/header_fields.ts";
 import type { StreamState } from "./protocol/stream_state.ts";
 import { Session, type SessionOptions } from "./session.ts";
 import { Stream } from "./stream.ts";
-import { closedConnections } from "../../base/closed_connections.ts";
 
 /** The options that grpc-js passes. With TLS, they also contain those of node:tls. */
 export interface ServerOptions extends SessionOptions {
@@ -95,7 +94,6 @@ class ServerSession extends Session {
     sessions.add(this);
     this.once("close", () => {
       sessions.delete(this);
-      closedConnections.count++;
     });
   }
 

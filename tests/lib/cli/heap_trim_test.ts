@@ -8,25 +8,17 @@ import {
 
 const mib = 2 ** 20;
 
-Deno.test("needsTrim() wants a small heap that has grown, and no recent trim or many closed connections", () => {
-  const needs = (
-    totalMib: number,
-    usedMib: number,
-    nowMs: number,
-    closed = 500,
-  ) =>
+Deno.test("needsTrim() wants a small heap that has grown, and no recent trim", () => {
+  const needs = (totalMib: number, usedMib: number, nowMs: number) =>
     needsTrim(
       { heapTotal: totalMib * mib, heapUsed: usedMib * mib },
-      { heapTotal: 50 * mib, atMs: 0, closed: 500 },
+      { heapTotal: 50 * mib, atMs: 0 },
       nowMs,
-      closed,
     );
   assertEquals(needs(70, 45, heapTrimMs), true);
   assertEquals(needs(70, 45, heapTrimMs - 1), false);
   assertEquals(needs(170, 96, heapTrimMs), false);
   assertEquals(needs(170, 96, 2 * heapTrimMs), true);
-  assertEquals(needs(70, 45, 1, 1_500), true);
-  assertEquals(needs(70, 45, 1, 1_499), false);
   assertEquals(needs(60, 45, heapTrimMs), false);
   assertEquals(needs(900, 600, heapTrimMs), false);
 });
