@@ -1,44 +1,90 @@
 /**
- * The baseline: an OpenTelemetry Collector that carries the records of a shape over the same hops. It has no
- * processor, so it evaluates no condition, and its second sink gets all records.
+ * The baseline: an OpenTelemetry Collector that carries the records of a shape over the same hops. Its filter
+ * processor evaluates the router's conditions, so each sink gets the same records from both.
  */
-import { copiesOf, type Shape } from "./shapes.ts";
+import type { Shape } from "./shapes.ts";
 import { fileIn, local, type Site, type Subject, token } from "./site.ts";
 
-export function collectorOf(program: string): Subject {
+/** The paths of two builds. Only conditions use the larger build, so it adds no memory to the other shapes. */
+export interface CollectorBuilds {
+  readonly basic: string;
+  readonly withFilter: string;
+}
+
+/** One pipeline of the Collector, between two ports. */
+interface Hop {
+  readonly from: number;
+  readonly to: number;
+  /** A condition in OTTL. The hop drops the records that match it. */
+  readonly drops?: string;
+}
+
+export function collectorOf(builds: CollectorBuilds): Subject {
   return {
     speaksOtlp: true,
     executable: "otelcol",
     prepare: (shape, site) => [
-      program,
+      shape.condition ? builds.withFilter : builds.basic,
       "--config",
       fileIn(site, "config.yaml", JSON.stringify(configOf(shape, site))),
     ],
   };
 }
 
-function configOf(shape: Shape, site: Site): object {
-  const { entry, second, service } = site;
-  const sinks = site.sinks.slice(0, copiesOf(shape));
+/** The router's work in this shape that the Collector does not do, in a word each. */
+export function skippedIn(shape: Shape): string[] {
+  return Object.entries({
+    merge: shape.service === "lookup",
+    lookup: shape.service === "cached",
+    order: shape.keys,
+    repeats: shape.dropsRepeats,
+    tokens: shape.tls,
+  }).filter(([, isSkipped]) => isSkipped).map(([word]) => word);
+}
+
+function hopsOf({ service, condition }: Shape, site: Site): Hop[] {
+  const [all, eu, us] = site.sinks;
   // A router hardly calls a cached lookup, so the Collector leaves out that hop.
-  const hops = shape.service && shape.service !== "cached"
-    ? [{ from: entry, to: [service] }, { from: second, to: sinks }]
-    : [{ from: entry, to: sinks }];
+  const callsService = service && service !== "cached";
+  const from = callsService ? site.second : site.entry;
+  const hops: Hop[] = [{ from, to: all }];
+  if (callsService) hops.push({ from: site.entry, to: site.service });
+  if (condition) {
+    for (const [region, to] of Object.entries({ eu, us })) {
+      const field = {
+        metadata: 'log.attributes["region"]',
+        sparse: `log.attributes["${region}_region"]`,
+        json: 'ParseJSON(log.body)["region"]',
+      }[condition];
+      hops.push({ from, to, drops: `${field} != "${region}"` });
+    }
+  }
+  return hops;
+}
+
+function configOf(shape: Shape, site: Site): object {
   const receivers: Record<string, object> = {};
+  const processors: Record<string, object> = {};
   const exporters: Record<string, object> = {};
   const pipelines: Record<string, object> = {};
-  for (const { from, to } of hops) {
+  for (const { from, to, drops } of hopsOf(shape, site)) {
     receivers[`otlp/${from}`] = receiverAt(from, site);
-    for (const port of to) {
-      exporters[`otlp_grpc/${port}`] = exporterTo(port, site);
+    if (drops) {
+      processors[`filter/${to}`] = {
+        error_mode: "propagate",
+        log_conditions: [drops],
+      };
     }
-    pipelines[`logs/${from}`] = {
+    exporters[`otlp_grpc/${to}`] = exporterTo(to, site);
+    pipelines[`logs/${to}`] = {
       receivers: [`otlp/${from}`],
-      exporters: to.map((port) => `otlp_grpc/${port}`),
+      processors: drops ? [`filter/${to}`] : [],
+      exporters: [`otlp_grpc/${to}`],
     };
   }
   const telemetry = { metrics: { level: "none" }, logs: { level: "warn" } };
-  return { receivers, exporters, service: { telemetry, pipelines } };
+  const service = { telemetry, pipelines };
+  return { receivers, processors, exporters, service };
 }
 
 function receiverAt(port: number, { tls }: Site): object {

@@ -10,6 +10,7 @@ import {
 import { serversFolder } from "../../connectors/servers/server_program.ts";
 import { nodeOf } from "../../fixtures/package/installed_client.ts";
 import { Shell } from "../../fixtures/process/shell.ts";
+import type { CollectorBuilds } from "./collector.ts";
 
 const home = `${serversFolder}/shapes`;
 const shell = new Shell(checkout, { TARGET: home, GOTOOLCHAIN: "auto" });
@@ -22,11 +23,13 @@ export async function installPeer(): Promise<string> {
   return `${home}/peer`;
 }
 
-/** Returns the Collector's path. */
-export async function installCollector(): Promise<string> {
+export async function installCollector(): Promise<CollectorBuilds> {
   print("stderr", "Installing the Collector. Its first build takes minutes.\n");
-  await shell.output(".ci/servers/otelcol");
-  return `${serversFolder}/otelcol/otelcol`;
+  await shell.output(".ci/servers/otelcol; .ci/servers/otelcol --filter");
+  return {
+    basic: `${serversFolder}/otelcol/otelcol`,
+    withFilter: `${serversFolder}/otelcol_filter/otelcol`,
+  };
 }
 
 /** Packs and installs this checkout, unless its sources are unchanged. Returns the words that start `conveyor`. */

@@ -5,7 +5,7 @@ import { isListening } from "../../connectors/servers/server_program.ts";
 import { Child } from "../../fixtures/process/child.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { cpuMsOf, rssMaxOf } from "../process_usage.ts";
-import { copiesOf, type Shape } from "./shapes.ts";
+import type { Shape } from "./shapes.ts";
 import { local, siteOf, sourceId, type Subject, token } from "./site.ts";
 
 /** CPU time and memory are those of the subject alone. */
@@ -21,7 +21,7 @@ export interface Figures {
 export interface Rig extends AsyncDisposable {
   /** The subject's process. */
   readonly pid: number;
-  /** Pushes for this time, and waits for all acks. Throws unless the sinks have exactly the acked records. */
+  /** Pushes for this time, and waits for all acks. Throws unless each sink has exactly its acked records. */
   push(seconds: number): Promise<Figures>;
   /** Makes the sinks stop answering, or continue. Calls can then time out, so records may arrive twice. */
   stall(stalls: boolean): Promise<void>;
@@ -33,7 +33,11 @@ interface Tally {
   readonly sum: string;
 }
 
-interface SourceReport extends Tally {
+type Tallies = readonly [all: Tally, eu: Tally, us: Tally];
+
+interface SourceReport {
+  /** The acked records that each sink must have. */
+  readonly due: Tallies;
   readonly seconds: number;
   readonly p50Ms: number;
 }
@@ -83,6 +87,14 @@ export async function startRig(
   const source = await startPeer("source", { target: local(site.entry) });
 
   let mayRepeat = false;
+  async function checkSinks(due: Tallies): Promise<void> {
+    const stored: Tallies = JSON.parse(await sink.ask("count"));
+    if (mayRepeat) {
+      const hasAll = due.every((it, at) => stored[at]!.records >= it.records);
+      assert(hasAll, "records are lost");
+    } else assertEquals(stored, due, "the sinks differ from what was acked");
+  }
+
   const running = starting.move();
   return {
     pid,
@@ -90,14 +102,12 @@ export async function startRig(
       const beforeMs = cpuMsOf(pid);
       const acked: SourceReport = JSON.parse(await source.ask(`${seconds}s`));
       const cpuMs = cpuMsOf(pid) - beforeMs;
-      const stored: Tally = JSON.parse(await sink.ask("count"));
-      const due = times(copiesOf(shape), acked);
-      if (mayRepeat) assert(stored.records >= due.records, "records are lost");
-      else assertEquals(stored, due, "the sinks differ from what was acked");
+      await checkSinks(acked.due);
+      const { records } = acked.due[0];
       return {
-        records: acked.records,
-        perSecond: acked.records / acked.seconds,
-        cpuUs: 1_000 * cpuMs / acked.records,
+        records,
+        perSecond: records / acked.seconds,
+        cpuUs: 1_000 * cpuMs / records,
         p50Ms: acked.p50Ms,
         peakMib: rssMaxOf(pid) / 2 ** 20,
       };
@@ -108,8 +118,4 @@ export async function startRig(
     },
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   };
-}
-
-function times(copies: number, { records, sum }: Tally): Tally {
-  return { records: copies * records, sum: `${BigInt(copies) * BigInt(sum)}` };
 }

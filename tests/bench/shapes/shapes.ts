@@ -101,8 +101,3 @@ export const shapes: Readonly<Record<string, Shape>> = {
   },
   json: { ...direct, text: "`route` on the payload", condition: "json" },
 };
-
-/** The number of sinks that get each record. */
-export function copiesOf(shape: Shape): number {
-  return shape.condition ? 2 : 1;
-}

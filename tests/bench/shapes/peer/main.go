@@ -22,7 +22,7 @@ type shape struct {
 var settings struct {
 	shape
 	OTLP                      bool     // speak the Collector's protocol
-	Listen                    []string // the addresses of a service
+	Listen                    []string // the address of a service, or of each sink
 	Target                    string   // where the peer sends its records
 	SourceID, Token           string
 	CAFile, CertFile, KeyFile string
@@ -39,11 +39,14 @@ func (t *tally) add(other tally) {
 	t.Sum += other.Sum
 }
 
+// tallies has one tally for each sink: all, eu and us.
+type tallies [3]tally
+
 func main() {
 	roles := map[string]func() func(line string) any{
 		"source":  startSource,
 		"service": startService,
-		"sink":    startSink,
+		"sink":    startSinks,
 	}
 	if len(os.Args) != 3 || roles[os.Args[1]] == nil {
 		log.Fatal("usage: peer source|service|sink SETTINGS")

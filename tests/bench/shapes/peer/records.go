@@ -34,7 +34,10 @@ func readDigits(place []byte) (number uint64) {
 	return number
 }
 
-func regionOf(i int) string { return []string{"eu", "us"}[i*7/3%2] }
+// regionalSinkOf is the index of the sink whose condition matches record i of a batch.
+func regionalSinkOf(i int) int { return 1 + i*7/3%2 }
+
+func regionOf(i int) string { return []string{1: "eu", 2: "us"}[regionalSinkOf(i)] }
 
 func keyOf(i int) string { return fmt.Sprintf("customer-%06d", i%settings.Keys) }
 

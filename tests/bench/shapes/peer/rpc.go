@@ -62,8 +62,8 @@ func call(conn *grpc.ClientConn, method string, request []byte) (answer []byte, 
 
 type methods map[string]func(request []byte) []byte
 
-// serve answers unary calls at each of the peer's addresses.
-func serve(service string, answers methods) {
+// serve answers unary calls at an address.
+func serve(address, service string, answers methods) {
 	identity := insecure.NewCredentials()
 	if settings.TLS {
 		identity = must(credentials.NewServerTLSFromFile(settings.CertFile, settings.KeyFile))
@@ -87,8 +87,6 @@ func serve(service string, answers methods) {
 		description.Methods = append(description.Methods, grpc.MethodDesc{MethodName: name, Handler: handler})
 	}
 	server.RegisterService(description, nil)
-	for _, address := range settings.Listen {
-		listener := must(net.Listen("tcp", address))
-		go func() { check(server.Serve(listener)) }()
-	}
+	listener := must(net.Listen("tcp", address))
+	go func() { check(server.Serve(listener)) }()
 }

@@ -17,16 +17,17 @@ func hasLookup() bool { return settings.Service == "lookup" || settings.Service 
 
 // startService serves the stage between the source and the sinks.
 func startService() func(string) any {
+	address := settings.Listen[0]
 	switch {
 	case settings.OTLP:
 		// The Collector takes no records from an answer, so they go to its second receiver.
 		conn := dial()
 		handBack := func(request []byte) []byte { return must(call(conn, otlpExport, request)) }
-		serve(otlpService, methods{"Export": handBack})
+		serve(address, otlpService, methods{"Export": handBack})
 	case hasLookup():
-		serve("conveyor.lookup.LookupService", methods{"BatchLookup": lookUp})
+		serve(address, "conveyor.lookup.LookupService", methods{"BatchLookup": lookUp})
 	default:
-		serve("conveyor.transform.TransformService", methods{"ProcessBatch": transform})
+		serve(address, "conveyor.transform.TransformService", methods{"ProcessBatch": transform})
 	}
 	return func(string) any { return nil }
 }
@@ -65,30 +66,39 @@ type sink struct {
 	stored tally
 }
 
-// startSink answers the line "count" with the tally since the last such line. Between the lines "stall" and
-// "go on", it answers no call.
-func startSink() func(string) any {
-	s := &sink{}
-	if settings.OTLP {
-		serve(otlpService, methods{"Export": s.export})
-	} else {
-		answers := methods{"WriteBatch": s.writeBatch}
-		if settings.DropsRepeats {
-			answers["GetCapacity"] = func([]byte) []byte { return putVarint(nil, 21, 1) }
-		}
-		serve("conveyor.sink.SinkService", answers)
+// startSinks answers the line "count" with each sink's tally since the last such line. Between the lines
+// "stall" and "go on", the sinks answer no call.
+func startSinks() func(string) any {
+	var sinks [len(tallies{})]sink
+	for i := range sinks {
+		sinks[i].serveAt(settings.Listen[i])
 	}
 	return func(line string) any {
-		switch line {
-		case "stall":
-			s.mutex.Lock()
-		case "go on":
-			s.mutex.Unlock()
-		case "count":
-			return s.takeTally()
+		var stored tallies
+		for i := range sinks {
+			switch s := &sinks[i]; line {
+			case "stall":
+				s.mutex.Lock()
+			case "go on":
+				s.mutex.Unlock()
+			case "count":
+				stored[i] = s.takeTally()
+			}
 		}
-		return nil
+		return stored
 	}
+}
+
+func (s *sink) serveAt(address string) {
+	if settings.OTLP {
+		serve(address, otlpService, methods{"Export": s.export})
+		return
+	}
+	answers := methods{"WriteBatch": s.writeBatch}
+	if settings.DropsRepeats {
+		answers["GetCapacity"] = func([]byte) []byte { return putVarint(nil, 21, 1) }
+	}
+	serve(address, "conveyor.sink.SinkService", answers)
 }
 
 func (s *sink) takeTally() (taken tally) {

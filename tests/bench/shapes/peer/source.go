@@ -15,7 +15,7 @@ const pushEvents = "/conveyor.source.SourceRouter/Push"
 type pusher func() (first uint64)
 
 type report struct {
-	tally
+	Due     tallies `json:"due"`
 	Seconds float64 `json:"seconds"`
 	P50Ms   float64 `json:"p50Ms"`
 }
@@ -66,14 +66,25 @@ func unaryPusher(conn *grpc.ClientConn, method string, t template) pusher {
 	}
 }
 
+// addBatch adds each record of an acked batch to the sinks that must have it.
+func (due *tallies) addBatch(first uint64, size int) {
+	for i := range size {
+		record := tally{1, first + uint64(i)}
+		due[0].add(record)
+		if settings.Condition != "" {
+			due[regionalSinkOf(i)].add(record)
+		}
+	}
+}
+
 func pushFor(duration time.Duration, push pusher) report {
 	var (
 		mutex     sync.Mutex
-		acked     tally
+		due       tallies
 		latencies []time.Duration
 		workers   sync.WaitGroup
 	)
-	start, size := time.Now(), uint64(settings.Batch)
+	start := time.Now()
 	for range settings.InFlight {
 		workers.Go(func() {
 			for time.Since(start) < duration {
@@ -81,7 +92,7 @@ func pushFor(duration time.Duration, push pusher) report {
 				first := push()
 				mutex.Lock()
 				latencies = append(latencies, time.Since(sent))
-				acked.add(tally{size, size*first + size*(size-1)/2})
+				due.addBatch(first, settings.Batch)
 				mutex.Unlock()
 			}
 		})
@@ -89,5 +100,5 @@ func pushFor(duration time.Duration, push pusher) report {
 	workers.Wait()
 	seconds := time.Since(start).Seconds()
 	slices.Sort(latencies)
-	return report{acked, seconds, 1000 * latencies[len(latencies)/2].Seconds()}
+	return report{due, seconds, 1000 * latencies[len(latencies)/2].Seconds()}
 }
