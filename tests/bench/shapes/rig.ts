@@ -4,18 +4,23 @@ import { assert, assertEquals } from "@std/assert";
 import { isListening } from "../../connectors/servers/server_program.ts";
 import { Child } from "../../fixtures/process/child.ts";
 import { until } from "../../fixtures/time/until.ts";
+import { percentile } from "../load.ts";
 import { cpuMsOf, rssMaxOf } from "../process_usage.ts";
-import type { Shape } from "./shapes.ts";
+import { pushesPerSecond, type Shape } from "./shapes.ts";
 import { local, siteOf, sourceId, type Subject, token } from "./site.ts";
 
-/** CPU time and memory are those of the subject alone. */
+/** Figures at the top rate. CPU time and memory are those of the subject alone. */
 export interface Figures {
   readonly records: number;
   readonly perSecond: number;
   readonly cpuUs: number;
-  /** From a push to the ack of its last record. */
-  readonly p50Ms: number;
   readonly peakMib: number;
+}
+
+/** Times at the fixed rate, from a push's planned time to the ack of its last record. */
+export interface Latency {
+  readonly p50Ms: number;
+  readonly p999Ms: number;
 }
 
 export interface Rig extends AsyncDisposable {
@@ -23,6 +28,8 @@ export interface Rig extends AsyncDisposable {
   readonly pid: number;
   /** Pushes for this time, and waits for all acks. Throws unless each sink has exactly its acked records. */
   push(seconds: number): Promise<Figures>;
+  /** Sends this many pushes at the fixed rate, and checks the sinks as `push` does. */
+  pace(pushes: number): Promise<Latency>;
   /** Makes the sinks stop answering, or continue. Calls can then time out, so records may arrive twice. */
   stall(stalls: boolean): Promise<void>;
 }
@@ -39,7 +46,8 @@ interface SourceReport {
   /** The acked records that each sink must have. */
   readonly due: Tallies;
   readonly seconds: number;
-  readonly p50Ms: number;
+  /** Only at the fixed rate. */
+  readonly latenciesMs?: readonly number[];
 }
 
 /** `peer` is the path of the Go program. */
@@ -87,6 +95,10 @@ export async function startRig(
   const source = await startPeer("source", { target: local(site.entry) });
 
   let mayRepeat = false;
+  async function send(load: object): Promise<SourceReport> {
+    return JSON.parse(await source.ask(JSON.stringify(load)));
+  }
+
   async function checkSinks(due: Tallies): Promise<void> {
     const stored: Tallies = JSON.parse(await sink.ask("count"));
     if (mayRepeat) {
@@ -100,7 +112,7 @@ export async function startRig(
     pid,
     async push(seconds) {
       const beforeMs = cpuMsOf(pid);
-      const acked: SourceReport = JSON.parse(await source.ask(`${seconds}s`));
+      const acked = await send({ batch: shape.batch, seconds });
       const cpuMs = cpuMsOf(pid) - beforeMs;
       await checkSinks(acked.due);
       const { records } = acked.due[0];
@@ -108,8 +120,20 @@ export async function startRig(
         records,
         perSecond: records / acked.seconds,
         cpuUs: 1_000 * cpuMs / records,
-        p50Ms: acked.p50Ms,
         peakMib: rssMaxOf(pid) / 2 ** 20,
+      };
+    },
+    async pace(pushes) {
+      const { due, latenciesMs } = await send({
+        batch: shape.pacedBatch,
+        pushes,
+        perSecond: pushesPerSecond,
+      });
+      await checkSinks(due);
+      const sorted = latenciesMs!.toSorted((a, b) => a - b);
+      return {
+        p50Ms: percentile(sorted, 0.5),
+        p999Ms: percentile(sorted, 0.999),
       };
     },
     async stall(stalls) {

@@ -7,8 +7,11 @@ export interface Shape {
   readonly service?: "transform" | "lookup" | "cached";
   /** What the conditions of two more sinks read. Each of these sinks gets a part of the records. */
   readonly condition?: "metadata" | "sparse" | "json";
+  /** The records of a push at the top rate. */
   readonly batch: number;
-  /** Batches without an ack. */
+  /** The records of a push at the fixed rate. */
+  readonly pacedBatch: number;
+  /** Batches without an ack, at the top rate. */
   readonly inFlight: number;
   /** The size of a payload. */
   readonly bytes: number;
@@ -23,9 +26,13 @@ export interface Shape {
   readonly tls?: boolean;
 }
 
+/** The fixed rate for latency. It is far below the top rate of both subjects in each shape. */
+export const pushesPerSecond = 200;
+
 const direct: Shape = {
   text: "source → sink",
   batch: 500,
+  pacedBatch: 10,
   inFlight: 16,
   bytes: 256,
 };
@@ -57,17 +64,20 @@ export const shapes: Readonly<Record<string, Shape>> = {
     text: "`plain` with 8 records of 64 KiB a batch",
     bytes: 65_536,
     batch: 8,
+    pacedBatch: 1,
   },
   one: {
     ...plain,
     text: "`plain` with 64 batches of one record",
     batch: 1,
+    pacedBatch: 1,
     inFlight: 64,
   },
   alone: {
     ...plain,
     text: "`plain` with one record at a time",
     batch: 1,
+    pacedBatch: 1,
     inFlight: 1,
   },
   lookup: { ...plain, text: "source → lookup → sink", service: "lookup" },

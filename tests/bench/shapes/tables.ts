@@ -1,31 +1,47 @@
 /** Writes the tables of the manual, in Markdown. */
 import { median } from "../load.ts";
-import type { Figures } from "./rig.ts";
+import type { Figures, Latency } from "./rig.ts";
+import { pushesPerSecond } from "./shapes.ts";
 
-export interface Round {
-  readonly router: Figures;
-  readonly collector: Figures;
+/** The same measurement of both subjects. */
+export interface Pair<T> {
+  readonly router: T;
+  readonly collector: T;
 }
 
-export interface Result {
+export interface Measured {
+  readonly rounds: readonly Pair<Figures>[];
+  readonly latency: Pair<Latency>;
+}
+
+export interface Result extends Measured {
   readonly name: string;
   readonly text: string;
-  readonly rounds: readonly Round[];
+  /** The router's work that the Collector does not do. */
+  readonly skipped: readonly string[];
 }
+
+type Pairs<Figure extends string> = readonly Pair<Record<Figure, number>>[];
 
 const readmeShapes = ["plain", "mixed"];
 
-const columns: readonly (readonly [string, keyof Figures])[] = [
-  ["records a second", "perSecond"],
-  ["CPU µs a record", "cpuUs"],
-  ["latency in ms, p50", "p50Ms"],
-  ["peak MiB", "peakMib"],
-];
+const columns: Readonly<Record<string, (result: Result) => string>> = {
+  "records a second": (it) => cellOf(it.rounds, "perSecond"),
+  "CPU µs a record": (it) => cellOf(it.rounds, "cpuUs"),
+  "peak MiB": (it) => cellOf(it.rounds, "peakMib"),
+  [`p50 ms at ${pushesPerSecond} pushes/s`]: (it) =>
+    cellOf([it.latency], "p50Ms"),
+  "p99.9 ms": (it) => cellOf([it.latency], "p999Ms"),
+  "Collector skips": (it) => it.skipped.join(", "),
+};
 
-/** The router's figure as a multiple of the Collector's in the same round. It is the median of the rounds. */
-export function ratioOf({ rounds }: Result, figure: keyof Figures): number {
+/** The router's figure as a multiple of the Collector's in the same pair. It is the median of the pairs. */
+export function ratioOf<Figure extends string>(
+  pairs: Pairs<NoInfer<Figure>>,
+  figure: Figure,
+): number {
   return median(
-    rounds.map(({ router, collector }) => router[figure] / collector[figure]),
+    pairs.map(({ router, collector }) => router[figure] / collector[figure]),
   );
 }
 
@@ -46,16 +62,21 @@ export function tablesOf(results: readonly Result[]): string {
   );
 }
 
-/** For example "298,000 (0.87 ×)". */
 export function cellsOf(result: Result): string[] {
-  return columns.map(([, figure]) => {
-    const value = median(result.rounds.map(({ router }) => router[figure]))
-      .toLocaleString("en-US", {
-        minimumSignificantDigits: 3,
-        maximumSignificantDigits: 3,
-      });
-    return `${value} (${ratioOf(result, figure).toFixed(2)} ×)`;
-  });
+  return Object.values(columns).map((cell) => cell(result));
+}
+
+/** For example "298,000 (0.87 ×)". */
+function cellOf<Figure extends string>(
+  pairs: Pairs<NoInfer<Figure>>,
+  figure: Figure,
+): string {
+  const value = median(pairs.map(({ router }) => router[figure]))
+    .toLocaleString("en-US", {
+      minimumSignificantDigits: 3,
+      maximumSignificantDigits: 3,
+    });
+  return `${value} (${ratioOf(pairs, figure).toFixed(2)} ×)`;
 }
 
 function tableOf(
@@ -64,16 +85,16 @@ function tableOf(
   rows: readonly string[][],
 ): string {
   if (rows.length === 0) return "";
-  const head = [...labels, ...columns.map(([title]) => title)];
+  const head = [...labels, ...Object.keys(columns)];
   const widths = head.map((_, at) =>
     Math.max(...[head, ...rows].map((row) => row[at]!.length))
   );
-  const isLabel = (at: number) => at < labels.length;
+  const isText = (at: number) => at < labels.length || at === head.length - 1;
   const rule = widths.map((width, at) =>
-    (isLabel(at) ? "" : ":").padStart(width, "-")
+    (isText(at) ? "" : ":").padStart(width, "-")
   );
   const pad = (cell: string, at: number) =>
-    isLabel(at) ? cell.padEnd(widths[at]!) : cell.padStart(widths[at]!);
+    isText(at) ? cell.padEnd(widths[at]!) : cell.padStart(widths[at]!);
   const lines = [head, rule, ...rows].map((row) =>
     `| ${row.map(pad).join(" | ")} |\n`
   );

@@ -14,7 +14,7 @@ import (
 
 // shape has the fields of Shape in ../shapes.ts that a peer needs.
 type shape struct {
-	Batch, InFlight, Bytes, Keys   int
+	InFlight, Bytes, Keys          int
 	Service, Condition             string
 	Unary, DropsRepeats, Gzip, TLS bool
 }

@@ -86,6 +86,8 @@ type template struct {
 	payloads, sequences [][]byte
 }
 
+func (t template) size() int { return len(t.payloads) }
+
 // fill returns a request whose records are numbered from first on.
 func (t template) fill(first uint64) []byte {
 	if t.batchID != nil {
@@ -101,9 +103,9 @@ func (t template) fill(first uint64) []byte {
 }
 
 // recordsTemplate is a message of the stream PushRecords.
-func recordsTemplate() template {
+func recordsTemplate(size int) template {
 	batch := putBytes(nil, 1, make([]byte, digits))
-	for i := range settings.Batch {
+	for i := range size {
 		id := putText(nil, 1, settings.SourceID)
 		if partition := i % partitions; partition > 0 {
 			id = putVarint(id, 2, uint64(partition))
@@ -122,9 +124,9 @@ func recordsTemplate() template {
 }
 
 // eventsTemplate is a request of the call Push.
-func eventsTemplate() template {
+func eventsTemplate(size int) template {
 	t := template{request: putText(nil, 1, settings.SourceID)}
-	for i := range settings.Batch {
+	for i := range size {
 		t.request = putBytes(t.request, 2, putContent(nil, i))
 	}
 	for event := range each(t.request, 2) {
@@ -134,10 +136,10 @@ func eventsTemplate() template {
 }
 
 // logsTemplate is an export of OTLP. Keys and metadata are attributes of the log records.
-func logsTemplate() template {
+func logsTemplate(size int) template {
 	const timeTag, timeNs = 0x09, 1_700_000_000_000_000_000
 	var scope []byte
-	for i := range settings.Batch {
+	for i := range size {
 		record := binary.LittleEndian.AppendUint64([]byte{timeTag}, timeNs)
 		record = putBytes(record, 5, putBytes(nil, 1, payloadOf(i)))
 		attributes := metadataOf(i)

@@ -1,8 +1,9 @@
 package main
 
 import (
-	"slices"
+	"encoding/json"
 	"sync"
+	"syscall"
 	"time"
 
 	"google.golang.org/grpc"
@@ -12,34 +13,48 @@ import (
 const pushEvents = "/conveyor.source.SourceRouter/Push"
 
 // pusher sends one batch, and waits for its ack. It returns the number of the batch's first record.
-type pusher func() (first uint64)
+type pusher func(template) (first uint64)
+
+// load is a line of the source's input. It has either Seconds, or Pushes and PerSecond.
+type load struct {
+	Batch             int
+	Seconds           float64 // push at the top rate for this time
+	Pushes, PerSecond int     // push at a fixed rate
+}
 
 type report struct {
-	Due     tallies `json:"due"`
-	Seconds float64 `json:"seconds"`
-	P50Ms   float64 `json:"p50Ms"`
+	Due         tallies   `json:"due"`
+	Seconds     float64   `json:"seconds"`
+	LatenciesMs []float64 `json:"latenciesMs,omitempty"`
 }
 
-// startSource answers a line such as "3s" with a report, after it has pushed for that time and has all acks.
+// startSource answers each load with a report, after it has pushed that load and has all acks.
 func startSource() func(string) any {
-	push := connect()
-	return func(line string) any { return pushFor(must(time.ParseDuration(line)), push) }
+	push, templateOf := connect()
+	return func(line string) any {
+		var l load
+		check(json.Unmarshal([]byte(line), &l))
+		if l.PerSecond > 0 {
+			return pushAtFixedRate(l, push, templateOf(l.Batch))
+		}
+		return pushAtTopRate(l, push, templateOf(l.Batch))
+	}
 }
 
-func connect() pusher {
+func connect() (pusher, func(size int) template) {
 	var options []grpc.CallOption
 	if settings.Gzip {
 		options = append(options, grpc.UseCompressor(gzip.Name))
 	}
 	conn := dial(options...)
 	if settings.OTLP {
-		return unaryPusher(conn, otlpExport, logsTemplate())
+		return unaryPusher(conn, otlpExport), logsTemplate
 	}
 	check(awaitPipeline(conn))
 	if settings.Unary {
-		return unaryPusher(conn, pushEvents, eventsTemplate())
+		return unaryPusher(conn, pushEvents), eventsTemplate
 	}
-	return streamPusher(conn)
+	return streamPusher(conn), recordsTemplate
 }
 
 // awaitPipeline waits until a push without events succeeds.
@@ -52,13 +67,13 @@ func awaitPipeline(conn *grpc.ClientConn) error {
 	}
 }
 
-func unaryPusher(conn *grpc.ClientConn, method string, t template) pusher {
+func unaryPusher(conn *grpc.ClientConn, method string) pusher {
 	var mutex sync.Mutex
 	var next uint64
-	return func() uint64 {
+	return func(t template) uint64 {
 		mutex.Lock()
 		first := next
-		next += uint64(settings.Batch)
+		next += uint64(t.size())
 		request := t.fill(first)
 		mutex.Unlock()
 		must(call(conn, method, request))
@@ -77,28 +92,53 @@ func (due *tallies) addBatch(first uint64, size int) {
 	}
 }
 
-func pushFor(duration time.Duration, push pusher) report {
-	var (
-		mutex     sync.Mutex
-		due       tallies
-		latencies []time.Duration
-		workers   sync.WaitGroup
-	)
+// pushAtTopRate keeps a fixed number of batches in flight.
+func pushAtTopRate(l load, push pusher, t template) (r report) {
+	var mutex sync.Mutex
+	var workers sync.WaitGroup
 	start := time.Now()
 	for range settings.InFlight {
 		workers.Go(func() {
-			for time.Since(start) < duration {
-				sent := time.Now()
-				first := push()
+			for time.Since(start).Seconds() < l.Seconds {
+				first := push(t)
 				mutex.Lock()
-				latencies = append(latencies, time.Since(sent))
-				due.addBatch(first, settings.Batch)
+				r.Due.addBatch(first, t.size())
 				mutex.Unlock()
 			}
 		})
 	}
 	workers.Wait()
-	seconds := time.Since(start).Seconds()
-	slices.Sort(latencies)
-	return report{due, seconds, 1000 * latencies[len(latencies)/2].Seconds()}
+	r.Seconds = time.Since(start).Seconds()
+	return r
+}
+
+// pushAtFixedRate starts each push at its planned time, even if earlier pushes have no ack. Each latency counts
+// from the planned time, so a pause shows in every push that it delays.
+func pushAtFixedRate(l load, push pusher, t template) (r report) {
+	var mutex sync.Mutex
+	var pushes sync.WaitGroup
+	start := time.Now()
+	for n := range l.Pushes {
+		planned := start.Add(time.Duration(n) * time.Second / time.Duration(l.PerSecond))
+		sleepUntil(planned)
+		pushes.Go(func() {
+			first := push(t)
+			latency := time.Since(planned)
+			mutex.Lock()
+			defer mutex.Unlock()
+			r.Due.addBatch(first, t.size())
+			r.LatenciesMs = append(r.LatenciesMs, 1000*latency.Seconds())
+		})
+	}
+	pushes.Wait()
+	r.Seconds = time.Since(start).Seconds()
+	return r
+}
+
+// sleepUntil uses the kernel's timer, because time.Sleep can add a millisecond to each latency.
+func sleepUntil(moment time.Time) {
+	for left := time.Until(moment); left > 0; left = time.Until(moment) {
+		duration := syscall.NsecToTimespec(left.Nanoseconds())
+		_ = syscall.Nanosleep(&duration, nil) // after a signal, the loop sleeps again
+	}
 }

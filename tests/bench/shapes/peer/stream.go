@@ -9,9 +9,8 @@ import (
 
 // pushStream is a call of PushRecords. It sends only as many records as the router has given credits for.
 type pushStream struct {
-	stream   grpc.ClientStream
-	template template
-	unacked  sync.Map // the number of a batch's first record -> a *sync.WaitGroup of its records
+	stream  grpc.ClientStream
+	unacked sync.Map // the number of a batch's first record -> a *sync.WaitGroup of its records
 
 	sending sync.Mutex
 	next    uint64
@@ -24,23 +23,22 @@ func streamPusher(conn *grpc.ClientConn) pusher {
 	kind := &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
 	p := &pushStream{
 		stream:   must(conn.NewStream(callContext(), kind, "/conveyor.source.SourceRouter/PushRecords")),
-		template: recordsTemplate(),
 		credited: sync.NewCond(&sync.Mutex{}),
 	}
 	go p.receive()
 	return p.push
 }
 
-func (p *pushStream) push() uint64 {
-	p.takeCredits()
+func (p *pushStream) push(t template) uint64 {
+	p.takeCredits(t.size())
 	var records sync.WaitGroup
-	records.Add(settings.Batch)
+	records.Add(t.size())
 
 	p.sending.Lock()
 	first := p.next
-	p.next += uint64(settings.Batch)
+	p.next += uint64(t.size())
 	p.unacked.Store(first, &records)
-	check(p.stream.SendMsg(p.template.fill(first)))
+	check(p.stream.SendMsg(t.fill(first)))
 	p.sending.Unlock()
 
 	records.Wait()
@@ -48,13 +46,13 @@ func (p *pushStream) push() uint64 {
 	return first
 }
 
-func (p *pushStream) takeCredits() {
+func (p *pushStream) takeCredits(count int) {
 	p.credited.L.Lock()
 	defer p.credited.L.Unlock()
-	for p.credits < settings.Batch {
+	for p.credits < count {
 		p.credited.Wait()
 	}
-	p.credits -= settings.Batch
+	p.credits -= count
 }
 
 func (p *pushStream) addCredits(credits int) {
