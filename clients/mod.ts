@@ -130,6 +130,7 @@ export type {
   PodReplica,
   RegisterSidecarRequest,
   RegisterSidecarResponse,
+  RouterSources,
   RemoteSidecar,
   SidecarCommand,
   SidecarHeartbeatRequest,

@@ -47,6 +47,11 @@ const progressForm = /^(.*) \(pipeline (.*)\)$/s;
 const cursorEnding = /\/\d+\/(start\/)?$/;
 const routersKey = /^conveyor(-turns)?\//;
 
+/**
+ * The names that one token reaches.
+ *
+ * @internal
+ */
 export class Reach {
   readonly patterns: NamePatterns;
   readonly #facts: NameFacts;

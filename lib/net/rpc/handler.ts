@@ -22,7 +22,7 @@ export interface CallContext {
   readonly peer: string;
   /** Name of the caller's token or certificate. */
   readonly caller?: string | undefined;
-  /** The names that the caller may see. Absent if its token has no limits. @internal */
+  /** The names that the caller may see. Absent if its token has no limits. */
   readonly reach?: Reach | undefined;
   /** The address of this server that the caller has used: `host:port`. */
   readonly host?: string;
