@@ -48,7 +48,13 @@ for (
         `${await packageOf(release)}${folder}/consensus/replicated_head.ts`
       );
       const read = await released.decodeHead(sent(encodeHead(head)), 0);
-      assertEquals(await decodeHead(sent(released.encodeHead(read)), 0), {
+      const requests: (readonly [string, string])[] = [];
+      const rest = await decodeHead(
+        sent(released.encodeHead(read)),
+        0,
+        (key, answer) => requests.push([key, answer.toHex()]),
+      );
+      assertEquals({ ...rest, requests }, {
         ...head,
         timeline: emptyTimeline,
       });

@@ -140,9 +140,11 @@ export class Replicated<Event> {
    */
   async restoring(pieces: AsyncIterable<Uint8Array>): Promise<() => void> {
     const chunks = unframed(pieces);
-    const { atMs, level, members, requests, timeline } = await decodeHead(
+    const requests = new RequestTable();
+    const { atMs, level, members, timeline } = await decodeHead(
       chunks,
       this.levelKnown,
+      (key, answer) => requests.set(key, answer),
     );
     const restoration = this.#machine.restoring();
     for await (const chunk of chunks) restoration.push(chunk);
@@ -152,10 +154,7 @@ export class Replicated<Event> {
       this.#level = level;
       this.#timeline = timeline;
       this.#members = new Members(members);
-      this.#requests = new RequestTable();
-      for (const [key, answer] of requests) {
-        this.#requests.set(key, Uint8Array.fromHex(answer));
-      }
+      this.#requests = requests;
     };
   }
 

@@ -14,7 +14,7 @@ import { emptyTimeline, type Timeline } from "./timeline.ts";
 /** Both texts are hexadecimal. */
 type KeptRequest = readonly [key: string, answer: string];
 
-/** The decoded head. */
+/** The contents of a head. */
 export interface ReplicatedHead {
   readonly atMs: number;
   /** The highest level of an applied command. */
@@ -56,12 +56,14 @@ export function* encodeHead(
 
 /**
  * Reads the head from the first `chunks`. The others belong to the state machine. Throws
- * FailedPrecondition if the level is above `levelMax`.
+ * FailedPrecondition if the level is above `levelMax`. `onRequest` gets the requests of each chunk
+ * as it arrives, oldest first. To handle all of them in one turn would stop records.
  */
 export async function decodeHead(
   chunks: AsyncIterator<Uint8Array>,
   levelMax: number,
-): Promise<ReplicatedHead> {
+  onRequest: (key: string, answer: Uint8Array) => void = () => {},
+): Promise<Omit<ReplicatedHead, "requests">> {
   try {
     const reader = new WireReader(await next(chunks));
     const format = reader.uint32();
@@ -77,14 +79,13 @@ export async function decodeHead(
     const timeline = reader.pos < reader.end
       ? readTimeline(reader)
       : emptyTimeline;
-    const requests: KeptRequest[] = [];
     for (let group = 0; group < groups; group++) {
       const reader = new WireReader(await next(chunks));
       while (reader.pos < reader.end) {
-        requests.push([reader.bytes().toHex(), reader.bytes().toHex()]);
+        onRequest(reader.bytes().toHex(), reader.bytes());
       }
     }
-    return { atMs, level, members, requests, timeline };
+    return { atMs, level, members, timeline };
   } catch (cause) {
     if (!(cause instanceof WireError)) throw cause;
     throw damaged(`its head is malformed: ${cause.message}`);

@@ -1,7 +1,8 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { encodeEnvelope } from "../../../../lib/metadata/consensus/envelope.ts";
 import { encodeMembershipContext } from "../../../../lib/metadata/consensus/membership_context.ts";
 import { Replicated } from "../../../../lib/metadata/consensus/replicated.ts";
+import { RequestTable } from "../../../../lib/metadata/consensus/request_table.ts";
 import type {
   StateMachine,
 } from "../../../../lib/metadata/consensus/state_machine.ts";
@@ -161,6 +162,41 @@ Deno.test("Replicated.restoring() changes nothing before the new state is instal
   assertEquals([machine.count, target.atMs], [1, 20]);
   install();
   assertEquals([machine.count, target.atMs], [5, 10]);
+});
+
+Deno.test("Replicated.restoring() stores the answers piece by piece, and none in the turn that installs them", async () => {
+  const count = 40_000, source = new Replicated(new Counter());
+  for (let n = 0; n < count; n++) {
+    const requestId = Uint8Array.fromHex(`${n}`.padStart(32, "0"));
+    const data = encodeEnvelope({
+      requestId,
+      atMs: 10,
+      command: new Uint8Array([1]),
+      level: 0,
+    });
+    source.apply({ index: n + 2, term: 1, type: "normal", data });
+  }
+  let stored = 0;
+  const { set } = RequestTable.prototype;
+  using stack = new DisposableStack();
+  stack.defer(() => RequestTable.prototype.set = set);
+  RequestTable.prototype.set = function (key, answer) {
+    stored++;
+    set.call(this, key, answer);
+  };
+  const target = new Replicated(new Counter());
+  const install = await target.restoring((async function* () {
+    for (const piece of source.snapshot()) {
+      const before = stored;
+      yield piece;
+      assert(stored - before < count / 2);
+    }
+  })());
+  const first = "0".repeat(32);
+  assertEquals([stored, target.answerTo(first)], [count, undefined]);
+  install();
+  assertEquals(stored, count);
+  assertEquals(target.answerTo(first), new Uint8Array([1]));
 });
 
 Deno.test("Replicated.restoring() refuses a damaged header, and keeps its state", async () => {
