@@ -44,6 +44,7 @@ export const tasks: Readonly<Record<string, Task>> = {
       shapes: run("tests/bench/shapes_bench.ts"),
       state: run("--v8-flags=--expose-gc", "tests/bench/state_bench.ts"),
       steady: run("tests/bench/steady_bench.ts"),
+      turns: run("tests/bench/turns_bench.ts"),
     },
   },
   fuzz: {
