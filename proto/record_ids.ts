@@ -31,6 +31,14 @@ export class RecordIds {
     return "";
   }
 
+  /** Visits the source id of each run of records with the same one. */
+  eachSourceId(visit: (sourceId: string) => void): void {
+    const { sourceIds, count } = this;
+    for (let i = 0; i < count; i++) {
+      if (i === 0 || sourceIds[i] !== sourceIds[i - 1]) visit(sourceIds[i]!);
+    }
+  }
+
   /** True if a record has no source id. */
   get hasNameless(): boolean {
     const at = this.sourceIds.indexOf("");

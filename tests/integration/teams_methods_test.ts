@@ -93,8 +93,10 @@ function textOf(path: readonly Field[]): string {
 
 /** A request with a name of the team in each field, except in `foreign`. Protobuf merges the joined messages. */
 function requestOf(type: Type, foreign?: string): Uint8Array {
+  // A push reads only the last batch of a message.
+  const isLast = (path: Field[]) => Number(textOf(path) === foreign);
   return new Uint8Array(
-    namesIn(type).flatMap((path) => {
+    namesIn(type).sort((a, b) => isLast(a) - isLast(b)).flatMap((path) => {
       const name = textOf(path) === foreign ? "payroll" : "shop-a";
       const message = path.reduceRight<unknown>(
         (inner, { name: key, keyType, repeated }) => ({
@@ -291,4 +293,33 @@ Deno.test("a joint pause changes nothing if it names the pipeline of another tea
     assertStringIncludes(message, 'the call names "payroll"');
   }
   assertEquals((await admin.listPipelines()).length, 2);
+});
+
+Deno.test("a batch is refused whole if a later record has the source id of another team", async () => {
+  const { setup, stored } = await shopRouter();
+  await using _ = setup;
+  const channel = await Channel.connect(setup.url, shop("source"));
+  setup.own({ [Symbol.asyncDispose]: () => channel.close() });
+  const records = numbers(3).map(({ id, payload }, at) => ({
+    id: { ...id, sourceId: at === 1 ? "payroll" : "shop-web" },
+    payload,
+  }));
+  const init = { init: { sourceId: "shop-web" } },
+    batch = { batch: { records } };
+  const paths = ["source.SourceRouter", "sidecar.SidecarDataPlane"]
+    .map((service) => `/conveyor.${service}/PushRecords`);
+  for (const path of paths) {
+    const codec = codecOf(requestTypeAt(path));
+    const messages = path.includes("Plane") ? [init, batch] : [batch];
+    const answers = channel.stream(
+      { path, kind: "bidi", request: rawCodec, response: rawCodec },
+      ReadableStream.from(messages.map((each) => codec.encode(each).slice())),
+    );
+    const error = await rejection(
+      Array.fromAsync(answers),
+      Code.PermissionDenied,
+    );
+    assertStringIncludes(error.message, 'the call names "payroll"');
+  }
+  assertEquals(stored, []);
 });

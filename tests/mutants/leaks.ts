@@ -34,6 +34,15 @@ export const leakMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "a limited source can push the records of another team",
+  job: "integration/teams_methods",
+  filter: "refused whole",
+  edits: [{
+    file: "lib/records/flow/admission/source_session.ts",
+    from: "view.ids.eachSourceId(requireSource)",
+    to: "requireSource(view.ids.firstSourceId)",
+  }],
+}, {
   name: "a limited token can join the group of another team",
   job: "integration/teams_methods",
   filter: "each limited role",

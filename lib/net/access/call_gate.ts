@@ -122,15 +122,20 @@ export class CallGate {
     const { facts, isRequired } = this.#access;
     const limit = new CallLimit(path, new Reach(caller.only!, facts));
     let refusal: ConveyorError | undefined;
+    const refuse = (why: string | undefined): void => {
+      const reason = this.#beyondLimits(path, call, caller, why);
+      if (reason === undefined) return;
+      const metadata = { [beyondLimitsKey]: ["true"] };
+      throw refusal = new ConveyorError(Code.PermissionDenied, reason, {
+        metadata,
+      });
+    };
     return {
       reach: this.#access.reachOf(caller)!,
-      check: (request) => {
-        const why = limit.refusalOf(request);
-        const reason = this.#beyondLimits(path, call, caller, why);
-        if (reason === undefined) return;
-        throw refusal = new ConveyorError(Code.PermissionDenied, reason, {
-          metadata: { [beyondLimitsKey]: ["true"] },
-        });
+      check: (request) => refuse(limit.refusalOf(request)),
+      takeOverSourceIds: () => {
+        limit.skipRecords();
+        return (sourceId) => refuse(limit.refusalOfSource(sourceId));
       },
       shownAnswer: (answer) => isRequired ? limit.shownAnswer(answer) : answer,
       // A handler can wrap the refusal of a later request in an error of its own.

@@ -4,7 +4,12 @@ import { type Field, type Rpc, Type } from "../../../proto/declarations.ts";
 import { schema } from "../../../proto/schema.ts";
 import { ConveyorError, quote } from "../../base/errors.ts";
 import { withoutForeignNames } from "./hidden_names.ts";
-import { methodNames, type NamesRow, outOfReach } from "./method_names.ts";
+import {
+  methodNames,
+  type NamesRow,
+  outOfReach,
+  recordSources,
+} from "./method_names.ts";
 import type { NameKind, Reach } from "./reach.ts";
 import {
   type Choice,
@@ -23,6 +28,8 @@ interface NameField {
 interface Rule extends NamesRow {
   readonly rpc: Rpc;
   readonly names: Choice<NameField>;
+  /** The same without the ids of pushed records. */
+  readonly namesBesideRecords: Choice<NameField>;
   readonly required: readonly NameField[];
   readonly sentences: Choice<true>;
 }
@@ -55,10 +62,15 @@ function ruleAt(path: string): Rule | undefined {
     kind: kind.replace("?", "") as NameKind,
     isRequired: !kind.endsWith("?"),
   }));
+  const choiceOf = (chosen: readonly NameField[]) =>
+    choiceOfPaths(rpc.request, chosen.map((each) => [each.path, each]));
   const rule: Rule = {
     ...row,
     rpc,
-    names: choiceOfPaths(rpc.request, fields.map((each) => [each.path, each])),
+    names: choiceOf(fields),
+    namesBesideRecords: choiceOf(
+      fields.filter((it) => it.path !== recordSources),
+    ),
     required: fields.filter(({ isRequired }) => isRequired),
     sentences: choiceOfFields(rpc.response, holdsSentences),
   };
@@ -78,6 +90,8 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 export class CallLimit {
   readonly #rule: Rule;
   readonly #reach: Reach;
+  #names: Choice<NameField>;
+  #acceptedSource = "";
   /** The last plain name that was in reach. All records of a stream usually have the same source id. */
   #accepted: Uint8Array = new Uint8Array();
 
@@ -85,6 +99,19 @@ export class CallLimit {
   constructor(path: string, reach: Reach) {
     this.#rule = ruleAt(path)!;
     this.#reach = reach;
+    this.#names = this.#rule.names;
+  }
+
+  /** From now on, the handler asks `refusalOfSource` for the records of a batch. To read them twice would cost 6 %. */
+  skipRecords(): void {
+    this.#names = this.#rule.namesBesideRecords;
+  }
+
+  refusalOfSource(sourceId: string): string | undefined {
+    if (sourceId === "" || sourceId === this.#acceptedSource) return undefined;
+    if (!this.#reach.has(sourceId)) return outOfReach(sourceId);
+    this.#acceptedSource = sourceId;
+    return undefined;
   }
 
   /** Why the request is out of reach. Undefined if it is not. Throws WireError if it is malformed. */
@@ -118,10 +145,10 @@ export class CallLimit {
 
   #refusalOfNames(request: Uint8Array): string | undefined {
     if (this.#reach.patterns.matchesAll) return undefined;
-    const { names, required } = this.#rule;
+    const { required } = this.#rule;
     const missing = required.length > 0 ? new Set(required) : undefined;
     let refusal: string | undefined;
-    visitTexts(request, names, (field, start, end) => {
+    visitTexts(request, this.#names, (field, start, end) => {
       missing?.delete(field);
       refusal ??= this.#refusalOfText(field, request, start, end);
     });

@@ -14,6 +14,8 @@ export interface CallLimits {
   readonly reach: Reach;
   /** Throws PermissionDenied if the request names something out of reach. */
   check(request: Uint8Array): void;
+  /** See `CallContext.takeOverSourceIds`. */
+  takeOverSourceIds(): (sourceId: string) => void;
   /** Undefined if a stream must leave the answer out. */
   shownAnswer(answer: Uint8Array): Uint8Array | undefined;
   shownError(error: unknown): unknown;

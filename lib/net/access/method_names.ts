@@ -48,8 +48,9 @@ const byFilter: NamesRow = { fields: { "filter.pipelineId": "pipeline?" } };
 const bySourceAndReader: NamesRow = {
   fields: { sourceId: "name", pipelineId: "pipeline?" },
 };
+export const recordSources = "batch.records.id.sourceId";
 const pushed: Fields = {
-  "batch.records.id.sourceId": "name?",
+  [recordSources]: "name?",
   "batch.watermark.sourceId": "name?",
   "givenUp.sourceId": "name?",
 };

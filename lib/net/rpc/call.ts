@@ -274,6 +274,10 @@ class ServerCallContext implements CallContext {
     return this.limits?.reach;
   }
 
+  takeOverSourceIds(): ((sourceId: string) => void) | undefined {
+    return this.limits?.takeOverSourceIds();
+  }
+
   get limits(): CallLimits | undefined {
     return this.#gated?.limits;
   }

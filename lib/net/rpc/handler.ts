@@ -24,6 +24,11 @@ export interface CallContext {
   readonly caller?: string | undefined;
   /** The names that the caller may see. Absent if its token has no limits. */
   readonly reach?: Reach | undefined;
+  /**
+   * For a handler that reads the source id of each pushed record anyway. From now on, the server leaves these ids to it.
+   * The returned function throws if the caller's token does not reach an id. Undefined for a token without limits.
+   */
+  takeOverSourceIds?(): ((sourceId: string) => void) | undefined;
   /** The address of this server that the caller has used: `host:port`. */
   readonly host?: string;
   /** Time until the deadline of the caller, in ms. Absent without a deadline. */

@@ -59,7 +59,7 @@ export interface PushWire {
 }
 
 export type PushCall =
-  & Pick<CallContext, "signal" | "answersPing">
+  & Pick<CallContext, "signal" | "answersPing" | "takeOverSourceIds">
   & Partial<Pick<CallContext, "peer">>;
 
 /** The messages of all streams that wait for `caughtUp`. */
@@ -68,6 +68,7 @@ let catchingUpBytes = 0;
 /** Connects the messages of one stream with the session of its source. */
 export class PushReceiver implements SourceListener {
   readonly answers: AnswerQueue = new AnswerQueue(() => this.#wake());
+  readonly requireSource: SourceListener["requireSource"];
   readonly #wire: PushWire;
   readonly #session: SourceSession;
   readonly #signal: AbortSignal;
@@ -91,9 +92,11 @@ export class PushReceiver implements SourceListener {
     wire: PushWire,
     open: (listener: SourceListener) => SourceSession,
     requests: AsyncIterable<Uint8Array>,
-    { signal, answersPing, peer = "" }: PushCall,
+    call: PushCall,
     caughtUp: () => Promise<void> = () => Promise.resolve(),
   ) {
+    const { signal, answersPing, peer = "" } = call;
+    this.requireSource = call.takeOverSourceIds?.();
     this.#wire = wire;
     this.#session = open(this);
     this.#session.peer = peer;

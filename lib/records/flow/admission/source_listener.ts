@@ -15,6 +15,8 @@ export interface SourceListener {
   pressed(level: BackpressureLevel, pause: boolean, pauseMs?: number): void;
   /** Reports why offered numbers may have been used. */
   warned?(reason: string): void;
+  /** Throws if the client may not push records of this source. Called before a batch has any effect. */
+  readonly requireSource?: ((sourceId: string) => void) | undefined;
   /** Called when `mayRead` becomes true again. */
   readable(): void;
   /**
