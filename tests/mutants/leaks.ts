@@ -39,8 +39,8 @@ export const leakMutants: readonly Mutant[] = [{
   filter: "refused whole",
   edits: [{
     file: "lib/records/flow/admission/source_session.ts",
-    from: "view.ids.eachSourceId(requireSource)",
-    to: "requireSource(view.ids.firstSourceId)",
+    from: "this.#listener.requireSources?.(view.ids);",
+    to: "",
   }],
 }, {
   name: "a limited token can join the group of another team",

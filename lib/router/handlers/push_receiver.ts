@@ -68,7 +68,7 @@ let catchingUpBytes = 0;
 /** Connects the messages of one stream with the session of its source. */
 export class PushReceiver implements SourceListener {
   readonly answers: AnswerQueue = new AnswerQueue(() => this.#wake());
-  readonly requireSource: SourceListener["requireSource"];
+  readonly #requireSource: ((sourceId: string) => void) | undefined;
   readonly #wire: PushWire;
   readonly #session: SourceSession;
   readonly #signal: AbortSignal;
@@ -96,7 +96,7 @@ export class PushReceiver implements SourceListener {
     caughtUp: () => Promise<void> = () => Promise.resolve(),
   ) {
     const { signal, answersPing, peer = "" } = call;
-    this.requireSource = call.takeOverSourceIds?.();
+    this.#requireSource = call.takeOverSourceIds?.();
     this.#wire = wire;
     this.#session = open(this);
     this.#session.peer = peer;
@@ -143,6 +143,10 @@ export class PushReceiver implements SourceListener {
 
   warned = (reason: string): void => {
     if (this.#hasTraits) this.answers.put(this.#wire.warned(reason));
+  };
+
+  requireSources: NonNullable<SourceListener["requireSources"]> = (ids) => {
+    if (this.#requireSource) ids.eachSourceId(this.#requireSource);
   };
 
   readable: SourceListener["readable"] = () => this.#wake();

@@ -1,4 +1,5 @@
 /** The side of a stream that gets the answers of its session. */
+import type { RecordIds } from "../../../../proto/record_ids.ts";
 import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
 import { type InboundBatch, Outcome } from "../acks/inbound_batch.ts";
 
@@ -15,8 +16,8 @@ export interface SourceListener {
   pressed(level: BackpressureLevel, pause: boolean, pauseMs?: number): void;
   /** Reports why offered numbers may have been used. */
   warned?(reason: string): void;
-  /** Throws if the client may not push records of this source. Called before a batch has any effect. */
-  readonly requireSource?: ((sourceId: string) => void) | undefined;
+  /** Throws if the client may not push records with these ids. Called before a batch has any effect. */
+  requireSources?(ids: Pick<RecordIds, "eachSourceId">): void;
   /** Called when `mayRead` becomes true again. */
   readable(): void;
   /**

@@ -237,8 +237,7 @@ export class SourceSession implements BatchSender {
     if (!this.#isOpenFor(bytes)) return;
     const view = this.#host.context.views.records.take();
     const badTexts = readBatch(view, bytes, start, end);
-    const { requireSource } = this.#listener;
-    if (requireSource) view.ids.eachSourceId(requireSource);
+    this.#listener.requireSources?.(view.ids);
     if (view.count === 0) {
       this.awaitsAcks(awaitedAcksIn(bytes.subarray(start, end)));
     }
