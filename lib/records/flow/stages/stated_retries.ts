@@ -48,7 +48,8 @@ export class StatedRetries implements Retries {
 
   get blocked(): Failure | undefined {
     const { batch, calls } = this.#calling;
-    const isHeld = calls.some((at) => at === this.#blocked);
+    // A batch that was given up has released its records.
+    const isHeld = batch.count > 0 && calls.some((at) => at === this.#blocked);
     return isHeld ? blockedAt(batch, this.#blocked!) : undefined;
   }
 

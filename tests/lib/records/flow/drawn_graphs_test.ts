@@ -34,3 +34,6 @@ Deno.test("Flow loses nothing when drawn commands move routes between readers", 
     });
   }
 });
+
+Deno.test("Flow can delete a pipeline that holds a blocked record, while it deletes another", () =>
+  new DrawnRun(38).play());
