@@ -44,7 +44,7 @@ function spans({ process }: RouterNode, kind: SpanKind): Span[] {
     .map((line) => JSON.parse(line.slice(kind.length)));
 }
 
-/** Prints the longest turn of each router among those that overlap its `windows`. */
+/** Prints the longest turn of each router during its `windows`. */
 async function show(
   what: string,
   windows: (pod: RouterNode) => readonly Span[],

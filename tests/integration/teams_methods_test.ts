@@ -246,7 +246,7 @@ Deno.test("optional tokens serve and count a call beyond the limits", async () =
   assert((await refusals())! > 1);
 });
 
-Deno.test("a limited operator is told why it applies nothing", async () => {
+Deno.test("the router says why a limited operator cannot apply a pipeline", async () => {
   const { setup } = await shopRouter();
   await using _ = setup;
   await using team = await AdminClient.connect(setup.url, shop("operator"));

@@ -143,7 +143,7 @@ export class MixedCluster implements AsyncDisposable {
     return { id, url, services: services.join() };
   }
 
-  /** Starts the sidecar of a pod, after a graceful stop of the one that runs. */
+  /** Stops the running sidecar of a pod gracefully, and starts a new sidecar. */
   async startSidecar(pod: Pod, plan: PodPlan): Promise<ServerProcess> {
     const { version, token, known, routers = this.urls } = plan;
     const before = this.#sidecars.get(pod);
