@@ -1,12 +1,12 @@
 /** Calls between a router and a Worker, in both directions. Errors keep their code. */
 import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import { moveFirstBuffer } from "../../base/first_move.ts";
 import { PassingMap } from "../../base/passing_map.ts";
 import type { Problem } from "../../base/problem.ts";
 import { movedBytesMin } from "./limits.ts";
 
-// When the first buffer of a thread moves, V8 discards all compiled code that reads bytes. So one moves now.
-new ArrayBuffer(1).transfer();
+moveFirstBuffer();
 
 /** The signal of a method aborts when its caller no longer waits. */
 type Method = (request: never, signal: AbortSignal) => unknown;

@@ -7,7 +7,10 @@
  * on the garbage that has accumulated.
  */
 import { prefixBytes, returnBytes } from "../../base/byte_pool.ts";
+import { moveFirstBuffer } from "../../base/first_move.ts";
 import { releasedBytesMin } from "../limits.ts";
+
+moveFirstBuffer();
 
 /**
  * Frees the buffer of `bytes` at once. The caller must be sure that nobody reads it again: later
