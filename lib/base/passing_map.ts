@@ -10,7 +10,7 @@ interface Slot<V> {
 
 /** A map for short-lived values. Deleted keys stay in memory for a while, so they must be small. */
 export class PassingMap<K extends number | string, V> {
-  readonly #slots = new Map<K, Slot<V>>();
+  #slots = new Map<K, Slot<V>>();
 
   get size(): number {
     return this.#slots.size;
@@ -35,7 +35,10 @@ export class PassingMap<K extends number | string, V> {
     const slot = this.#slots.get(key);
     if (slot === undefined) return false;
     slot.value = undefined;
-    return this.#slots.delete(key);
+    // Deleting the last key would make a new table among the old objects, where only a full collection frees it.
+    if (this.#slots.size === 1) this.#slots = new Map();
+    else this.#slots.delete(key);
+    return true;
   }
 
   clear(): void {

@@ -3,6 +3,7 @@
  * Counts the open calls of each instance. If a connection is lost, any of its calls can be the cause. So a loss says
  * something about a call only if no other call was open.
  */
+import { PassingMap } from "../../base/passing_map.ts";
 
 /** The calls of one instance. */
 interface Calls {
@@ -14,7 +15,7 @@ interface Calls {
 }
 
 export class CallLedger {
-  readonly #calls: Map<string, Calls> = new Map();
+  readonly #calls: PassingMap<string, Calls> = new PassingMap();
 
   /** Counts a new call and returns its number. */
   begin(instanceId: string): number {

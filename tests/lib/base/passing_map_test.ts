@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { PassingMap } from "../../../lib/base/passing_map.ts";
+import { assertDiesYoung } from "../../fixtures/process/young_garbage.ts";
 
 Deno.test("PassingMap keeps the latest values, in order, until they are deleted", () => {
   const map = new PassingMap<number, string>().set(1, "a").set(2, "b");
@@ -34,3 +35,14 @@ Deno.test("PassingMap frees deleted values, even if it is old", async () => {
   const peakMb = Number(new TextDecoder().decode(stdout)) / 1e6;
   assert(peakMb > 0 && peakMb < 25, `${peakMb} MB`);
 });
+
+/** With one Map for all keys, 15 MB would survive. */
+Deno.test("PassingMap leaves no old garbage when one key at a time passes", () =>
+  assertDiesYoung(`
+    import { PassingMap } from "${
+    import.meta.resolve("../../../lib/base/passing_map.ts")
+  }";
+    const map = new PassingMap();
+    function repeat() {
+      for (let i = 0; i < 1_000; i++) map.set(i, i).delete(i);
+    }`));
