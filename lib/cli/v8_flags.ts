@@ -1,17 +1,27 @@
 // Pure
 /** The flags of V8 with which we start Deno. Deno ignores such flags once it runs. */
 
-/** Under the lightest steady load, V8 lets the young generation grow to 64 MiB. This flag keeps it at a quarter. */
-export const serverV8Flag = "--max-semi-space-size=8";
+/** Each flag of a server, with the pattern of the user's flags that replace it. */
+const serverFlags: readonly (readonly [flag: string, replacedBy: RegExp])[] = [
+  // Under the lightest steady load, V8 would let the young generation grow to 64 MiB.
+  ["--max-semi-space-size=8", /semi.space/],
+  // Deno runs all tasks of a full collection in a row, which stops records for 30 ms. Without them, V8's threads do that work.
+  ["--no-incremental-marking-task", /marking.task/],
+];
 
-/** Deno's flags for a command. `own` is the user's `DENO_V8_FLAGS`, which Deno ranks below its command line. */
+/** The flags of a server, with commas between them. `own` is the user's `DENO_V8_FLAGS`, which Deno ranks below its command line. */
+export function serverV8Flags(own = ""): string {
+  return serverFlags.filter(([, replacedBy]) => !replacedBy.test(own))
+    .map(([flag]) => flag).join(",");
+}
+
+/** Deno's flags for a command. */
 export function v8FlagsFor(
   command: string | undefined,
   own = "",
 ): readonly string[] {
-  // Without this flag, the code cache lacks each function that is compiled at its first call. It takes about 10 MiB.
-  if (command !== "serve" && command !== "sidecar") {
-    return ["--v8-flags=--no-lazy"];
-  }
-  return /semi.space/.test(own) ? [] : [`--v8-flags=${serverV8Flag}`];
+  const isServer = command === "serve" || command === "sidecar";
+  // Without `--no-lazy`, the code cache lacks each function that is compiled at its first call. It takes about 10 MiB.
+  const flags = isServer ? serverV8Flags(own) : "--no-lazy";
+  return flags === "" ? [] : [`--v8-flags=${flags}`];
 }

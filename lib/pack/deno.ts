@@ -17,7 +17,7 @@ import {
   sourceFiles,
   writeFile,
 } from "./package_files.ts";
-import { serverV8Flag } from "../cli/v8_flags.ts";
+import { serverV8Flags } from "../cli/v8_flags.ts";
 import { runStaged } from "./run_staged.ts";
 
 warnAboutRelease();
@@ -42,7 +42,7 @@ function argumentsFor(stage: string): readonly string[] {
         "--allow-all",
         "--no-check",
         "--exclude-unused-npm",
-        `--v8-flags=${serverV8Flag}`,
+        `--v8-flags=${serverV8Flags()}`,
         ...flags,
         manifest.exports["./conveyor"],
       ];

@@ -1,15 +1,23 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { serverV8Flag, v8FlagsFor } from "../../../lib/cli/v8_flags.ts";
+import { serverV8Flags, v8FlagsFor } from "../../../lib/cli/v8_flags.ts";
 
-Deno.test("v8FlagsFor() limits the young generation of a server, unless the user has set its size", () => {
-  const limited = [`--v8-flags=${serverV8Flag}`];
-  assertEquals(v8FlagsFor("serve"), limited);
-  assertEquals(v8FlagsFor("sidecar", "--heap-growing-percent=50"), limited);
-  assertEquals(v8FlagsFor("serve", "--max_semi_space_size=32"), []);
+Deno.test("v8FlagsFor() gives a server each flag that the user has not replaced", () => {
+  const young = "--max-semi-space-size=8";
+  const marking = "--no-incremental-marking-task";
+  const both = [`--v8-flags=${young},${marking}`];
+  assertEquals(v8FlagsFor("serve"), both);
+  assertEquals(v8FlagsFor("sidecar", "--heap-growing-percent=50"), both);
+  assertEquals(v8FlagsFor("serve", "--max_semi_space_size=32"), [
+    `--v8-flags=${marking}`,
+  ]);
+  assertEquals(v8FlagsFor("serve", "--incremental-marking-task"), [
+    `--v8-flags=${young}`,
+  ]);
+  assertEquals(v8FlagsFor("serve", serverV8Flags()), []);
   assertEquals(v8FlagsFor("copy"), ["--v8-flags=--no-lazy"]);
 });
 
-Deno.test("the image, the unit of systemd and the manual have the flag of a server", () => {
+Deno.test("the image, the unit of systemd and the manual have the flags of a server", () => {
   const files = [
     "deploy/Dockerfile",
     "deploy/conveyor.service",
@@ -18,7 +26,7 @@ Deno.test("the image, the unit of systemd and the manual have the flag of a serv
   for (const file of files) {
     assertStringIncludes(
       Deno.readTextFileSync(new URL(`../../../docs/${file}`, import.meta.url)),
-      `DENO_V8_FLAGS=${serverV8Flag}`,
+      `DENO_V8_FLAGS=${serverV8Flags()}`,
     );
   }
 });
