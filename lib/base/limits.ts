@@ -40,7 +40,7 @@ export const heapLookMs = 1_000;
 export const heapTrimMs = 60_000;
 /** A heap that uses more waits longer in proportion, so that its trims take no larger share of the time. */
 export const cheapTrimBytes = 48 * 1024 * 1024;
-/** A router loads the code of its pipelines after its first trim. For so long, a second trim can follow. */
+/** A router loads the code of its pipelines after its first trim. A second trim can run within this time. */
 export const startTrimMs = 5_000;
 /** A heap that has grown by this much since its last trim is trimmed again. */
 export const heapSlackBytes = 12 * 1024 * 1024;

@@ -74,7 +74,7 @@ export function trimWhenLarge(): Disposable {
   return trimWhenGrown(onceFrugalBytes, Infinity, firstRss);
 }
 
-/** Begins when the process first has `firstRss` bytes. From `frugalRss` on, memory counts as tight. From `untilMs` on, only that counts. */
+/** Begins when the process first has `firstRss` bytes. From `frugalRss` on, memory counts as tight. After `untilMs`, it trims only if memory is tight. */
 function trimWhenGrown(
   frugalRss: number,
   untilMs: number,

@@ -4,7 +4,8 @@
 /** Each flag of a server, with the pattern of the user's flags that replace it. */
 const serverFlags: readonly (readonly [flag: string, replacedBy: RegExp])[] = [
   // Under the lightest steady load, V8 would let the young generation grow to 64 MiB.
-  ["--max-semi-space-size=8", /semi.space/],
+  // `--max-heap-size` sets that size too, and V8 can abort if it gets both.
+  ["--max-semi-space-size=8", /semi.space|max.heap.size/],
   // Deno runs all tasks of a full collection in a row, which stops records for 30 ms. Without them, V8's threads do that work.
   ["--no-incremental-marking-task", /marking.task/],
 ];

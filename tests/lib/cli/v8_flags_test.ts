@@ -7,9 +7,9 @@ Deno.test("v8FlagsFor() gives a server each flag that the user has not replaced"
   const both = [`--v8-flags=${young},${marking}`];
   assertEquals(v8FlagsFor("serve"), both);
   assertEquals(v8FlagsFor("sidecar", "--heap-growing-percent=50"), both);
-  assertEquals(v8FlagsFor("serve", "--max_semi_space_size=32"), [
-    `--v8-flags=${marking}`,
-  ]);
+  for (const own of ["--max_semi_space_size=32", "--max-heap-size=512"]) {
+    assertEquals(v8FlagsFor("serve", own), [`--v8-flags=${marking}`]);
+  }
   assertEquals(v8FlagsFor("serve", "--incremental-marking-task"), [
     `--v8-flags=${young}`,
   ]);
