@@ -81,8 +81,11 @@ function configIn(folder: string, linkOf: (link: string) => string): string {
   return `--config=${path}`;
 }
 
-/** Deno would ask its makers for a newer version. Only a variable stops that, and `deno install` cannot set one. */
-function endUpdateChecks(): void {
+/**
+ * `deno install` cannot set variables. Without the first, Deno would ask its makers for a newer version. The flags of V8
+ * are a variable too, so that the user's own value wins.
+ */
+function setVariables(): void {
   const { values } = parseArgs({
     args: flags,
     options: { root: { type: "string" }, name: { type: "string", short: "n" } },
@@ -99,11 +102,11 @@ function endUpdateChecks(): void {
   );
   if (!existsSync(script)) return;
   const text = Deno.readTextFileSync(script);
-  writeFile(
-    script,
-    text.replace(/^#!.*\n/, "$&export DENO_NO_UPDATE_CHECK=1\n"),
-  );
+  const lines = `export DENO_NO_UPDATE_CHECK=1
+case "$1" in serve | sidecar) export DENO_V8_FLAGS="\${DENO_V8_FLAGS-${serverV8Flags()}}" ;; esac
+`;
+  writeFile(script, text.replace(/^#!.*\n/, (first) => first + lines));
 }
 
 await runStaged((stage) => [Deno.execPath(), tool!, ...argumentsFor(stage)]);
-if (tool === "install" && Deno.exitCode === 0) endUpdateChecks();
+if (tool === "install" && Deno.exitCode === 0) setVariables();

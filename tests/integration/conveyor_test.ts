@@ -1,5 +1,6 @@
 /** The program `conveyor`, as `deno install -g` makes it from a checkout. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { serverV8Flags } from "../../lib/cli/v8_flags.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { Shell } from "../fixtures/process/shell.ts";
@@ -23,9 +24,10 @@ Deno.test("conveyor has the commands of ctl, the servers and completion, in any 
     // A stand-in for Deno shows what the command passes to it.
     assertEquals(
       await shell.output(
-        `printf '#!/bin/sh\\necho $DENO_NO_UPDATE_CHECK' > bin/deno; chmod +x bin/deno
-        env -u DENO_NO_UPDATE_CHECK conveyor`,
+        `printf '#!/bin/sh\\necho $DENO_NO_UPDATE_CHECK $DENO_V8_FLAGS' > bin/deno; chmod +x bin/deno
+        unset DENO_NO_UPDATE_CHECK DENO_V8_FLAGS
+        conveyor; conveyor serve; DENO_V8_FLAGS=--own conveyor sidecar`,
       ),
-      "1\n",
+      `1\n1 ${serverV8Flags()}\n1 --own\n`,
     );
   }));
