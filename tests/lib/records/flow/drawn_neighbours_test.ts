@@ -82,7 +82,7 @@ function run(seed: number): void {
     time.pass(1_000);
     checkBytes();
   }
-  // The default of `on_error` blames a good record if the outage ends during its test. No other letter may exist.
+  // The default of `on_error` blames a good record if the outage ends during its test. No other dead letter may exist.
   const overtaken = world.letters.filter(({ errorMessage }) =>
     errorMessage.endsWith("If an outage ended just then, this record is sound")
   );
