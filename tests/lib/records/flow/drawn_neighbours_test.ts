@@ -82,20 +82,10 @@ function run(seed: number): void {
     time.pass(1_000);
     checkBytes();
   }
-  // The default of `on_error` blames a good record if the outage ends during its test. No other dead letter may exist.
-  const overtaken = world.letters.filter(({ errorMessage }) =>
-    errorMessage.endsWith("If an outage ended just then, this record is sound")
-  );
-  for (const each of neighbours) {
-    each.assertDelivered(
-      overtaken.filter(({ pipelineId }) => pipelineId === each.id).length,
-    );
-  }
+  for (const each of neighbours) each.assertDelivered();
   assertEquals([flow.inFlight.records, flow.inFlight.bytes], [0, 0]);
   assertEquals(flow.usedRuns[0]!.context.budget.expectedBytes, 0);
-  assertEquals(world.letters, overtaken);
-  // That happens to about one team in 1,000.
-  assert(overtaken.length <= 3, `${overtaken.length} records are blamed`);
+  assertEquals(world.letters, []);
   void flow.close();
 }
 
