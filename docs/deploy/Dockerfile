@@ -34,7 +34,7 @@ EXPOSE 50051 50052 9464
 # Each setting has a variable: CONVEYOR_PIPELINES, CONVEYOR_LOG_FORMAT, …
 ENV CONVEYOR_DATA_DIR=/data
 ENV DENO_NO_UPDATE_CHECK=1
-ENV DENO_V8_FLAGS=--max-semi-space-size=8,--no-incremental-marking-task
+ENV DENO_V8_FLAGS=--max-semi-space-size=8,--no-incremental-marking-task,--concurrent-turbofan-max-threads=1
 
 # The image has no curl.
 HEALTHCHECK --start-period=60s --interval=5s \

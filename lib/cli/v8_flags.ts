@@ -8,6 +8,8 @@ const serverFlags: readonly (readonly [flag: string, replacedBy: RegExp])[] = [
   ["--max-semi-space-size=8", /semi.space|max.heap.size/],
   // Deno runs all tasks of a full collection in a row, which stops records for 30 ms. Without them, V8's threads do that work.
   ["--no-incremental-marking-task", /marking.task/],
+  // V8 would optimize code on four threads at once. On a small machine, they take the cores from the records.
+  ["--concurrent-turbofan-max-threads=1", /turbofan.max.threads/],
 ];
 
 /** The flags of a server, with commas between them. `own` is the user's `DENO_V8_FLAGS`, which Deno ranks below its command line. */

@@ -4,14 +4,20 @@ import { serverV8Flags, v8FlagsFor } from "../../../lib/cli/v8_flags.ts";
 Deno.test("v8FlagsFor() gives a server each flag that the user has not replaced", () => {
   const young = "--max-semi-space-size=8";
   const marking = "--no-incremental-marking-task";
-  const both = [`--v8-flags=${young},${marking}`];
-  assertEquals(v8FlagsFor("serve"), both);
-  assertEquals(v8FlagsFor("sidecar", "--heap-growing-percent=50"), both);
+  const threads = "--concurrent-turbofan-max-threads=1";
+  const all = [`--v8-flags=${young},${marking},${threads}`];
+  assertEquals(v8FlagsFor("serve"), all);
+  assertEquals(v8FlagsFor("sidecar", "--heap-growing-percent=50"), all);
   for (const own of ["--max_semi_space_size=32", "--max-heap-size=512"]) {
-    assertEquals(v8FlagsFor("serve", own), [`--v8-flags=${marking}`]);
+    assertEquals(v8FlagsFor("serve", own), [
+      `--v8-flags=${marking},${threads}`,
+    ]);
   }
   assertEquals(v8FlagsFor("serve", "--incremental-marking-task"), [
-    `--v8-flags=${young}`,
+    `--v8-flags=${young},${threads}`,
+  ]);
+  assertEquals(v8FlagsFor("serve", "--concurrent-turbofan-max-threads=4"), [
+    `--v8-flags=${young},${marking}`,
   ]);
   assertEquals(v8FlagsFor("serve", serverV8Flags()), []);
   assertEquals(v8FlagsFor("copy"), ["--v8-flags=--no-lazy"]);
