@@ -294,7 +294,7 @@ Deno.test("a sidecar serves a pushed and a pulled source while stuck pipelines h
   });
   await using neighbours = await Neighbours.connect({
     router: setup.url,
-    sidecar: await sidecar.url(),
+    sidecar,
     metrics,
   }, gone);
   for (const source of ["pushed", "pulled"]) {

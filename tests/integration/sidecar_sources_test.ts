@@ -87,13 +87,22 @@ function lineOf(negates = false) {
   };
 }
 
-/** Adds the function and removes it again, while records flow. */
+/** How many records have entered the flow of the sidecar. */
+async function takenInPod(admin: AdminClient): Promise<bigint> {
+  const found = await admin.getPipeline("line", { includeSidecars: true });
+  return found?.status.sidecarStatuses.numbers?.recordsProcessed ?? 0n;
+}
+
+/** Adds the function and removes it again, while records flow. Resolves when the pod has its source back. */
 async function moveAndBack(admin: AdminClient, stored: readonly number[]) {
   await until(() => stored.length > 0);
   await admin.updatePipeline("line", lineOf(true));
   await until(() => stored.at(-1)! < 0);
+  const taken = await takenInPod(admin);
   await admin.updatePipeline("line", lineOf());
   await until(() => stored.at(-1)! > 0);
+  // The router runs the new version before the sidecar learns of it.
+  await until(async () => await takenInPod(admin) > taken);
 }
 
 for (const [name, connect] of Object.entries(protocols)) {
@@ -126,12 +135,7 @@ for (const [name, connect] of Object.entries(protocols)) {
     const { url } = await podOf(setup);
     await using source = await connect(url);
     const pushed = source.push(numbers(300));
-    await until(async () => {
-      const found = await (await setup.admin()).getPipeline("line", {
-        includeSidecars: true,
-      });
-      return Boolean(found?.status.sidecarStatuses.numbers?.recordsProcessed);
-    });
+    await until(async () => await takenInPod(await setup.admin()) > 0n);
     const stored: number[] = [];
     await setup.sink("late", (record) => void stored.push(numberOf(record)));
     await pushed;

@@ -157,9 +157,8 @@ export async function startPlaces(
   const sidecarUrl = await stack.use(sidecar).url();
   const service = (name: Service) => ({ url: urls[name] });
   const toRouter = (id: string) => SourceClient.connect(cluster.urls[0]!, id);
-  // Until the sidecar has a pipeline, it passes the records to a router.
   const toSidecar = async (id: string) => {
-    await sidecar.line(`Pipeline started pipeline=${id}`);
+    await sidecar.untilAssigned(id);
     return await SourceClient.connectToSidecar(sidecarUrl, id);
   };
   return {
