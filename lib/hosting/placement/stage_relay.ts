@@ -22,6 +22,7 @@ import { hashPair, hashText } from "../../metadata/registry/rendezvous.ts";
 import { exclusionsOf } from "../../metadata/state/exclusions.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
+import { noAnswerOfHop } from "../../net/hop_failure.ts";
 import { isNamedFor } from "../../plan/placement.ts";
 import { ServerFailure } from "../../records/flow/failure.ts";
 import type { CallLimits } from "../../records/flow/ports.ts";
@@ -214,7 +215,7 @@ function notRelayed(nodeId: number, thrown: unknown): ConveyorError {
   const error = asConveyorError(thrown);
   if (error.code === Code.OutOfRange) return error;
   return new UnansweredError(
-    error instanceof UnansweredError ? error.reason : "lost",
+    noAnswerOfHop(error),
     Code.Unavailable,
     `Cannot reach the stage on router ${nodeId}: ${error.message}`,
   );

@@ -16,6 +16,7 @@ import {
   UnansweredError,
 } from "../../base/errors.ts";
 import type { ListedPod } from "../../metadata/state/listings.ts";
+import { noAnswerOfHop } from "../../net/hop_failure.ts";
 import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import type {
   CallBytes,
@@ -107,11 +108,9 @@ function notPassed(sidecarId: string, error: ConveyorError): ConveyorError {
   const text = `Cannot pass the call through sidecar ${quote(sidecarId)}: ${
     reasonIn(error)
   }`;
-  const reason = error instanceof UnansweredError
-    ? error.reason
-    : refusals.includes(error.code)
-    ? "unsent"
-    : "lost";
+  const isRefusal = !(error instanceof UnansweredError) &&
+    refusals.includes(error.code);
+  const reason = isRefusal ? "unsent" : noAnswerOfHop(error);
   return hasCode(error, Code.DeadlineExceeded, Code.Canceled, Code.OutOfRange)
     ? error
     : new UnansweredError(reason, Code.Unavailable, text);
