@@ -113,7 +113,7 @@ export class ConveyorError extends Error {
  * Why a call ended without an answer of its service. `unsent`: the call did not reach the service.
  * `refused`: the server refused the call unread, for instance before a restart. `lost`: the
  * connection was lost. `proxy`: a proxy answered instead of the service, with a page or a bare HTTP
- * status, or the stream was reset.
+ * status, or the stream was reset. A sidecar or router that was to pass the call on counts as a proxy.
  */
 export type NoAnswer = "unsent" | "refused" | "lost" | "proxy";
 

@@ -1,17 +1,19 @@
 /**
- * Goal: records wait while the proxy in front of a sidecar or a router answers UNAVAILABLE, and none becomes a dead
+ * Goal: records wait while the proxy in front of a sidecar or a router answers for it, and none becomes a dead
  * letter. Method: a sidecar advertises the address of its proxy, and a proxy takes the port of a killed router. No leak
  * checks: grpc-js may still be dialling an address that is gone.
  */
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import {
+  Code,
   DeadLetterClient,
   type PodService,
   Sidecar,
   SourceClient,
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { MeshProxy } from "../fixtures/net/mesh_proxy.ts";
+import { onWarning } from "../../lib/base/log.ts";
+import { MeshProxy, type Outage } from "../fixtures/net/mesh_proxy.ts";
 import { chainOf, on } from "../fixtures/routers/chains.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import {
@@ -24,13 +26,19 @@ import { until } from "../fixtures/time/until.ts";
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 const proxyHost = "127.0.0.2";
 const retry = { max_attempts: 2, initial_backoff: "5ms", max_backoff: "20ms" };
-/** Envoy's texts for a call that has not reached its server, and for one that may have. */
-const outages = [
-  "no healthy upstream",
-  "upstream connect error or disconnect/reset before headers. reset reason: connection termination",
+/** Answers of Envoy. */
+const outages: readonly Outage[] = [
+  [Code.Unavailable, "no healthy upstream"],
+  [
+    Code.Unavailable,
+    "upstream connect error or disconnect/reset before headers",
+  ],
+  [Code.Unimplemented, ""],
+  [Code.PermissionDenied, "RBAC: access denied"],
+  [Code.ResourceExhausted, "local_rate_limited"],
 ];
 
-/** Waits until the push has ended, or the proxy has answered far more calls than a record has attempts. */
+/** Waits until the proxy has answered far more calls than a record has attempts. Fails if the push ends before. */
 async function outlast(
   mesh: MeshProxy,
   method: string,
@@ -41,6 +49,7 @@ async function outlast(
   const end = (): void => void (hasEnded = true);
   pushed.then(end, end);
   await until(() => hasEnded || mesh.turnedAway(method) > enough);
+  assert(!hasEnded, `the push has ended during ${mesh.outage}`);
 }
 
 async function assertNoLetters(url: string): Promise<void> {
@@ -95,19 +104,24 @@ for (const [caller, sourceOf] of Object.entries(callers)) {
       setup.ownDialed(await mesh.listen(proxyHost));
       const source = await sourceOf(setup);
       await source.push(numbers(1));
+      using stack = new DisposableStack();
+      const warnings: string[] = [];
+      stack.defer(onWarning((text) => void warnings.push(text)));
 
-      for (const [at, text] of outages.entries()) {
-        mesh.outage = text;
+      for (const [at, outage] of outages.entries()) {
+        mesh.outage = outage;
         const pushed = source.push(numbers(1, at + 2));
         await outlast(mesh, "PassCall", pushed);
-        mesh.outage = "";
+        mesh.outage = undefined;
         await pushed;
       }
 
-      assertEquals(stored, [1, 2, 3]);
+      assertEquals(stored, [1, 2, 3, 4, 5, 6]);
       await assertNoLetters(setup.url);
+      // The mesh may have passed a call on before it answered UNAVAILABLE.
+      assertStringIncludes(warnings.join("\n"), "Write got no answer");
       const atRouter = (await admin.metrics()).conveyor_records_accepted_total;
-      assertEquals(atRouter, caller === "router" ? 3 : 0);
+      assertEquals(atRouter, caller === "router" ? stored.length : 0);
     });
   }
 }
@@ -132,8 +146,8 @@ Deno.test(
     const pushed = source.push(numbers(1, 2));
     {
       await using _ = await mesh.listen("127.0.0.1");
-      for (const text of outages) {
-        mesh.outage = text;
+      for (const outage of outages) {
+        mesh.outage = outage;
         await outlast(mesh, "CallStage", pushed);
       }
     }

@@ -94,24 +94,11 @@ function errorOf(sidecarId: string, error: PassedError): ConveyorError {
   });
 }
 
-/** The codes with which a sidecar, or another program at its address, turns a call away. */
-const refusals = [
-  Code.FailedPrecondition,
-  Code.InvalidArgument,
-  Code.NotFound,
-  Code.PermissionDenied,
-  Code.Unauthenticated,
-  Code.Unimplemented,
-];
-
 function notPassed(sidecarId: string, error: ConveyorError): ConveyorError {
   const text = `Cannot pass the call through sidecar ${quote(sidecarId)}: ${
     reasonIn(error)
   }`;
-  const isRefusal = !(error instanceof UnansweredError) &&
-    refusals.includes(error.code);
-  const reason = isRefusal ? "unsent" : noAnswerOfHop(error);
   return hasCode(error, Code.DeadlineExceeded, Code.Canceled, Code.OutOfRange)
     ? error
-    : new UnansweredError(reason, Code.Unavailable, text);
+    : new UnansweredError(noAnswerOfHop(error), Code.Unavailable, text);
 }

@@ -6,16 +6,18 @@ import {
 } from "../../../lib/base/errors.ts";
 import { noAnswerOfHop } from "../../../lib/net/hop_failure.ts";
 
-Deno.test("UNAVAILABLE from a hop is an outage, and no lost connection", () => {
-  const errors = [
-    new ConveyorError(Code.Unavailable, "no healthy upstream"),
-    new ConveyorError(Code.Unavailable, "the server is stopping"),
-    new ConveyorError(Code.Internal, "no healthy upstream"),
-    new UnansweredError("lost", Code.Unavailable, "the connection was lost"),
-    new UnansweredError("refused", Code.Unavailable, "Stream refused"),
-  ];
-  assertEquals(
-    errors.map(noAnswerOfHop),
-    ["unsent", "proxy", "lost", "lost", "refused"],
-  );
+Deno.test("a status of a hop is an outage or a refusal, unless a record can have caused it", () => {
+  const statuses = [
+    [Code.Unavailable, "the server is stopping", "proxy"],
+    [Code.Unavailable, "latest reset reason: connection failure", "proxy"],
+    [Code.PermissionDenied, "RBAC: access denied", "unsent"],
+    [Code.ResourceExhausted, "local_rate_limited", "unsent"],
+    [Code.ResourceExhausted, "Sent message larger than max (9 vs 8)", "lost"],
+    [Code.Internal, "no healthy upstream", "lost"],
+  ] as const;
+  for (const [code, text, reason] of statuses) {
+    assertEquals(noAnswerOfHop(new ConveyorError(code, text)), reason, text);
+  }
+  const lost = new UnansweredError("lost", Code.Unavailable, "no connection");
+  assertEquals(noAnswerOfHop(lost), "lost");
 });
