@@ -83,12 +83,10 @@ export class PipelineRun implements PipelineScope {
     }
   }
 
-  /** Counts a replayed dead letter. The stages that wait for the store of dead letters must let it through. */
+  /** Counts a replayed dead letter. */
   beginReplay(): void {
     if (this.replays++ > 0) return;
-    for (const stage of this.stages) {
-      if (stage.deadLetters.trouble) stage.wake();
-    }
+    for (const stage of this.stages) stage.replayBegins();
   }
 
   signalFor(hasTimeout: boolean): AbortSignal {

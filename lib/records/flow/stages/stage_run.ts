@@ -297,6 +297,12 @@ export class StageRun implements LaneStage, FlushedStage {
     this.#dispatcher?.pump();
   }
 
+  /** Lets a replay through a full store of dead letters. It follows a repair, so it must not fail without a call. */
+  replayBegins(): void {
+    this.#service?.tryAgain();
+    if (this.deadLetters.trouble) this.wake();
+  }
+
   /** Looks for services again after a change. */
   servicesChanged(): void {
     this.#service?.lookAgain();

@@ -201,6 +201,12 @@ export class StageService {
     this.#outageUntilMs = 0;
   }
 
+  /** Ends the pause of a service that is given up. One further failure gives it up again. */
+  tryAgain(): void {
+    if (!this.isGivenUp) return;
+    for (const model of this.scheduler.models) model.recover();
+  }
+
   /** Starts again without failures, as the records that had them are withdrawn. */
   forgetFailures(): void {
     for (const model of this.scheduler.models) model.recover();

@@ -1,8 +1,14 @@
 /** Replayed dead letters that share a batch. */
-import { assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { UnavailablePolicy } from "@conveyor/grpc";
+import { Code } from "../../../../lib/base/errors.ts";
 import type { Replay } from "../../../../lib/records/flow/admission/replayer.ts";
 import { replayBatchBytesMax } from "../../../../lib/records/limits.ts";
-import { straight, through } from "../../../fixtures/flow/flow_pipelines.ts";
+import {
+  retries,
+  straight,
+  through,
+} from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { passesOn, writesAll } from "../../../fixtures/flow/world_services.ts";
 import { order } from "../../../fixtures/flow/world_source.ts";
@@ -80,4 +86,32 @@ Deno.test("Flow.replayFirst() ends a batch before a refused dead letter, a large
   start();
   world.time.pass(5_000);
   assertEquals(world.sequencesOf("archive").flat(), [1, 3, 4, 5, 6, 7]);
+});
+
+Deno.test("Flow.replayFirst() calls a service at once that a stage has given up, and gives it up again if it is still away", async () => {
+  const { DeadLetter, Drop } = UnavailablePolicy;
+  for (const onUnavailable of [DeadLetter, Drop]) {
+    const world = new FlowWorld();
+    await using flow = world.flow;
+    let isAway = true;
+    world.serve(
+      "archive",
+      (records) => isAway ? { error: Code.Unavailable } : writesAll(records),
+    );
+    flow.setPipeline(straight({ onUnavailable, ...retries(4, 30_000) }));
+    const source = world.source();
+    source.push([order(1)]);
+    assert(world.time.runUntil(() => source.acks.length === 1, 600_000));
+    const callsOf = (n: number): number =>
+      world.sequencesOf("archive").flat().filter((it) => it === n).length;
+
+    flow.replayFirst([letter(2)]);
+    world.time.pass(500);
+    assertEquals([callsOf(2), flow.inFlight.records], [1, 0]);
+
+    isAway = false;
+    const [outcome] = flow.replayFirst([letter(3)]);
+    world.time.pass(500);
+    assertEquals([callsOf(3), await outcome], [1, { kind: "settled" }]);
+  }
 });
