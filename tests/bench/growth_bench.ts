@@ -6,10 +6,7 @@
 import { parseArgs } from "node:util";
 import { fileURLToPath } from "node:url";
 import { print } from "../../lib/base/platform.ts";
-import {
-  packageOf,
-  seventhRelease,
-} from "../fixtures/releases/released_source.ts";
+import { packageOf } from "../fixtures/releases/released_source.ts";
 import { chosen } from "./chosen.ts";
 import { type Figure, type Job, jobs } from "./growth/jobs.ts";
 import { Site } from "./growth/site.ts";
@@ -44,7 +41,7 @@ async function measure(
 
 for (const [name, job] of chosen(jobs, values.jobs)) {
   const count = Math.round(job.count * size);
-  const released = await measure(job, count, await packageOf(seventhRelease));
+  const released = await measure(job, count, await packageOf("a257a774"));
   const present = await measure(job, count, checkout);
   for (const [at, { what, value, bar }] of present.entries()) {
     const before = released[at]!.value;

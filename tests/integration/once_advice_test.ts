@@ -139,7 +139,7 @@ Deno.test("a replay on a data directory ends with 69 if its server stays away", 
 
 Deno.test("once replays a file of the third release, with a corrected line", async () => {
   const written = new URL(
-    "../fixtures/releases/third/refused.jsonl",
+    "../fixtures/releases/d4ace07/refused.jsonl",
     import.meta.url,
   );
   using folder = new OnceFolder().write("in.csv", "id;v\n");

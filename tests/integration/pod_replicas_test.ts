@@ -28,7 +28,6 @@ import { ServerProcess } from "../fixtures/process/server_process.ts";
 import {
   packageOf,
   releaseMissing,
-  sixthRelease,
 } from "../fixtures/releases/released_source.ts";
 import {
   line,
@@ -307,7 +306,7 @@ test(
     const store = await serviceOf(setup, "store", "sink");
     await podOf(setup, "store", [store]);
     await using old = new ServerProcess(["--listen-host", "127.0.0.1"], {
-      package: await packageOf(sixthRelease),
+      package: await packageOf("4a8bf918"),
       script: "lib/sidecar/main.ts",
       env: {
         SIDECAR_ID: "old",
@@ -345,5 +344,5 @@ edges: [in -> model -> out]
     assert(model.got.includes(900));
     assertEquals(store.got, upTo(100));
   },
-  await releaseMissing(sixthRelease) !== undefined,
+  await releaseMissing("4a8bf918") !== undefined,
 );

@@ -3,7 +3,6 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
-  ninthRelease,
   packageOf,
   releaseMissing,
 } from "../fixtures/releases/released_source.ts";
@@ -12,11 +11,11 @@ import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
 type Clients = typeof import("../../clients/registry_client.ts");
 
 testOrSkip(
-  await releaseMissing(ninthRelease),
+  await releaseMissing("dbc4ea43"),
   "a released client moves to the next router",
   async () => {
     const { RegistryClient }: Clients = await import(
-      `file://${await packageOf(ninthRelease)}clients/registry_client.ts`
+      `file://${await packageOf("dbc4ea43")}clients/registry_client.ts`
     );
     await using stopping = new AsyncDisposableStack();
     const first = stopping.use(await EmbeddedRouter.start());

@@ -4,18 +4,8 @@ import { encodeCommand } from "../../lib/metadata/state/command.ts";
 import { State } from "../../lib/metadata/state/state.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
-  eighthRelease,
-  fifthRelease,
-  firstRelease,
-  fourthRelease,
-  ninthRelease,
   packageOf,
   releaseMissing,
-  secondRelease,
-  seventhRelease,
-  sixthRelease,
-  tenthRelease,
-  thirdRelease,
 } from "../fixtures/releases/released_source.ts";
 import { bytesOf, sidecarNamed } from "../fixtures/state/machine.ts";
 
@@ -41,23 +31,23 @@ function outcomeIn(state: State): Uint8Array[] {
 
 for (
   const release of [
-    firstRelease,
-    secondRelease,
-    thirdRelease,
-    fourthRelease,
-    fifthRelease,
-    sixthRelease,
-    seventhRelease,
-    eighthRelease,
-    ninthRelease,
-    tenthRelease,
+    "65e7f5e",
+    "25c9b68",
+    "d4ace07",
+    "ad00571",
+    "7948727",
+    "4a8bf918",
+    "a257a774",
+    "e73374b7",
+    "dbc4ea43",
+    "39ed5f10",
   ]
 ) {
   testOrSkip(
     await releaseMissing(release),
     `a sidecar with traits gives the same snapshot in ${release}`,
     async () => {
-      const folder = release === firstRelease ? "lib" : "lib/metadata";
+      const folder = release === "65e7f5e" ? "lib" : "lib/metadata";
       const released = await import(
         `${await packageOf(release)}${folder}/state/state.ts`
       );

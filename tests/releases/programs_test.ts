@@ -7,18 +7,8 @@ import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
-  eighthRelease,
-  fifthRelease,
-  firstRelease,
-  fourthRelease,
-  ninthRelease,
   packageOf,
   releaseMissing,
-  secondRelease,
-  seventhRelease,
-  sixthRelease,
-  tenthRelease,
-  thirdRelease,
 } from "../fixtures/releases/released_source.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
@@ -39,16 +29,16 @@ async function assertRuns(home: string, ...args: string[]): Promise<void> {
 
 for (
   const [release, program] of [
-    [firstRelease, "first_program.ts"],
-    [secondRelease, "second_program.ts"],
-    [thirdRelease, "third_program.ts"],
-    [fourthRelease, "fourth_program.ts"],
-    [fifthRelease, "fifth_program.ts"],
-    [sixthRelease, "sixth_program.ts"],
-    [seventhRelease, "seventh_program.ts"],
-    [eighthRelease, "eighth_program.ts"],
-    [ninthRelease, "ninth_program.ts"],
-    [tenthRelease, "tenth_program.ts"],
+    ["65e7f5e", "first_program.ts"],
+    ["25c9b68", "second_program.ts"],
+    ["d4ace07", "third_program.ts"],
+    ["ad00571", "fourth_program.ts"],
+    ["7948727", "fifth_program.ts"],
+    ["4a8bf918", "sixth_program.ts"],
+    ["a257a774", "seventh_program.ts"],
+    ["e73374b7", "eighth_program.ts"],
+    ["dbc4ea43", "ninth_program.ts"],
+    ["39ed5f10", "tenth_program.ts"],
   ] as const
 ) {
   const path = `${root}tests/releases/${program}`;

@@ -6,10 +6,7 @@ import type { Random } from "../../lib/base/random.ts";
 import { batchOfEvents } from "../../lib/router/events/event_batch.ts";
 import { readEvents } from "../../lib/router/events/event_request.ts";
 import { WireWriter } from "../../proto/wire_writer.ts";
-import {
-  ninthRelease,
-  packageOf,
-} from "../fixtures/releases/released_source.ts";
+import { packageOf } from "../fixtures/releases/released_source.ts";
 import { seededRandom } from "../fixtures/seeded_random.ts";
 import { testSeeds } from "../fixtures/test_seed.ts";
 
@@ -135,7 +132,7 @@ function outcomeOf(make: () => { bytes: Uint8Array }): object {
 
 Deno.test("pushed events give the bytes and errors of the ninth release", async () => {
   const old = await import(
-    `${await packageOf(ninthRelease)}/lib/router/events/event_request.ts`
+    `${await packageOf("dbc4ea43")}/lib/router/events/event_request.ts`
   );
   const counts = { copied: 0, rewritten: 0, refused: 0 };
   for (const seed of testSeeds(5_000)) {

@@ -4,12 +4,11 @@ import { AdminClient } from "@conveyor/grpc";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   releaseMissing,
-  secondRelease,
   withVersions,
 } from "../fixtures/releases/released_source.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 
-const missing = await releaseMissing(secondRelease);
+const missing = await releaseMissing("25c9b68");
 const fork = {
   id: "fork",
   stages: [
@@ -29,7 +28,7 @@ for (const isMixed of [true, false]) {
         : "own_keys in a new cluster"
     }`,
     () =>
-      withVersions(secondRelease, async ({ released, present }) => {
+      withVersions("25c9b68", async ({ released, present }) => {
         await using cluster = await RouterCluster.start(3, (id) =>
           isMixed && id === 3 ? released : present);
         await using admin = await AdminClient.connect(cluster.urls[0]!);

@@ -5,21 +5,20 @@ import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   packageOf,
   releaseMissing,
-  tenthRelease,
 } from "../fixtures/releases/released_source.ts";
 import { chainOf } from "../fixtures/routers/chains.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { startPair, storedBy } from "../fixtures/services/pair_process.ts";
 import { until } from "../fixtures/time/until.ts";
 
-const missing = await releaseMissing(tenthRelease);
+const missing = await releaseMissing("39ed5f10");
 
 for (const old of ["kit", "router"]) {
   testOrSkip(
     missing,
     `records flow with the ${old} of the tenth release`,
     async () => {
-      const release = await packageOf(tenthRelease);
+      const release = await packageOf("39ed5f10");
       await using router = await HostedRouter.start({
         package: old === "router" ? release : undefined,
       });

@@ -7,7 +7,6 @@ import { AdminClient, SourceClient } from "@conveyor/grpc";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
-  ninthRelease,
   packageOf,
   releaseMissing,
 } from "../fixtures/releases/released_source.ts";
@@ -19,7 +18,7 @@ import {
   SharedLoad,
 } from "../fixtures/routers/shared_load.ts";
 
-const missing = await releaseMissing(ninthRelease);
+const missing = await releaseMissing("dbc4ea43");
 const abc = ["a", "b", "c"];
 
 /** A command, the readers in its file, and the readers that run after it. */
@@ -56,7 +55,7 @@ const mixes = [
 
 for (const { name, size, oldId, isCommandOld } of mixes) {
   testOrSkip(missing, `readers change one by one with ${name}`, async () => {
-    const old = { package: await packageOf(ninthRelease) };
+    const old = { package: await packageOf("dbc4ea43") };
     await using cluster = await RouterCluster.start(
       size,
       (id) => id === oldId ? old : {},
@@ -92,7 +91,7 @@ testOrSkip(
   missing,
   "only a joint change keeps the release from the log, and it restores a fresh backup",
   async () => {
-    const old = { package: await packageOf(ninthRelease) };
+    const old = { package: await packageOf("dbc4ea43") };
     await using cluster = await RouterCluster.start(1, {});
     const node = cluster.nodes[0]!;
     const apply = (pipelines: object[]) =>

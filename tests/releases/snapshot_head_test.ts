@@ -7,14 +7,8 @@ import {
 import { emptyTimeline } from "../../lib/metadata/consensus/timeline.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
-  fifthRelease,
-  firstRelease,
-  fourthRelease,
   packageOf,
   releaseMissing,
-  secondRelease,
-  sixthRelease,
-  thirdRelease,
 } from "../fixtures/releases/released_source.ts";
 
 const head = {
@@ -31,19 +25,19 @@ async function* sent(chunks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
 
 for (
   const release of [
-    firstRelease,
-    secondRelease,
-    thirdRelease,
-    fourthRelease,
-    fifthRelease,
-    sixthRelease,
+    "65e7f5e",
+    "25c9b68",
+    "d4ace07",
+    "ad00571",
+    "7948727",
+    "4a8bf918",
   ]
 ) {
   testOrSkip(
     await releaseMissing(release),
     `the head of a snapshot loses only its timeline in ${release}`,
     async () => {
-      const folder = release === firstRelease ? "lib" : "lib/metadata";
+      const folder = release === "65e7f5e" ? "lib" : "lib/metadata";
       const released = await import(
         `${await packageOf(release)}${folder}/consensus/replicated_head.ts`
       );

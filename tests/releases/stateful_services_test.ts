@@ -14,15 +14,13 @@ import {
 import {
   packageOf,
   releaseMissing,
-  seventhRelease,
-  sixthRelease,
 } from "../fixtures/releases/released_source.ts";
 import { chainOf } from "../fixtures/routers/chains.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { numberOf, numbers } from "../fixtures/routers/router_setup.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 
-const missing = await releaseMissing(seventhRelease);
+const missing = await releaseMissing("a257a774");
 const local = { address: "127.0.0.1:0", signals: false };
 const rows = Array.from({ length: 300 }, (_, at) => at + 1);
 const warning = "splits a partition across calls";
@@ -134,9 +132,9 @@ testOrSkip(
   missing,
   "a counter in two pods counts as in release 6, and as in release 7 with round_robin",
   async () => {
-    assertEquals(await countsInPods(sixthRelease), [1, 2, 3, 4]);
+    assertEquals(await countsInPods("4a8bf918"), [1, 2, 3, 4]);
     assertEquals(await countsInPods(), [1, 2, 3, 4]);
-    const inTurns = await countsInPods(seventhRelease);
+    const inTurns = await countsInPods("a257a774");
     assertEquals(inTurns, [1, 1, 2, 2]);
     assertEquals(
       await countsInPods(undefined, { load_balance: "round_robin" }),
@@ -149,9 +147,9 @@ testOrSkip(
   missing,
   "four calls split a file as in release 7, and the one warning leads to the result of release 6",
   async () => {
-    const sixth = await countsOfFile(sixthRelease, "");
+    const sixth = await countsOfFile("4a8bf918", "");
     assertEquals(sixth, { stored: rows, warnings: [] });
-    assertNotEquals((await countsOfFile(seventhRelease, "")).stored, rows);
+    assertNotEquals((await countsOfFile("a257a774", "")).stored, rows);
     const { stored, warnings } = await countsOfFile(undefined, "");
     assertNotEquals(stored, rows);
     assertEquals(warnings.length, 1);

@@ -79,7 +79,7 @@ Deno.test("the gate has each feature, the checks of the whole tree, and the newe
     "quick",
     "static",
     `update/${lastRelease}`,
-    "releases/results",
+    "update/results",
   ];
   const gate = namesOf(gateOf(jobs));
   assertEquals(names.filter((name) => !gate.includes(name)), []);

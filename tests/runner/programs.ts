@@ -80,9 +80,9 @@ export const tasks: Readonly<Record<string, Task>> = {
   },
   update: {
     programs: {
-      cluster: run("tests/integration/rolling_update.ts"),
-      connectors: run("tests/connectors/releases/connectors_update.ts"),
-      mixed: run("tests/integration/mixed_versions.ts"),
+      cluster: run("tests/update/rolling_update.ts"),
+      connectors: run("tests/update/connectors/main.ts"),
+      mixed: run("tests/update/mixed_versions.ts"),
     },
   },
 };

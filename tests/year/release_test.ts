@@ -1,14 +1,11 @@
-/** Goal: the year can fail. Method: its steps run on the sixth release, which loses data in four ways. */
+/** Goal: the year can fail. Method: its steps run on release 4a8bf918, which loses data in four ways. */
 import { assertMatch } from "@std/assert";
 import { postgresMissing } from "../connectors/servers/postgres.ts";
 import { runServer } from "../fixtures/process/server_process.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
-import {
-  releaseMissing,
-  sixthRelease,
-} from "../fixtures/releases/released_source.ts";
+import { releaseMissing } from "../fixtures/releases/released_source.ts";
 
-const missing = postgresMissing ?? await releaseMissing(sixthRelease);
+const missing = postgresMissing ?? await releaseMissing("4a8bf918");
 
 for (
   const [step, routers, fault] of [
@@ -19,11 +16,11 @@ for (
     ["restore-majority", 3, /run different pipelines|Routers are not ready/],
   ] as const
 ) {
-  testOrSkip(missing, `${step} finds a fault of ${sixthRelease}`, async () => {
+  testOrSkip(missing, `${step} finds a fault of 4a8bf918`, async () => {
     // A kill can miss the time before a commit. The year ends at its first fault.
     const steps = Array(5).fill(step).join();
     const { stderr } = await runServer(
-      ["--release", sixthRelease, "--routers", `${routers}`, "--steps", steps],
+      ["--release", "4a8bf918", "--routers", `${routers}`, "--steps", steps],
       { script: "tests/year/main.ts", env: Deno.env.toObject() },
     );
     assertMatch(stderr, fault);

@@ -10,7 +10,6 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
   packageOf,
   releaseMissing,
-  sixthRelease,
 } from "../../fixtures/releases/released_source.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 import {
@@ -139,7 +138,7 @@ testOrSkip(
 );
 
 testOrSkip(
-  collectorMissing ?? await releaseMissing(sixthRelease),
+  collectorMissing ?? await releaseMissing("4a8bf918"),
   "a trace continues at a released sidecar to which its record is relayed",
   async () => {
     await using collector = new Collector();
@@ -153,7 +152,7 @@ testOrSkip(
       signals: false,
     });
     await using old = new ServerProcess(["--listen-host", "127.0.0.1"], {
-      package: await packageOf(sixthRelease),
+      package: await packageOf("4a8bf918"),
       script: "lib/sidecar/main.ts",
       env: {
         SIDECAR_ID: "old",

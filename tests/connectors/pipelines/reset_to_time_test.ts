@@ -6,7 +6,6 @@ import { ctl as runCtl } from "../../fixtures/process/ctl.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
   releaseMissing,
-  sixthRelease,
   withVersions,
 } from "../../fixtures/releases/released_source.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
@@ -119,9 +118,9 @@ testOrSkip(kafkaMissing ?? natsMissing, "a reset to a time", async (t) => {
 
   await t.step({
     name: "is refused until the last router is updated",
-    ignore: Boolean(await releaseMissing(sixthRelease)),
+    ignore: Boolean(await releaseMissing("4a8bf918")),
     fn: () =>
-      withVersions(sixthRelease, async ({ released }) => {
+      withVersions("4a8bf918", async ({ released }) => {
         await using mixed = await RouterCluster.start(
           2,
           (id) => ({ ...id === 2 && released, ...options }),

@@ -11,7 +11,6 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import {
   packageOf,
   releaseMissing,
-  seventhRelease,
 } from "../../fixtures/releases/released_source.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { lineText, on } from "../../fixtures/state/stored_plans.ts";
@@ -75,7 +74,7 @@ async function applied(version: ServerProcessOptions) {
 }
 
 testOrSkip(
-  await releaseMissing(seventhRelease),
+  await releaseMissing("a257a774"),
   "a folder with conflicts and refusals is applied as if one by one",
   async () => {
     const found = await applied({});
@@ -84,7 +83,7 @@ testOrSkip(
     assertMatch(found.stderr, notice);
     assertEquals(
       { ...found, stderr: found.stderr.replace(notice, "") },
-      await applied({ package: await packageOf(seventhRelease) }),
+      await applied({ package: await packageOf("a257a774") }),
     );
     assertMatch(
       found.stderr,

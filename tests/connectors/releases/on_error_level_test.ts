@@ -3,7 +3,6 @@ import { assertMatch, assertRejects } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { chain } from "../../fixtures/releases/pipelines.ts";
 import {
-  eighthRelease,
   packageOf,
   releaseMissing,
 } from "../../fixtures/releases/released_source.ts";
@@ -16,11 +15,11 @@ const pipeline = JSON.stringify(chain("orders", {
 }));
 
 testOrSkip(
-  await releaseMissing(eighthRelease),
+  await releaseMissing("e73374b7"),
   "on_error waits for the update of all routers",
   async () => {
     const present = { deno: onLoopback };
-    const released = { ...present, package: await packageOf(eighthRelease) };
+    const released = { ...present, package: await packageOf("e73374b7") };
     await using routers = await RouterCluster.start(
       2,
       (id) => id === 1 ? present : released,

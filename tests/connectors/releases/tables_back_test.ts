@@ -8,7 +8,6 @@ import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { conveyor } from "../../fixtures/releases/pipelines.ts";
 import {
   releaseMissing,
-  seventhRelease,
   withVersions,
 } from "../../fixtures/releases/released_source.ts";
 import { mysqlMissing, MySqlServer } from "../servers/mysql.ts";
@@ -86,10 +85,10 @@ async function takeTurns(
 
 testOrSkip(
   postgresMissing ?? mysqlMissing("mysql") ??
-    await releaseMissing(seventhRelease),
+    await releaseMissing("a257a774"),
   "a copied table goes back to the seventh release, and forward again",
   (t) =>
-    withVersions(seventhRelease, async ({ folder, released, present }) => {
+    withVersions("a257a774", async ({ folder, released, present }) => {
       await using postgres = await PostgresServer.start();
       await using mysql = await MySqlServer.start("mysql");
       const sites = {

@@ -6,17 +6,16 @@ import { chain } from "../../fixtures/releases/pipelines.ts";
 import {
   packageOf,
   releaseMissing,
-  seventhRelease,
 } from "../../fixtures/releases/released_source.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 
 testOrSkip(
-  await releaseMissing(seventhRelease),
+  await releaseMissing("a257a774"),
   "a Basic login waits for the update of all routers",
   async () => {
     const present = { deno: onLoopback };
-    const released = { ...present, package: await packageOf(seventhRelease) };
+    const released = { ...present, package: await packageOf("a257a774") };
     await using routers = await RouterCluster.start(
       2,
       (id) => id === 1 ? present : released,

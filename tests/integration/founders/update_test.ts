@@ -6,15 +6,12 @@
 import { assertEquals } from "@std/assert";
 import { AckStatus, AdminClient, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import {
-  fifthRelease,
-  packageOf,
-} from "../../fixtures/releases/released_source.ts";
+import { packageOf } from "../../fixtures/releases/released_source.ts";
 import { Pods } from "../../fixtures/routers/pods.ts";
 import { RouterNode } from "../../fixtures/routers/router_cluster.ts";
 import { line } from "../../fixtures/routers/router_setup.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { deno, Load } from "../rolling_update.ts";
+import { deno, Load } from "../../update/rolling_update.ts";
 
 Deno.test({
   name:
@@ -35,7 +32,7 @@ Deno.test({
       (node) => node.kill(),
     )
   );
-  const options = { package: await packageOf(fifthRelease), deno };
+  const options = { package: await packageOf("7948727"), deno };
   for (const node of released) node.start(options);
   for (const node of released) await node.ready();
 

@@ -11,16 +11,13 @@ import {
   ServerProcess,
   type ServerProcessOptions,
 } from "../../fixtures/process/server_process.ts";
-import {
-  packageOf,
-  tenthRelease,
-} from "../../fixtures/releases/released_source.ts";
+import { packageOf } from "../../fixtures/releases/released_source.ts";
 import {
   RouterCluster,
   type RouterNode,
 } from "../../fixtures/routers/router_cluster.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { deno } from "../rolling_update.ts";
+import { deno } from "../../update/rolling_update.ts";
 
 /** The first word of each line of the tokens file, by the token's name. */
 const grants = {
@@ -75,7 +72,7 @@ export class MixedCluster implements AsyncDisposable {
 
   /** Starts routers of the release that require tokens. */
   static async start(folder: string): Promise<MixedCluster> {
-    const cluster = new MixedCluster(folder, await packageOf(tenthRelease));
+    const cluster = new MixedCluster(folder, await packageOf("39ed5f10"));
     for (const name of Object.keys(grants) as TokenName[]) {
       writeFileSync(`${folder}/${name}.token`, as(name).bearerToken);
     }

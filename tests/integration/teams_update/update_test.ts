@@ -18,7 +18,7 @@ import {
 } from "../../fixtures/process/server_process.ts";
 import { line } from "../../fixtures/routers/router_setup.ts";
 import { until } from "../../fixtures/time/until.ts";
-import { compareStates } from "../rolling_update.ts";
+import { compareStates } from "../../update/rolling_update.ts";
 import {
   allTokens,
   as,

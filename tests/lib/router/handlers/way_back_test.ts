@@ -3,7 +3,6 @@ import { wayBackText } from "../../../../lib/command/cluster/cluster.ts";
 import { wayBack } from "../../../../lib/router/handlers/way_back.ts";
 import { adminService } from "../../../../proto/services.ts";
 import { pipelineConfig, stage } from "../../../fixtures/flow/pipelines.ts";
-import { sixthRelease } from "../../../fixtures/releases/released_source.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 const { createPipeline, updatePipeline } = adminService.methods;
@@ -13,10 +12,10 @@ Deno.test("wayBack() ends for good with the first setting that the release lacks
   const { calls } = cluster.node(1);
   // The sixth release lacks the rate of a stage.
   const answer = () =>
-    wayBack(cluster.node(1).replicated, { commit: sixthRelease, level: 6 });
+    wayBack(cluster.node(1).replicated, { commit: "4a8bf918", level: 6 });
   const config = pipelineConfig(), pipelineId = "orders";
   await calls.unary(createPipeline, { config });
-  assertEquals(answer(), { release: sixthRelease, possible: true, reason: "" });
+  assertEquals(answer(), { release: "4a8bf918", possible: true, reason: "" });
 
   const stages = [stage("in", "source"), { ...stage("out", "sink"), rate: 5 }];
   await calls.unary(updatePipeline, {

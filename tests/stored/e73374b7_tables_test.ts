@@ -1,0 +1,47 @@
+/** Goal: this version goes on with a table that release e73374b7 has copied, and the other way round. */
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import { Nights } from "../fixtures/releases/e73374b7/nights.ts";
+import {
+  releaseMissing,
+  withVersions,
+} from "../fixtures/releases/released_source.ts";
+import { mysqlMissing, MySqlServer } from "../connectors/servers/mysql.ts";
+import {
+  postgresMissing,
+  PostgresServer,
+} from "../connectors/servers/postgres.ts";
+import {
+  mysqlSite,
+  postgresSite,
+  sqliteSite,
+} from "../connectors/upkeep/sites.ts";
+
+testOrSkip(
+  postgresMissing ?? mysqlMissing("mysql") ??
+    await releaseMissing("e73374b7"),
+  "a copied table keeps its dropped and its refused rule",
+  (t) =>
+    withVersions("e73374b7", async ({ folder, released, present }) => {
+      await using postgres = await PostgresServer.start();
+      await using mysql = await MySqlServer.start("mysql");
+      const sites = {
+        sqlite: () => sqliteSite(folder),
+        postgres: () => postgresSite(postgres),
+        mysql: () => mysqlSite(mysql),
+      };
+      const ways = [["from", released, present], [
+        "back to",
+        present,
+        released,
+      ]] as const;
+      for (const [name, site] of Object.entries(sites)) {
+        for (const [way, first, next] of ways) {
+          await t.step(`${name}, ${way} release e73374b7`, async () => {
+            const nights = new Nights(await site(), await site());
+            await nights.begin(first);
+            await nights.assertGoesOn(next);
+          });
+        }
+      }
+    }),
+);

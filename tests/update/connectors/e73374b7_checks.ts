@@ -1,0 +1,61 @@
+/**
+ * The update from release e73374b7 has the checks of a257a774. After each restart, each router also takes a
+ * unary `Push`, and misses a column that only the release has seen.
+ */
+import { assertEquals } from "@std/assert";
+import { AdminClient } from "@conveyor/grpc";
+import { eventCaller } from "../../fixtures/services/event_caller.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { scheduleChecks } from "./a257a774_checks.ts";
+import type { Update, UpdateChecks } from "./update_checks.ts";
+
+export async function unaryChecks(update: Update): Promise<UpdateChecks> {
+  const checks = await scheduleChecks(update);
+  const { routers, database: { sql, url }, applyLine } = update;
+  await sql`create table unary_events (n int primary key, note text)`;
+  const postgres = { url, table: "unary_events", on_conflict: "nothing" };
+  await applyLine("unary", [{ source: "numbers" }, {
+    connector: { postgres },
+  }]);
+  const pushed: number[] = [];
+
+  async function pushToEach(): Promise<void> {
+    for (const router of routers.urls) {
+      await using caller = await eventCaller(router);
+      const n = pushed.length;
+      await caller.push({ text: JSON.stringify({ n, note: "a" }) });
+      pushed.push(n);
+    }
+  }
+
+  return {
+    ...checks,
+
+    async atStart() {
+      await checks.atStart?.();
+      await pushToEach();
+      await sql`alter table unary_events drop note`;
+      await pushToEach();
+    },
+
+    async atEachStep() {
+      await checks.atEachStep!();
+      await pushToEach();
+      for (const router of routers.urls) await untilOmissionListed(router);
+    },
+
+    async atEnd(sent) {
+      await checks.atEnd(sent);
+      const rows = await sql`select n from unary_events order by n`;
+      assertEquals(rows.map(({ n }) => n), pushed);
+    },
+  };
+}
+
+async function untilOmissionListed(router: string): Promise<void> {
+  await using admin = await AdminClient.connect(router);
+  await until(async () => {
+    const { open } = await admin.problems({ pipelineId: "unary" });
+    return open.some(({ subject }) => subject === "vanished_column");
+  });
+}

@@ -1,0 +1,299 @@
+// deno-lint-ignore-file no-console -- it reports on the console
+/**
+ * `deno task update connectors [RELEASE]`: three routers of a release are updated one by one, while
+ * numbers flow through connectors, functions and a buffer. Each number must reach each target. In the
+ * tables only the idempotency key drops repeats, so a changed key shows as a second row. Each release
+ * adds its own checks. The default is release 25c9b68.
+ */
+import { assertEquals } from "@std/assert";
+import { globSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { freePorts } from "../../fixtures/process/free_ports.ts";
+import type { ServerProcessOptions } from "../../fixtures/process/server_process.ts";
+import { packageOf } from "../../fixtures/releases/released_source.ts";
+import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
+import {
+  RouterCluster,
+  type RouterNode,
+} from "../../fixtures/routers/router_cluster.ts";
+import { until } from "../../fixtures/time/until.ts";
+import { kafkaMissing, KafkaServer } from "../../connectors/servers/kafka.ts";
+import { natsMissing, NatsServer } from "../../connectors/servers/nats.ts";
+import {
+  postgresMissing,
+  PostgresServer,
+} from "../../connectors/servers/postgres.ts";
+import { unaryChecks } from "./e73374b7_checks.ts";
+import { totalChecks } from "./dbc4ea43_checks.ts";
+import { transactionChecks } from "./7948727_checks.ts";
+import { mirrorChecks } from "./ad00571_checks.ts";
+import { plainChecks } from "./25c9b68_checks.ts";
+import { scheduleChecks } from "./a257a774_checks.ts";
+import { producerChecks } from "./4a8bf918_checks.ts";
+import { readerChecks } from "./39ed5f10_checks.ts";
+import { typeChecks } from "./d4ace07_checks.ts";
+import type { Update, UpdateChecks } from "./update_checks.ts";
+
+const checksOf: Record<
+  string,
+  (update: Update) => UpdateChecks | Promise<UpdateChecks>
+> = {
+  "25c9b68": plainChecks,
+  "d4ace07": typeChecks,
+  "ad00571": mirrorChecks,
+  "7948727": transactionChecks,
+  "4a8bf918": producerChecks,
+  "a257a774": scheduleChecks,
+  "e73374b7": unaryChecks,
+  "dbc4ea43": totalChecks,
+  "39ed5f10": readerChecks,
+};
+
+/** The numbers that are sent at a time. */
+const roundNumbers = 250;
+/** The rows that a number becomes, by table. */
+const rowsEach = { from_kafka: 2, from_changes: 1, from_hooks: 2 };
+const note = "Zoë 🦊";
+
+const [release = "25c9b68"] = Deno.args;
+if (!Object.hasOwn(checksOf, release)) {
+  throw new Error(
+    `Unknown release "${release}": choose one of ${
+      Object.keys(checksOf).join(", ")
+    }`,
+  );
+}
+const missing = kafkaMissing ?? postgresMissing ?? natsMissing;
+if (missing) throw new Error(missing);
+await using stack = new AsyncDisposableStack();
+const folder = stack.adopt(
+  await Deno.makeTempDir(),
+  (path) => Deno.remove(path, { recursive: true }),
+);
+await using kafka = await KafkaServer.start();
+await using database = await PostgresServer.start();
+await using nats = await NatsServer.start();
+const { sql, url } = database;
+const hooks = freePorts(3).map((port) => `127.0.0.1:${port}`);
+const keyPorts = freePorts(3);
+const released = { package: await packageOf(release), deno: onLoopback };
+await using routers = await RouterCluster.start(
+  3,
+  (id) => ({ ...released, env: envOf(id) }),
+);
+const present = { deno: onLoopback };
+const checks = await checksOf[release]!({
+  routers,
+  database,
+  folder,
+  keyPorts,
+  stack,
+  applyLine,
+});
+const { stepNumbers } = checks;
+let sent = 0;
+let isLoading = true;
+
+try {
+  await applyPipelines();
+  await checks.atStart?.();
+  await Promise.all([load(), update()]);
+  await verify();
+  await checks.atEnd(sent);
+  console.log(
+    `Updated 3 routers from ${release}: each of ${sent} numbers is at each target`,
+  );
+} catch (error) {
+  isLoading = false;
+  for (const { runs, process } of routers.nodes) {
+    if (runs) console.error(process.lines.join("\n"));
+  }
+  console.error((await routers.ctl("status")).stdout);
+  throw error;
+}
+
+/** Each router needs its own ports for webhooks. */
+function envOf(id: number): Record<string, string> {
+  return { HOOKS: hooks[id - 1]!, KEYS: `127.0.0.1:${keyPorts[id - 1]}` };
+}
+
+async function applyPipelines(): Promise<void> {
+  for (const topic of ["numbers", "changes"]) await kafka.createTopic(topic, 6);
+  await sql`create table numbers (n int primary key, note text)`;
+  for (const table of Object.keys(rowsEach)) {
+    await sql`create table ${
+      sql(table)
+    } (once text primary key, n int, note text)`;
+  }
+  const topic = (topic: string, more = {}) => ({
+    connector: { kafka: { brokers: [kafka.address], topic, ...more } },
+  });
+  const store = (table: string, once = "idempotency_key", row = "json") => ({
+    connector: {
+      postgres: {
+        url,
+        table,
+        on_conflict: "nothing",
+        columns: { once, n: `${row}.n`, note: `${row}.note` },
+      },
+    },
+  });
+  const split = {
+    function: "export default (r) => [r, { json: { ...r.json, copy: true } }];",
+  };
+  await applyLine("kafka", [topic("numbers"), split, store("from_kafka")]);
+  await applyLine("changes", [
+    { connector: { postgres: { url, tables: ["numbers"] } } },
+    topic("changes", { idempotency_header: "once" }),
+  ]);
+  await applyLine("audit", [
+    topic("changes"),
+    store("from_changes", "metadata.once", "json.after"),
+  ]);
+  await applyLine("hooks", [
+    { connector: { http: { listen: "${env:HOOKS}", format: "jsonl" } } },
+    split,
+    store("from_hooks"),
+  ], { jetstream: { servers: [nats.address], stream: "hooks" } });
+  await applyLine("files", [
+    { connector: { file: { path: `${folder}/*.jsonl`, follow: true } } },
+    { connector: { file: { folder: `${folder}/copies` } } },
+  ]);
+  await until(async () =>
+    (await sql`select from pg_stat_replication where state = 'streaming'`)
+      .length > 0
+  );
+}
+
+function applyLine(
+  id: string,
+  line: readonly object[],
+  buffer?: object,
+  urls?: string[],
+): Promise<void> {
+  const stages = line.map((stage, i) => ({ id: `step${i}`, ...stage }));
+  const edges = [stages.map(({ id }) => id).join(" -> ")];
+  return routers.apply(
+    JSON.stringify({ id, enabled: true, buffer, stages, edges }),
+    urls,
+  );
+}
+
+async function update(): Promise<void> {
+  const last = routers.nodes.at(-1)!, others = routers.nodes.slice(0, -1);
+  await passNumbers();
+  if (checks.whileAway) {
+    // This version takes all sources, and the release gets them back. Only the last update forbids that.
+    for (const node of others) await replace(node, present);
+    await replace(last, released, async () => {
+      await checks.whileAway!();
+      await delivered(sent + stepNumbers);
+    });
+    for (const node of others) await replace(node, released);
+  }
+  for (const node of others) await replace(node, present);
+  await checks.beforeLast?.();
+  // The last router is killed, so that this version repeats records of the release.
+  await last.kill();
+  await replace(last, present);
+  isLoading = false;
+}
+
+async function replace(
+  node: RouterNode,
+  version: ServerProcessOptions,
+  whileAway?: () => Promise<void>,
+): Promise<void> {
+  if (node.runs) assertEquals(await node.stop(), 0);
+  await whileAway?.();
+  await routers.restart([node], { ...version, env: envOf(node.id) });
+  const name = version === present ? "this version" : release;
+  console.log(`Router ${node.id} runs ${name} from ${sent} numbers on`);
+  await passNumbers();
+}
+
+async function passNumbers(): Promise<void> {
+  await checks.atEachStep?.();
+  await delivered(sent + stepNumbers);
+}
+
+async function load(): Promise<void> {
+  while (isLoading) {
+    const rows = Array.from(
+      { length: roundNumbers },
+      (_, i) => ({ n: sent + i, note }),
+    );
+    const lines = rows.map((row) => JSON.stringify(row));
+    const text = `${lines.join("\n")}\n`;
+    await Promise.all([
+      kafka.produce("numbers", lines),
+      sql`insert into numbers ${sql(rows)}`,
+      post(text),
+      checks.load?.(rows),
+      Deno.writeTextFile(`${folder}/numbers.jsonl`, text, { append: true }),
+    ]);
+    sent += roundNumbers;
+    await setTimeout(checks.pauseMs ?? 0);
+    await delivered(sent - stepNumbers);
+  }
+}
+
+/** Tries the routers in turn, until one accepts the request. */
+function post(body: string): Promise<void> {
+  let turn = sent / roundNumbers;
+  const request = {
+    method: "POST",
+    body,
+    headers: { "idempotency-key": `${sent}` },
+  };
+  return until(async () => {
+    const response = await fetch(
+      `http://${hooks[turn++ % hooks.length]}`,
+      request,
+    ).catch(() => {});
+    await response?.body?.cancel();
+    return response?.ok === true;
+  });
+}
+
+async function delivered(numbers: number): Promise<void> {
+  await until(() => sent >= numbers, { progress: () => sent });
+  for (const [table, rows] of Object.entries(rowsEach)) {
+    await until(async () => await database.count(table) >= rows * numbers, {
+      progress: () => database.count(table),
+    });
+  }
+}
+
+function copiedLines(): Set<string> {
+  return new Set(globSync(`${folder}/copies/*`).flatMap(linesOf));
+}
+
+function linesOf(path: string): string[] {
+  return Deno.readTextFileSync(path).trimEnd().split("\n");
+}
+
+async function verify(): Promise<void> {
+  await delivered(sent);
+  await until(async () => (await nats.state("hooks")).messages === 0);
+  for (const [table, rows] of Object.entries(rowsEach)) {
+    const found = await sql`
+      select note, rows, count(*)::int as numbers, max(n) as last
+      from (select n, note, count(*)::int as rows from ${
+      sql(table)
+    } group by n, note) as counts
+      group by note, rows`;
+    assertEquals(
+      [...found],
+      [{ note, rows, numbers: sent, last: sent - 1 }],
+      table,
+    );
+  }
+  await until(() => copiedLines().size >= sent, {
+    progress: () => copiedLines().size,
+  });
+  const written = new Set(linesOf(`${folder}/numbers.jsonl`));
+  assertEquals([...copiedLines().symmetricDifference(written)], []);
+  const { stdout } = await routers.ctl("letters", "list", "-o", "json");
+  assertEquals(JSON.parse(stdout), []);
+}
