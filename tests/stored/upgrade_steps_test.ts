@@ -1,5 +1,5 @@
 /**
- * Goal: the remedies of docs/tasks/upgrade.md and docs/reference/old-releases.md work. Method: a release from the Git
+ * Goal: the remedies of docs/tasks/upgrade.md and CHANGELOG.md work. Method: a release from the Git
  * history leaves the damage or the old form, and the test takes the step of the page.
  */
 import { gunzipSync } from "node:zlib";

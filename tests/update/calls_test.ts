@@ -1,4 +1,4 @@
-/** Calls of lookups and sinks give the same bytes, failures and idempotency keys as in release dbc4ea43. */
+/** Calls of lookups and sinks give the same bytes, failures and idempotency keys as in the last release. */
 import { assert, assertEquals } from "@std/assert";
 import { type Random, shuffled } from "../../lib/base/random.ts";
 import { LaneBatch } from "../../lib/records/flow/calls/lane_batch.ts";
@@ -17,6 +17,7 @@ import { Releases } from "../fixtures/flow/record_buffers.ts";
 import { readRequest } from "../fixtures/flow/world_services.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
+  lastRelease,
   packageOf,
   releaseMissing,
 } from "../fixtures/releases/released_source.ts";
@@ -37,7 +38,7 @@ const present = {
 };
 type Version = typeof present;
 
-const missing = await releaseMissing("dbc4ea43");
+const missing = await releaseMissing(lastRelease);
 const { stages } = through("lookup");
 const texts = [
   "",
@@ -53,7 +54,7 @@ const goodBytes = texts.map((text) => new TextEncoder().encode(text));
 const anyBytes = [...goodBytes, Uint8Array.of(0xe9), Uint8Array.of(0, 0xff)];
 
 async function loadRelease(): Promise<Version> {
-  const folder = `${await packageOf("dbc4ea43")}lib/records/flow`;
+  const folder = `${await packageOf(lastRelease)}lib/records/flow`;
   const modules = await Promise.all([
     "calls/lane_batch",
     "calls/lookup_cache",
@@ -217,7 +218,7 @@ function* writes(version: Version, draw: Draw): Iterable<unknown> {
 for (const play of [lookups, writes]) {
   testOrSkip(
     missing,
-    `drawn ${play.name} give the results of release dbc4ea43`,
+    `drawn ${play.name} give the results of the last release`,
     async () => {
       const released = await loadRelease();
       assert(released.SinkCall !== SinkCall);

@@ -1,4 +1,4 @@
-/** Goal: conditions give the values, errors, counts of failures and bounds of release dbc4ea43. */
+/** Goal: conditions give the values, errors, counts of failures and bounds of the last release. */
 import { assert, assertEquals } from "@std/assert";
 import * as expressions from "../../lib/records/pipeline/expression.ts";
 import * as readers from "../../lib/records/pipeline/record_reader.ts";
@@ -10,6 +10,7 @@ import {
 } from "../fixtures/flow/random_conditions.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
+  lastRelease,
   packageOf,
   releaseMissing,
 } from "../fixtures/releases/released_source.ts";
@@ -18,10 +19,10 @@ import { testSeeds } from "../fixtures/test_seed.ts";
 import type { Fields } from "../fixtures/wire/record_messages.ts";
 
 const current = { ...expressions, ...readers, ...views };
-const missing = await releaseMissing("dbc4ea43");
+const missing = await releaseMissing(lastRelease);
 
 async function released(): Promise<typeof current> {
-  const folder = await packageOf("dbc4ea43");
+  const folder = await packageOf(lastRelease);
   return {
     ...await import(`${folder}lib/records/pipeline/expression.ts`),
     ...await import(`${folder}lib/records/pipeline/record_reader.ts`),

@@ -1,15 +1,18 @@
 /**
- * Goal: routers, sidecars, services and sources work together in every mix of release 65e7f5e and this
+ * Goal: routers, sidecars, services and sources work together in every mix of the last release and this
  * version. Method: each runs in its own process, the older ones from the source of the release. A source
  * pushes records through a transform to a sink, first through the router, then through the sidecar of their
  * pod.
  */
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { AdminClient, ConveyorError } from "@conveyor/grpc";
+import { AdminClient } from "@conveyor/grpc";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
-import { packageOf } from "../fixtures/releases/released_source.ts";
+import {
+  lastRelease,
+  packageOf,
+} from "../fixtures/releases/released_source.ts";
 import { line } from "../fixtures/routers/router_setup.ts";
 
 const present = fileURLToPath(new URL("../../", import.meta.url));
@@ -46,7 +49,6 @@ async function run({ router, sidecar, programs }: Mix): Promise<void> {
   ]).url();
   await using admin = await AdminClient.connect(url);
   await admin.createPipeline(line("transform", "sink"));
-  if (router !== present) await assertRefusesHosted(admin);
   const [transform, sink] = ["transform", "sink"].map((kind) =>
     start(programs, peer, [kind, url])
   ) as [ServerProcess, ServerProcess];
@@ -70,29 +72,6 @@ async function run({ router, sidecar, programs }: Mix): Promise<void> {
   await sink.line(`stored ${2 * records}.`);
 }
 
-/** `rolling_update.ts` checks the same through a newer router of a mixed cluster. */
-async function assertRefusesHosted(admin: AdminClient): Promise<void> {
-  for (const id of ["line", "new"]) {
-    for (
-      const hosted of [
-        { buffer: { name: "jetstream" } },
-        {
-          stages: [line("sink").stages[0]!, {
-            id: "sink",
-            connector: { name: "log" },
-          }],
-        },
-      ]
-    ) {
-      await assertRejects(
-        () => admin.putPipeline({ ...line("sink"), ...hosted, id }),
-        ConveyorError,
-        "the router must be updated",
-      );
-    }
-  }
-}
-
 async function push(source: ServerProcess): Promise<void> {
   assertEquals(
     await source.line("pushed"),
@@ -108,7 +87,7 @@ async function addressOf(service: ServerProcess): Promise<string> {
 
 /** Runs all mixes of the two versions. Returns their names. */
 export async function runMixes(): Promise<readonly string[]> {
-  const released = await packageOf("65e7f5e");
+  const released = await packageOf(lastRelease);
   await Deno.mkdir(dirname(`${released}${peer}`), { recursive: true });
   await Deno.copyFile(`${present}${peer}`, `${released}${peer}`);
   const names: string[] = [];
@@ -132,6 +111,6 @@ export async function runMixes(): Promise<readonly string[]> {
 if (import.meta.main) {
   for (const name of await runMixes()) {
     // deno-lint-ignore no-console -- it reports on the console
-    console.log(`${2 * records} records passed; of release 65e7f5e: ${name}`);
+    console.log(`${2 * records} records passed; of the last release: ${name}`);
   }
 }

@@ -7,6 +7,7 @@ import { WireWriter } from "../../proto/wire_writer.ts";
 import { Releases } from "../fixtures/flow/record_buffers.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
+  lastRelease,
   packageOf,
   releaseMissing,
 } from "../fixtures/releases/released_source.ts";
@@ -14,7 +15,7 @@ import { seededRandom } from "../fixtures/seeded_random.ts";
 import { testSeeds } from "../fixtures/test_seed.ts";
 import { recordMessage } from "../fixtures/wire/record_messages.ts";
 
-const missing = await releaseMissing("dbc4ea43");
+const missing = await releaseMissing(lastRelease);
 const current = { RecordBuffer, RecordView };
 
 /** Keys are missing, empty, long or repeated, and stand before or behind the payload. */
@@ -47,9 +48,9 @@ function hashesOf(version: typeof current, batch: Uint8Array): number[][] {
 
 testOrSkip(
   missing,
-  "records have the partitions and the hashes that release dbc4ea43 gives them",
+  "records have the partitions and the hashes that the last release gives them",
   async () => {
-    const folder = pathToFileURL(await packageOf("dbc4ea43"));
+    const folder = pathToFileURL(await packageOf(lastRelease));
     const released: typeof current = {
       ...await import(`${folder}lib/records/flow/record_buffer.ts`),
       ...await import(`${folder}proto/record_view.ts`),

@@ -1,6 +1,7 @@
 /** From the manifest of the last release to today's, and on to the chart. */
 import { assertEquals } from "@std/assert";
 import { parseAllDocuments } from "yaml";
+import { lastRelease } from "../../fixtures/releases/released_source.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { apply, type Cluster } from "./cluster.ts";
 import { loseOne } from "./fault_steps.ts";
@@ -10,17 +11,14 @@ import { Site } from "./site.ts";
 import { hooksPort, Traffic } from "./traffic.ts";
 
 const manifest = "docs/deploy/kubernetes.yaml";
-/** The last release whose manifest has `CONVEYOR_PEERS`. */
-const release = "7948727";
 
 export async function update(cluster: Cluster): Promise<void> {
   await using site = await prepare(cluster, "released");
   const { routers } = site;
-  const old = await sh(`git show ${release}:${manifest}`);
-  await applyManifest(site, old, await cluster.loadRelease(release));
+  const old = await sh(`git show ${lastRelease}:${manifest}`);
+  await applyManifest(site, old, await cluster.loadRelease(lastRelease));
   await applyPipelines(site);
-  // The old routers have no stop delay.
-  await site.expect("outage", async () => {
+  await site.expect("planned", async () => {
     await applyManifest(site, Deno.readTextFileSync(manifest), cluster.image);
   });
   assertEquals((await routers.members()).map(({ id }) => id), [1, 2, 3]);

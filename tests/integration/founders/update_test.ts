@@ -1,12 +1,11 @@
 /**
- * Goal: a cluster of the last release changes to founders under load and keeps its names, and then heals
+ * Goal: a cluster with --peers changes to founders under load and keeps its names, and then heals
  * after a lost directory. Method: routers as processes, which are restarted one by one while a source pushes.
  * No leak checks: grpc-js may still dial a router that is gone.
  */
 import { assertEquals } from "@std/assert";
 import { AckStatus, AdminClient, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { packageOf } from "../../fixtures/releases/released_source.ts";
 import { Pods } from "../../fixtures/routers/pods.ts";
 import { RouterNode } from "../../fixtures/routers/router_cluster.ts";
 import { line } from "../../fixtures/routers/router_setup.ts";
@@ -15,7 +14,7 @@ import { deno, Load } from "../../update/rolling_update.ts";
 
 Deno.test({
   name:
-    "a released cluster gets founders under load, loses a directory, and heals",
+    "a cluster with --peers gets founders under load, loses a directory, and heals",
   sanitizeOps: false,
   sanitizeResources: false,
 }, async () => {
@@ -23,7 +22,7 @@ Deno.test({
   await using running = new AsyncDisposableStack();
   const peers = pods.all.map(({ id, raft }) => `${id}=${raft}`).join();
   const portOf = (address: string) => Number(address.split(":").at(-1));
-  const released = pods.all.map(({ id, url, raft }) =>
+  const nodes = pods.all.map(({ id, url, raft }) =>
     running.adopt(
       new RouterNode(id, pods.folder, [portOf(url), portOf(raft)], [
         "--peers",
@@ -32,11 +31,10 @@ Deno.test({
       (node) => node.kill(),
     )
   );
-  const options = { package: await packageOf("7948727"), deno };
-  for (const node of released) node.start(options);
-  for (const node of released) await node.ready();
+  for (const node of nodes) node.start({ deno });
+  for (const node of nodes) await node.ready();
 
-  const urls = released.map(({ url }) => url), load = new Load();
+  const urls = nodes.map(({ url }) => url), load = new Load();
   await using _sink = await serveSink(
     ({ id }) => void load.written.add(id!.sequenceNumber),
     {
@@ -62,7 +60,7 @@ Deno.test({
   };
 
   // A StatefulSet begins with its last pod.
-  for (const node of released.toReversed()) {
+  for (const node of nodes.toReversed()) {
     await flows();
     assertEquals(await node.stop(), 0);
     await pods.start(node.id);

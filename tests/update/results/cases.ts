@@ -11,8 +11,6 @@ type Run = { readonly command?: string } & Sources;
 /** Its runs share a folder and a database. Files and SQLite are compared below `out/`. migrations.ts needs its name. */
 export interface Case {
   readonly name: string;
-  /** The command level of release 65e7f5e that can run it. @default 4 */
-  readonly since?: number;
   readonly runs: readonly Run[];
 }
 
@@ -215,7 +213,6 @@ edges:
   }],
 }, {
   name: "copy of a file",
-  since: 5,
   runs: [
     {
       "Sales-2026.csv":
@@ -229,7 +226,6 @@ edges:
   ],
 }, {
   name: "copy of tables",
-  since: 5,
   runs: [
     {
       "users.jsonl":
@@ -248,7 +244,6 @@ edges:
   ],
 }, {
   name: "backup of sqlite",
-  since: 5,
   runs: [{
     "app.db": `create table settings (name text primary key, value);
       insert into settings values ('port', 8080), ('retries', 3), ('proxy', 'none')`,
@@ -256,21 +251,18 @@ edges:
   }],
 }, {
   name: "dropped column",
-  since: 5,
   runs: [{
     $PG_URL: items,
     command: "copy $PG_URL $PG_URL --table app.items --into items --replace",
   }],
 }, {
   name: "more decimals",
-  since: 5,
   runs: [{
     $PG_URL: items,
     command: "copy $PG_URL $PG_URL --table app.items --into items --key id",
   }],
 }, {
   name: "user's additions",
-  since: 6,
   runs: [{
     $PG_URL: items,
     command: "copy $PG_URL $PG_URL --table app.items --into items --key id",
@@ -282,14 +274,12 @@ edges:
   }],
 }, {
   name: "user's removal",
-  since: 6,
   runs: [{
     $PG_URL: items,
     command: "copy $PG_URL $PG_URL --table app.items --into items --replace",
   }],
 }, {
   name: "user's view",
-  since: 6,
   runs: [{
     $PG_URL: `${items}; create view app.recent as table app.items`,
     command: "copy $PG_URL $PG_URL --table app.items --into items --key id",
@@ -298,7 +288,6 @@ edges:
   }],
 }, {
   name: "totals",
-  since: 9,
   runs: [{
     "in.csv": orders,
     "p.yaml": load(

@@ -10,7 +10,7 @@ export interface Step {
   readonly sources: Sources;
 }
 
-export function firstNight({ name, runs }: Case): Step[] {
+function firstNight({ name, runs }: Case): Step[] {
   return runs.map(({ command = "once p.yaml", ...sources }, at) => (
     { label: `${name} ${at + 1}`, command, sources }
   ));
