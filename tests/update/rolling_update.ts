@@ -1,25 +1,27 @@
 /**
- * Goal: a cluster of release 65e7f5e is updated node by node while records flow. Every acked record is at
- * the sink, and routers of both versions have the same state at every step. Commands that only this version
- * knows are refused, with the reason, until all nodes run it. Method: three routers in their own processes,
- * first from the source of the release. After each restart with this version the records pause, group
- * members join and leave, and the states of all nodes are compared byte for byte.
+ * `deno task update cluster [RELEASE]`. Goal: a cluster is updated while records flow. Every acked record is at the
+ * sink, a repeated record keeps its idempotency key, and all routers have the same state at every step. Method: three
+ * routers in their own processes. Those of the last release, which is the default, are updated one by one. Those of an
+ * older release all stop first. After each step the records pause, group members join and leave, and the states of
+ * all nodes are compared byte for byte.
  */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import {
   AckStatus,
   AdminClient,
   CheckpointClient,
-  Code,
   type ConnectOptions,
-  ConveyorError,
   RegistryClient,
   SourceClient,
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { BackupClient } from "../../clients/backup_client.ts";
 import { BackupReader } from "../../lib/metadata/backup/backup_format.ts";
-import { packageOf } from "../fixtures/releases/released_source.ts";
+import {
+  lastRelease,
+  packageOf,
+} from "../fixtures/releases/released_source.ts";
+import { said } from "../fixtures/releases/watching.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { line } from "../fixtures/routers/router_setup.ts";
 import { allOf } from "../fixtures/store/backups.ts";
@@ -34,6 +36,8 @@ export const deno = [
 /** How long the state may still change because of expiring leases and offset commits. */
 const patienceMs = 30_000;
 
+const payload = new TextEncoder().encode("a record");
+
 /** Pushes records, with pauses, until it is stopped. */
 export class Load {
   readonly acked: Set<bigint> = new Set();
@@ -43,7 +47,6 @@ export class Load {
   #paused: PromiseWithResolvers<void> | undefined;
 
   async *records() {
-    const payload = new TextEncoder().encode("a record");
     while (!this.#isOver) {
       await this.#paused?.promise;
       yield { id: { sequenceNumber: ++this.given }, payload };
@@ -73,32 +76,30 @@ export class Load {
   }
 }
 
+/** The records that must pass before and after each step. */
+const stepRecords = 500n;
+
 /** Updates a cluster under load. Returns how many records passed meanwhile. */
-export async function updateCluster(recordsEach: number): Promise<number> {
+async function updateCluster(release: string): Promise<number> {
   await using cluster = await RouterCluster.start(3, {
-    package: await packageOf("65e7f5e"),
+    package: await packageOf(release),
     deno,
   });
-  return await update(cluster, BigInt(recordsEach));
-}
-
-async function update(
-  cluster: RouterCluster,
-  recordsEach: bigint,
-): Promise<number> {
-  const { urls } = cluster;
-  const load = new Load();
-  await using _sink = await serveSink(
-    ({ id }) => void load.written.add(id!.sequenceNumber),
-    {
-      address: "127.0.0.1:0",
-      signals: false,
-      register: {
-        router: urls,
-        service: { serviceId: "store-1", name: "store" },
-      },
-    },
-  );
+  const { urls, nodes } = cluster;
+  const load = new Load(), keysOfFirst: string[] = [];
+  const service = {
+    serviceId: "store-1",
+    name: "store",
+    capabilities: ["exactly_once"],
+  };
+  await using _sink = await serveSink(({ id }) => {
+    load.written.add(id!.sequenceNumber);
+    if (id!.sequenceNumber === 1n) keysOfFirst.push(id!.idempotencyKey.toHex());
+  }, {
+    address: "127.0.0.1:0",
+    signals: false,
+    register: { router: urls, service },
+  });
   await using admin = await AdminClient.connect(urls);
   await admin.createPipeline(line("store"));
   await using source = await SourceClient.connect(urls, "numbers");
@@ -107,28 +108,46 @@ async function update(
       if (status !== AckStatus.Rejected) load.acked.add(id!.sequenceNumber!);
     },
   });
-  for (const [step, node] of cluster.nodes.entries()) {
-    const from = load.given;
-    assertEquals(await node.stop(), 0);
-    node.start({ deno });
-    await node.ready();
-    await until(() => load.given - from >= recordsEach, {
+  async function pass(): Promise<void> {
+    const goal = load.given + stepRecords;
+    await until(() => load.acked.size >= goal, {
       progress: () => load.acked.size,
     });
+  }
+
+  await pass();
+  const groups = release === lastRelease ? nodes.map((it) => [it]) : [nodes];
+  for (const [step, group] of groups.entries()) {
+    for (const code of await Promise.all(group.map((node) => node.stop()))) {
+      assertEquals(code, 0);
+    }
+    await cluster.restart(group, { deno });
+    await pass();
     await load.pause();
     await changeAll(urls, step);
-    await compareStates(urls);
-    await tryReset(node.url, step, cluster.nodes.length - 1);
-    await tryHosted(node.url, step === cluster.nodes.length - 1);
     await compareStates(urls);
     load.resume();
   }
   load.end();
   await pushing;
+  await source.close();
   assertEquals(BigInt(load.acked.size), load.given, "records acked");
   const lost = load.acked.difference(load.written);
   assertEquals(lost.size, 0, `records acked and not stored: ${[...lost]}`);
+
+  const [releasedKey] = keysOfFirst.splice(0);
+  await repeatFirstRecord(cluster);
+  assert(releasedKey);
+  assertEquals(keysOfFirst, [releasedKey]);
   return load.acked.size;
+}
+
+async function repeatFirstRecord(cluster: RouterCluster): Promise<void> {
+  await said(cluster, "disable", "line");
+  await said(cluster, "offsets", "reset", "numbers", "--to", "0", "--yes");
+  await said(cluster, "enable", "line");
+  await using source = await SourceClient.connect(cluster.urls, "numbers");
+  await source.push([{ id: { sequenceNumber: 1n }, payload }]);
 }
 
 /** Changes the state in many ways, through every router. */
@@ -147,48 +166,6 @@ async function changeAll(urls: readonly string[], step: number): Promise<void> {
     await checkpoints.saveCheckpoint({ serviceId, data: new Uint8Array([at]) });
     if (at === 1) await registry.leaveGroup(serviceId, "members");
   }
-}
-
-/** Sends a new kind of command: while nodes of the old version remain, it is refused with their names. */
-async function tryReset(
-  url: string,
-  step: number,
-  last: number,
-): Promise<void> {
-  await using checkpoints = await CheckpointClient.connect(url);
-  const reset = checkpoints.resetOffset("others", 5n);
-  if (step === last) {
-    assertEquals(await reset, [0, 1, 2]);
-    return;
-  }
-  const error = await reset.then(() => undefined, (error) => error);
-  assert(error instanceof ConveyorError, `the reset of step ${step} was done`);
-  assertEquals(error.code, Code.FailedPrecondition);
-  assertMatch(error.message, /node [123].* must be updated/);
-}
-
-/** Creates a pipeline with connectors, and adds one to a pipeline. Both need every node updated. */
-async function tryHosted(url: string, isUpdated: boolean): Promise<void> {
-  await using admin = await AdminClient.connect(url);
-  const hosted = (id: string) => ({
-    id,
-    stages: [{ id: "in", source: "others" }, {
-      id: "out",
-      connector: { name: "log" },
-    }],
-    edges: [{ fromStage: "in -> out" }],
-  });
-  await admin.createPipeline({ ...line("store"), id: "plain", enabled: false });
-  for (
-    const change of [
-      () => admin.createPipeline(hosted("hosted")),
-      () => admin.updatePipeline("plain", hosted("plain")),
-    ]
-  ) {
-    const answer = await change().then(() => "done", ({ message }) => message);
-    assertMatch(answer, isUpdated ? /^done$/ : /node [123].* must be updated/);
-  }
-  await admin.deletePipeline("plain");
 }
 
 /** Waits until all routers have the same state. */
@@ -215,12 +192,10 @@ async function stateAt(url: string, options: ConnectOptions): Promise<string> {
 }
 
 if (import.meta.main) {
-  const [records = "20000"] = Deno.args;
-  const startMs = performance.now();
-  const count = await updateCluster(Number(records));
-  const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
+  const [release = lastRelease] = Deno.args;
+  const count = await updateCluster(release);
   // deno-lint-ignore no-console -- it reports on the console
   console.log(
-    `updated 3 routers from release 65e7f5e in ${seconds} s: ${count} records acked and stored, the states equal at each step`,
+    `Updated 3 routers from ${release}: ${count} records acked and stored, the states equal at each step`,
   );
 }

@@ -1,5 +1,5 @@
 /**
- * The update from release 7948727 has the checks of ad00571. Both versions also take over a mirror with a
+ * The update from release 7948727 has the checks of ad00571. This version also takes over a mirror with a
  * cascade and a table without a key, and its readers see only whole transactions.
  */
 import { assertEquals } from "@std/assert";

@@ -1,6 +1,6 @@
 /**
- * The update from release ad00571: both versions take over mirrors from both databases and a query.
- * They also keep the keys of `dedupe`, and run a stage for each other.
+ * The update from release ad00571: this version takes over mirrors from both databases and a query.
+ * It also keeps the keys of `dedupe`, in a stage that one router runs for the others.
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { said } from "../../fixtures/releases/watching.ts";
@@ -62,7 +62,7 @@ export async function mirrorChecks(
           },
         },
       ]);
-      // Router 1 is updated before router 2, and router 3 after it. So batches pass in both directions.
+      // One by one, router 1 is updated before router 2, and router 3 after it. So batches pass in both directions.
       await applyUnique(update, { routers: [2] });
     },
 

@@ -1,7 +1,6 @@
 /**
- * The update from release d4ace07: both versions read each other's dedupe keys, types, and the cursor and
- * memory of a mirror. The table gets columns while only this version runs. So the release must read the types
- * that this version has stored, and write to the copy that this version has changed.
+ * The update from release d4ace07: this version reads its dedupe keys, its types, and the cursor and memory of a
+ * mirror. The table gets columns while no router runs.
  */
 import { globSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
@@ -73,7 +72,7 @@ export function typeChecks(update: Update): UpdateChecks {
 
     atEachStep: () => assertUnique(update, ++steps),
 
-    whileAway: async () => void await addColumns("later_"),
+    whileStopped: async () => void await addColumns("later_"),
 
     async atEnd(sent) {
       assertMatch(

@@ -1,16 +1,18 @@
 // deno-lint-ignore-file no-console -- it reports on the console
 /**
- * `deno task update connectors [RELEASE]`: three routers of a release are updated one by one, while
- * numbers flow through connectors, functions and a buffer. Each number must reach each target. In the
- * tables only the idempotency key drops repeats, so a changed key shows as a second row. Each release
- * adds its own checks. The default is release 25c9b68.
+ * `deno task update connectors [RELEASE]`: three routers of a release are updated, while numbers flow through
+ * connectors, functions and a buffer. Routers of the last release, which is the default, are updated one by one.
+ * Those of an older release all stop first. Each number must reach each target. In the tables only the idempotency
+ * key drops repeats, so a changed key shows as a second row. Each release adds its own checks.
  */
 import { assertEquals } from "@std/assert";
 import { globSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { freePorts } from "../../fixtures/process/free_ports.ts";
-import type { ServerProcessOptions } from "../../fixtures/process/server_process.ts";
-import { packageOf } from "../../fixtures/releases/released_source.ts";
+import {
+  lastRelease,
+  packageOf,
+} from "../../fixtures/releases/released_source.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import {
   RouterCluster,
@@ -47,6 +49,7 @@ const checksOf: Record<
   "e73374b7": unaryChecks,
   "dbc4ea43": totalChecks,
   "39ed5f10": readerChecks,
+  "0e33c0539": readerChecks,
 };
 
 /** The numbers that are sent at a time. */
@@ -55,7 +58,7 @@ const roundNumbers = 250;
 const rowsEach = { from_kafka: 2, from_changes: 1, from_hooks: 2 };
 const note = "Zoë 🦊";
 
-const [release = "25c9b68"] = Deno.args;
+const [release = lastRelease] = Deno.args;
 if (!Object.hasOwn(checksOf, release)) {
   throw new Error(
     `Unknown release "${release}": choose one of ${
@@ -81,7 +84,6 @@ await using routers = await RouterCluster.start(
   3,
   (id) => ({ ...released, env: envOf(id) }),
 );
-const present = { deno: onLoopback };
 const checks = await checksOf[release]!({
   routers,
   database,
@@ -169,47 +171,36 @@ function applyLine(
   id: string,
   line: readonly object[],
   buffer?: object,
-  urls?: string[],
 ): Promise<void> {
   const stages = line.map((stage, i) => ({ id: `step${i}`, ...stage }));
   const edges = [stages.map(({ id }) => id).join(" -> ")];
   return routers.apply(
     JSON.stringify({ id, enabled: true, buffer, stages, edges }),
-    urls,
   );
 }
 
 async function update(): Promise<void> {
-  const last = routers.nodes.at(-1)!, others = routers.nodes.slice(0, -1);
   await passNumbers();
-  if (checks.whileAway) {
-    // This version takes all sources, and the release gets them back. Only the last update forbids that.
-    for (const node of others) await replace(node, present);
-    await replace(last, released, async () => {
-      await checks.whileAway!();
-      await delivered(sent + stepNumbers);
-    });
-    for (const node of others) await replace(node, released);
-  }
-  for (const node of others) await replace(node, present);
-  await checks.beforeLast?.();
   // The last router is killed, so that this version repeats records of the release.
-  await last.kill();
-  await replace(last, present);
+  const stop = async (node: RouterNode): Promise<void> => {
+    if (node === routers.nodes.at(-1)) await node.kill();
+    else assertEquals(await node.stop(), 0);
+  };
+  const groups = release === lastRelease
+    ? routers.nodes.map((node) => [node])
+    : [routers.nodes];
+  for (const nodes of groups) {
+    await Promise.all(nodes.map(stop));
+    await checks.whileStopped?.();
+    for (const node of nodes) {
+      node.start({ deno: onLoopback, env: envOf(node.id) });
+    }
+    for (const node of nodes) await node.ready();
+    const ids = nodes.map(({ id }) => id).join(", ");
+    console.log(`This version runs on ${ids} from ${sent} numbers on`);
+    await passNumbers();
+  }
   isLoading = false;
-}
-
-async function replace(
-  node: RouterNode,
-  version: ServerProcessOptions,
-  whileAway?: () => Promise<void>,
-): Promise<void> {
-  if (node.runs) assertEquals(await node.stop(), 0);
-  await whileAway?.();
-  await routers.restart([node], { ...version, env: envOf(node.id) });
-  const name = version === present ? "this version" : release;
-  console.log(`Router ${node.id} runs ${name} from ${sent} numbers on`);
-  await passNumbers();
 }
 
 async function passNumbers(): Promise<void> {

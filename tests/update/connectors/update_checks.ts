@@ -1,4 +1,4 @@
-/** What a release adds to the program in connectors_update.ts. */
+/** What a release adds to the program in main.ts. */
 import type { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 import type { PostgresServer } from "../../connectors/servers/postgres.ts";
 
@@ -11,12 +11,11 @@ export interface Update {
   readonly keyPorts: readonly number[];
   /** Its servers are stopped at the end. */
   readonly stack: AsyncDisposableStack;
-  /** Applies a chain of stages through these routers, by default through any. */
+  /** Applies a chain of stages. */
   applyLine(
     id: string,
     line: readonly object[],
     buffer?: object,
-    urls?: string[],
   ): Promise<void>;
 }
 
@@ -31,10 +30,8 @@ export interface UpdateChecks {
   load?(rows: readonly { n: number; note: string }[]): Promise<unknown>;
   /** All routers run, under load: before the first restart, and after each. */
   atEachStep?(): Promise<void>;
-  /** Only routers of this version run. With this check, they go back to the release once. */
-  whileAway?(): Promise<void>;
-  /** Only the last router still runs the release. */
-  beforeLast?(): Promise<void>;
+  /** Routers of the release have stopped, and this version has not started in their place. */
+  whileStopped?(): Promise<void>;
   /** All routers run this version, and the load has ended after `sent` numbers. */
   atEnd(sent: number): Promise<void>;
 }
