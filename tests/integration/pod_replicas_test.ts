@@ -24,11 +24,6 @@ import { pause } from "../../lib/base/pause.ts";
 import { callGoalMs } from "../../lib/records/flow/scheduling/limits.ts";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
-import { ServerProcess } from "../fixtures/process/server_process.ts";
-import {
-  packageOf,
-  releaseMissing,
-} from "../fixtures/releases/released_source.ts";
 import {
   line,
   numberOf,
@@ -296,53 +291,3 @@ test("an update of a pipeline repeats at most the last call of a slow transform 
   // As at a router, the output of that call starts again in the new version.
   assert(model.got.length - 700 <= 1.5 * callGoalMs / 20);
 });
-
-test(
-  "a released sidecar works between new ones, and a router says that it needs an update",
-  async () => {
-    await using setup = await RouterSetup.start();
-    await (await setup.admin()).createPipeline(line("model", "store"));
-    const model = await serviceOf(setup, "model", "transform");
-    const store = await serviceOf(setup, "store", "sink");
-    await podOf(setup, "store", [store]);
-    await using old = new ServerProcess(["--listen-host", "127.0.0.1"], {
-      package: await packageOf("4a8bf918"),
-      script: "lib/sidecar/main.ts",
-      env: {
-        SIDECAR_ID: "old",
-        GRPC_PORT: "0",
-        CLUSTER_ENDPOINT: setup.url,
-        LOCAL_SERVICES: `model=transform@${model.url}`,
-      },
-    });
-    await old.url();
-    const source = await sourceInPod(setup);
-    await source.push(numbers(50));
-    assertEquals(store.got, upTo(50));
-
-    const file = `${setup.dataDir}/routed.yaml`;
-    await Deno.writeTextFile(
-      file,
-      `id: routed
-enabled: true
-stages:
-  - { id: in, source: routed }
-  - { id: model, transform: model }
-  - { id: out, connector: { log: {} } }
-edges: [in -> model -> out]
-`,
-    );
-    const run = (...words: string[]) => ctl([...words, "--router", setup.url]);
-    const tooOld = 'behind sidecar "old", which is too old to pass calls';
-    assertStringIncludes((await run("apply", "-f", file)).stderr, tooOld);
-    const pushed = (await setup.source("routed")).push(numbers(1, 900));
-    await until(async () =>
-      (await run("status", "routed")).stdout.includes(tooOld)
-    );
-    await podOf(setup, "updated", [model]);
-    await Promise.all([pushed, source.push(numbers(50, 51))]);
-    assert(model.got.includes(900));
-    assertEquals(store.got, upTo(100));
-  },
-  await releaseMissing("4a8bf918") !== undefined,
-);

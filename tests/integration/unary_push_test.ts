@@ -2,23 +2,18 @@
 import { existsSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { ClusterClient, Code, type Record, Sidecar } from "@conveyor/grpc";
+import { ClusterClient, Code, type Record } from "@conveyor/grpc";
 import { serversFolder } from "../connectors/servers/server_program.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { blockUnder } from "../fixtures/manual/manual_blocks.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
-import {
-  releaseMissing,
-  withVersions,
-} from "../fixtures/releases/released_source.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { line, RouterSetup } from "../fixtures/routers/router_setup.ts";
 import { eventCaller } from "../fixtures/services/event_caller.ts";
 
 const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const grpcurl = `${serversFolder}/grpcurl/bin/grpcurl`;
-const lastWithoutPush = "a257a774";
 const page = ["docs/reference/producers.md", "One call"] as const;
 
 Deno.test("each field of an event arrives, and a paused pipeline fails the call with advice that works", async () => {
@@ -146,30 +141,3 @@ Deno.test("three routers take thousands of calls without a Raft write, and a ret
   );
   assertEquals(stored(), [...Array(3_200).keys()]);
 });
-
-testOrSkip(
-  await releaseMissing(lastWithoutPush),
-  "one upgraded router serves Push beside older ones, and a sidecar finds it",
-  () =>
-    withVersions(lastWithoutPush, async ({ released, present }) => {
-      await using cluster = await RouterCluster.start(3, (id) =>
-        id === 3 ? present : released);
-      const stored = await tableOf(cluster);
-      await using sidecar = new Sidecar({
-        sidecarId: "pod",
-        routers: cluster.urls,
-        grpcAddr: "127.0.0.1:0",
-        services: [{ name: "numbers", type: "source" }],
-        settings: { producerWaitMs: 0 },
-      });
-      await using pod = await eventCaller(
-        `http://${(await sidecar.start()).grpc}`,
-      );
-      await using older = await eventCaller(cluster.urls[0]!);
-      await using newer = await eventCaller(cluster.urls[2]!);
-      await rejection(older.push(0), Code.Unimplemented);
-      await newer.push(1);
-      await pod.push(2);
-      assertEquals(stored(), [1, 2]);
-    }),
-);

@@ -223,17 +223,12 @@ testOrSkip(
 
 testOrSkip(
   missing ?? natsMissing,
-  "this version and release 25c9b68 read each other's buffer",
+  "this version reads the buffer of release 25c9b68 as that release does",
   () =>
     withVersions("25c9b68", async ({ folder, released, present }) => {
       const partitions = [0, 1, 2 ** 31 - 1];
       const results: Seen[][] = [];
-      for (
-        const [writer, reader] of [[released, present], [
-          present,
-          released,
-        ]] as const
-      ) {
+      for (const reader of [released, present]) {
         await using nats = await NatsServer.start();
         const pipeline = (sink: string) => ({
           id: "buffered",
@@ -250,7 +245,7 @@ testOrSkip(
           edges: ["shop -> out"],
         });
         {
-          await using router = await WatchedRouter.start(writer);
+          await using router = await WatchedRouter.start(released);
           await router.apply(pipeline("absent"));
           for (const partition of partitions) {
             await pushOddRecords(router.url, [partition]);

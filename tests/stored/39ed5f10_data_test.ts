@@ -36,10 +36,6 @@ async function checkState(
     assertMatch(await said(router, "get", "credit"), /own_keys: true/);
     assertEquals(await bookedKeys(router.url), keys);
   });
-
-  await t.step("can still go back to the release", async () => {
-    assertMatch((await router.ctl("nodes")).stderr, /is possible/);
-  });
 }
 
 Deno.test("a backup of release 39ed5f10", (t) =>

@@ -20,8 +20,6 @@ import {
   withVersions,
 } from "../fixtures/releases/released_source.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
-import { ClusterRouter } from "../fixtures/routers/cluster_router.ts";
-import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { until } from "../fixtures/time/until.ts";
 import { Moving } from "../connectors/cutover/moving.ts";
 import { MySqlMoving } from "../connectors/cutover/mysql_moving.ts";
@@ -235,53 +233,5 @@ testOrSkip(
           "lacks these changes: table moved.items",
         );
       });
-    }),
-);
-
-testOrSkip(
-  missing,
-  "no proof covers times that a router of release 7948727 can shift",
-  () =>
-    withVersions("7948727", async ({ released, present }) => {
-      await using server = await PostgresServer.start({ superuser: false });
-      await using from = await MySqlServer.start({
-        flavor: "mysql",
-        superuser: false,
-      });
-      const cluster = await RouterCluster.start(
-        3,
-        (id) => id === 3 ? released : present,
-      );
-      const [one, , old] = cluster.nodes;
-      await using routers = new ClusterRouter(cluster, [one!.url]);
-      // A router that is down can come back.
-      await old!.kill();
-      await using moving = await MySqlMoving.create(
-        "mixed",
-        routers,
-        from,
-        server,
-      );
-      await moving.source(
-        "create table users (id int primary key, at timestamp)",
-        "create table posts like users",
-        "insert into posts values (1, now())",
-      );
-      await moving.texts(
-        "create table posts (id int primary key, at timestamp)",
-      );
-      await moving.mirror({}, { time_zone: "Europe/Berlin" });
-      const { warnings, proof } = await moving.cutover(
-        0,
-        "--prepare",
-        ...before,
-      );
-      assertMatch(`${warnings}`, /earlier version.*: mixed.posts. For a short/);
-      assertEquals(proof?.tables, 1);
-
-      await cluster.restart([old!], present);
-      await until(async () =>
-        (await moving.cutover(0, "--prepare", ...before)).proof?.tables === 2
-      );
     }),
 );

@@ -65,7 +65,7 @@ async function takeTurns(
       String,
     );
   let last = 0;
-  for (const version of [released, present, released]) {
+  for (const version of [released, present, present]) {
     appendFileSync(path, `${JSON.stringify(order(++last))}\n`);
     await using router = await HostedRouter.start(version);
     await router.apply(JSON.stringify(pipeline));
@@ -88,7 +88,7 @@ const missing = await releaseMissing("dbc4ea43");
 
 testOrSkip(
   missing,
-  "both versions count each event once in SQLite",
+  "each event counts once across the update in SQLite",
   () =>
     withVersions("dbc4ea43", async (versions) => {
       await takeTurns(versions, "sqlite", await sqliteSite(versions.folder));
@@ -97,7 +97,7 @@ testOrSkip(
 
 testOrSkip(
   missing ?? postgresMissing,
-  "both versions count each event once in PostgreSQL",
+  "each event counts once across the update in PostgreSQL",
   () =>
     withVersions("dbc4ea43", async (versions) => {
       await using server = await PostgresServer.start();
@@ -107,7 +107,7 @@ testOrSkip(
 
 testOrSkip(
   missing ?? mysqlMissing("mysql"),
-  "both versions count each event once in MySQL",
+  "each event counts once across the update in MySQL",
   () =>
     withVersions("dbc4ea43", async (versions) => {
       await using server = await MySqlServer.start("mysql");

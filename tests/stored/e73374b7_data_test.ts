@@ -133,7 +133,7 @@ testOrSkip(
         out: file({ path: "out.jsonl" }),
       });
       const lines = ["1"];
-      for (const version of [released, present, released]) {
+      for (const version of [released, present, present]) {
         await using router = await HostedRouter.start(version);
         await router.apply(JSON.stringify(pipeline));
         await untilDetails(

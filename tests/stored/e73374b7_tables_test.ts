@@ -1,4 +1,4 @@
-/** Goal: this version goes on with a table that release e73374b7 has copied, and the other way round. */
+/** Goal: this version goes on with a table that release e73374b7 has copied. */
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { Nights } from "../fixtures/releases/e73374b7/nights.ts";
 import {
@@ -29,19 +29,12 @@ testOrSkip(
         postgres: () => postgresSite(postgres),
         mysql: () => mysqlSite(mysql),
       };
-      const ways = [["from", released, present], [
-        "back to",
-        present,
-        released,
-      ]] as const;
       for (const [name, site] of Object.entries(sites)) {
-        for (const [way, first, next] of ways) {
-          await t.step(`${name}, ${way} release e73374b7`, async () => {
-            const nights = new Nights(await site(), await site());
-            await nights.begin(first);
-            await nights.assertGoesOn(next);
-          });
-        }
+        await t.step(name, async () => {
+          const nights = new Nights(await site(), await site());
+          await nights.begin(released);
+          await nights.assertGoesOn(present);
+        });
       }
     }),
 );

@@ -35,7 +35,7 @@ const missing = await releaseMissing(lastRelease);
 const released = async (path: string) =>
   await import(await packageOf(lastRelease) + path);
 
-await testSettingLevels(lastRelease, level, "lib/builtin");
+await testSettingLevels();
 
 testOrSkip(missing, "the way back leads to the last release", async () => {
   const levels = await released("lib/metadata/state/command_levels.ts");

@@ -1,5 +1,5 @@
 /**
- * Compares the level of each setting with what the releases really accept. The code of each release
+ * Compares the level of each setting with what the last release really accepts. Its code
  * comes from the Git history, and reads the same options.
  */
 import { assertEquals } from "@std/assert";
@@ -17,6 +17,8 @@ import { configCodec } from "../fixtures/flow/pipelines.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { samplesOf } from "../fixtures/releases/option_samples.ts";
 import {
+  lastLevel as level,
+  lastRelease,
   packageOf,
   releaseMissing,
 } from "../fixtures/releases/released_source.ts";
@@ -68,13 +70,6 @@ function samples(): readonly NamedConnector[] {
   );
 }
 
-/** A release below the level accepts these values, but gives them another meaning. */
-const misread: readonly (readonly [level: number, value: RegExp])[] = [
-  [4, /"tables":\["[^"]*\*/],
-  [4, /"(table|path|folder|subject)":"[^"]*\{\{/],
-  [5, /"path":"https?:/],
-];
-
 /** The fields of a pipeline's messages, as `Stage.own_keys`. */
 function fieldsOf(root: Root): ReadonlySet<string> {
   const types = new Set([root.lookupType("conveyor.router.PipelineConfig")]);
@@ -91,70 +86,22 @@ function fieldsOf(root: Root): ReadonlySet<string> {
   return fields;
 }
 
-/** A valid stage for each field that a release lacks. */
-const dedupe = {
-  dedupe: { key: ["key"], within: { seconds: 1n }, maxKeys: 1 },
-};
-const hosts = { function: { hosts: ["a"], concurrency: 2, rate: 1 } };
-const addressFields = [
-  "Stage.address",
-  ...["url", "token", "tls", "name", "loadBalance", "partitions"].map((name) =>
-    `ServiceAddress.${name}`
-  ),
-  ...["ca", "cert", "key", "serverName"].map((name) => `ServiceTls.${name}`),
-];
-const laterFields: Readonly<Record<string, object>> = {
-  ...Object.fromEntries(
-    addressFields.map((field) => [field, { address: { url: "https://a" } }]),
-  ),
-  "Stage.autoParallelism": { autoParallelism: true },
-  "Stage.was": { was: "a" },
-  "Stage.shownId": { shownId: "a" },
-  "Stage.onError": { onError: 1 },
-  "Stage.rate": { rate: 5 },
-  "Stage.routers": { routers: [1] },
-  "Stage.replacesBy": { replacesBy: ["key"] },
-  "Stage.ownKeys": { ownKeys: true },
-  "Stage.dedupe": dedupe,
-  "DedupeConfig.key": dedupe,
-  "DedupeConfig.within": dedupe,
-  "DedupeConfig.maxKeys": dedupe,
-  "FunctionConfig.hosts": hosts,
-  "FunctionConfig.concurrency": hosts,
-  "FunctionConfig.rate": hosts,
-  "FunctionConfig.every": { function: { every: { seconds: 1n } } },
-  "FunctionConfig.cron": { function: { cron: "@daily" } },
-  "FunctionConfig.timeZone": { function: { timeZone: "UTC" } },
-  "FunctionConfig.secrets": { function: { secrets: { a: "${env:A}" } } },
-};
+/** A valid stage for each field that the last release lacks, such as "Stage.rate". */
+const laterFields: Readonly<Record<string, object>> = {};
 /** The same for the fields outside of stages. */
-const laterOfPipeline: Readonly<Record<string, object>> = {
-  "PipelineConfig.was": { was: "a" },
-  "PipelineConfig.shownId": { shownId: "a" },
-  "DeadLetterPolicy.connector": { deadLetter: { connector: { name: "log" } } },
-};
+const laterOfPipeline: Readonly<Record<string, object>> = {};
 
-let sampled: readonly NamedConnector[] | undefined;
-
-/** `folder` has the release's `connector_options.ts`. */
-export async function testSettingLevels(
-  commit: string,
-  level: number,
-  folder: string,
-): Promise<void> {
+export async function testSettingLevels(): Promise<void> {
   testOrSkip(
-    await releaseMissing(commit),
-    `a setting has a level above ${level} exactly if the release ${commit} does not accept it`,
+    await releaseMissing(lastRelease),
+    `a setting has a level above ${level} exactly if the last release does not accept it`,
     async () => {
-      const root = await packageOf(commit);
-      const released = await import(`${root}${folder}/connector_options.ts`);
-      const wrong = (sampled ??= samples()).flatMap((each) => {
+      const root = await packageOf(lastRelease);
+      const released = await import(`${root}lib/builtin/connector_options.ts`);
+      const wrong = samples().flatMap((each) => {
         const own = levelOf(each);
         const isRight = accepts(released.readOptions, each)
-          ? own <= level ||
-            misread.some(([since, value]) =>
-              level < since && value.test(each.options)
-            )
+          ? own <= level
           : own > level && own <= commandLevel;
         return isRight
           ? []
@@ -163,7 +110,9 @@ export async function testSettingLevels(
       assertEquals(
         wrong,
         [],
-        `Give each new connector or option \`since: ${commandLevel}\`: see ${levelsFile}`,
+        `Give each new connector or option \`since: ${
+          level + 1
+        }\`: see ${levelsFile}`,
       );
 
       const known = fieldsOf(
@@ -175,7 +124,9 @@ export async function testSettingLevels(
             level
         ),
         [],
-        `Give each new field level ${commandLevel} in ${levelsFile}, and a sample in laterFields`,
+        `Give each new field level ${
+          level + 1
+        } in ${levelsFile}, and a sample in laterFields`,
       );
     },
   );

@@ -15,9 +15,6 @@ export interface CheckedBackup {
   readonly pipelineIds: ReadonlySet<string>;
   /** The stored configuration of each pipeline. */
   readonly configs: readonly Uint8Array[];
-  readonly hasHistory: boolean;
-  /** True if a sidecar has a secret. An earlier version would send it the node token. */
-  readonly hasSecrets: boolean;
 }
 
 /** Checks one backup. DataLoss if it is damaged, FailedPrecondition if a newer version wrote it. */
@@ -34,8 +31,7 @@ export class BackupCheck {
   /** Finishes the check after the last byte. */
   finish(): CheckedBackup {
     const { head } = this.#reader;
-    const { services, pipelines, pipelineChanges, sidecars } =
-      this.#builder.finish().tables;
+    const { services, pipelines } = this.#builder.finish().tables;
     const stored = pipelines.list();
     return {
       head,
@@ -43,8 +39,6 @@ export class BackupCheck {
       pipelines: pipelines.size,
       pipelineIds: new Set(stored.map(({ pipelineId }) => pipelineId)),
       configs: stored.map(({ config }) => config),
-      hasHistory: pipelineChanges.size > 0,
-      hasSecrets: sidecars.list().some(({ secret }) => secret !== undefined),
     };
   }
 

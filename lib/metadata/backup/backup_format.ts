@@ -9,7 +9,7 @@ import { WireError } from "../../../proto/wire.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 
-/** Raised when an older version could not read it. */
+/** Raise it if the previous release could not read the new form. */
 const formatVersion = 1;
 const magic = new TextEncoder().encode("CONVEYOR");
 /** Magic, length of the header, and its CRC-32C, both little-endian. */

@@ -7,7 +7,7 @@ import type {
 import { codecNamed } from "../../../proto/schema.ts";
 import { timelineTermsMax } from "../limits.ts";
 import { exactNumber } from "./exact_number.ts";
-import type { Timeline } from "./timeline.ts";
+import { emptyTimeline, type Timeline } from "./timeline.ts";
 import type { Hello } from "./transport.ts";
 
 const codec: Codec<ProtoHello> = codecNamed("conveyor.cluster.Hello");
@@ -28,7 +28,7 @@ export function encodeHello(hello: Hello): Uint8Array {
     storeId: hello.storeId,
     level: hello.level,
     run: hello.run,
-    timeline: hello.timeline && timelineMessage(hello.timeline),
+    timeline: timelineMessage(hello.timeline),
   });
 }
 
@@ -58,8 +58,8 @@ export function decodeHello(bytes: Uint8Array): Hello {
     memberAt: exact("memberAt"),
     storeId: hello.storeId,
     level: hello.level,
-    ...hello.run === undefined ? {} : { run: hello.run },
-    ...hello.timeline && { timeline: timelineIn(hello.timeline) },
+    run: hello.run ?? 0,
+    timeline: hello.timeline ? timelineIn(hello.timeline) : emptyTimeline,
   };
 }
 

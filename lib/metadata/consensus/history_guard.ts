@@ -16,14 +16,8 @@ import type { Driver } from "./driver.ts";
 import { OtherHistoryError } from "./refusal.ts";
 import type { Replicated } from "./replicated.ts";
 import type { ConsensusSettings } from "./settings.ts";
-import {
-  contradicts,
-  differ,
-  emptyTimeline,
-  extended,
-  type Timeline,
-} from "./timeline.ts";
-import { type Hello, runOf } from "./transport.ts";
+import { contradicts, differ, extended, type Timeline } from "./timeline.ts";
+import type { Hello } from "./transport.ts";
 
 export interface HistoryGuardParts {
   readonly store: Pick<RaftStore, "view" | "incarnation">;
@@ -73,13 +67,13 @@ export class HistoryGuard {
   }
 
   /** True if the Hello shows another history. */
-  differsFrom({ timeline = emptyTimeline }: Hello): boolean {
+  differsFrom({ timeline }: Hello): boolean {
     return differ(this.timeline, timeline);
   }
 
   /** Takes the Hello of an admitted peer. */
   meet(hello: Hello): void {
-    const { nodeId, timeline = emptyTimeline } = hello, run = runOf(hello);
+    const { nodeId, timeline, run } = hello;
     const known = this.#met.get(nodeId);
     const met = known?.run === run
       ? known

@@ -19,7 +19,7 @@ import { connectChannel } from "../../net/late_channel.ts";
 import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
 import { connectTimeoutMs } from "../../net/limits.ts";
 import { optionsFor } from "../../net/options_for.ts";
-import { type CommandLevels, firstLevels } from "./command_level.ts";
+import { anyLevel, type CommandLevels } from "./command_level.ts";
 import type { LeaseLeaderPort, LeaseRenewal } from "./lease_keeper.ts";
 import type { Member } from "./members.ts";
 import type { LeaderPort } from "./metadata.ts";
@@ -50,7 +50,7 @@ export class LeaderClient
     requestId: Uint8Array,
     command: Uint8Array,
     signal: AbortSignal,
-    { full, least }: CommandLevels = firstLevels,
+    { full, least }: CommandLevels = anyLevel,
   ): Promise<Proposed> {
     const message = await this.#call(
       leader,

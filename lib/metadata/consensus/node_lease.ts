@@ -32,7 +32,7 @@ export interface NodeLeaseParts {
   readonly nodeId: number;
   /** @default 3000 */
   readonly leaseMs?: number;
-  /** True if the cluster should deal partitions evenly. Routers of earlier versions cannot join it then. */
+  /** True if the cluster should deal partitions evenly. */
   readonly dealsEvenly?: boolean;
   /** Address of its services. It may change when other nodes join. */
   readonly address: () => string;

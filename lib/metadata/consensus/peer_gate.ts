@@ -13,12 +13,7 @@ import { historyKey } from "../../base/metadata_keys.ts";
 import { knownPeersMax } from "../limits.ts";
 import { foundingId, replaces } from "./lineage.ts";
 import { PeerRuns } from "./peer_runs.ts";
-import {
-  type GatePort,
-  type Hello,
-  type NodeInfo,
-  runOf,
-} from "./transport.ts";
+import type { GatePort, Hello, NodeInfo } from "./transport.ts";
 
 /** The protocol version of this node. Later versions are refused. */
 export const protocolVersion = 1;
@@ -56,7 +51,6 @@ export interface KnownStores {
 /** The latest run and streams of a peer. */
 interface Latest {
   readonly run: number;
-  readonly incarnation: number;
   readonly streams: Record<Lane, number>;
 }
 
@@ -173,7 +167,7 @@ export class PeerGate {
     const { nodeId, stream } = hello;
     const latest = this.#latest.get(nodeId);
     if (
-      runOf(hello) === latest?.run && stream <= latest.streams[lane]
+      hello.run === latest?.run && stream <= latest.streams[lane]
     ) {
       throw new ConveyorError(
         Code.Aborted,
@@ -216,7 +210,7 @@ export class PeerGate {
   }
 
   #check(hello: Hello, calledAt = ""): void {
-    const { version, clusterId, nodeId, incarnation, storeId } = hello;
+    const { version, clusterId, nodeId, storeId } = hello;
     const own = this.#port.nodeInfo();
     const refused = (code: Code, reason: string): ConveyorError =>
       new ConveyorError(code, `Cannot admit node ${nodeId}: ${reason}`);
@@ -239,7 +233,7 @@ export class PeerGate {
       throw refused(Code.InvalidArgument, "this node has the same id");
     }
     const store = this.#stores.get(nodeId) ?? storeId;
-    if (storeId !== "" && storeId !== store) {
+    if (storeId !== store) {
       this.onOtherHistory?.(
         `node ${nodeId} has another data directory than before`,
         nodeId,
@@ -250,15 +244,6 @@ export class PeerGate {
           "Let the node with the wiped disk join under a new id. If the majority admits it, " +
           `node ${own.nodeId} first met a wrong node with this id: stop that one permanently, stop node ${own.nodeId}, ` +
           `remove the line of node ${nodeId} from the file "met" in its data directory, and start it again`,
-      );
-    }
-    const known = this.#latest.get(nodeId)?.incarnation ?? 0;
-    // An earlier version would use the ids of its requests again.
-    if (hello.run === undefined && incarnation < known) {
-      throw refused(
-        Code.FailedPrecondition,
-        `it connects with incarnation ${incarnation} after ${known}: its disk was wiped or restored. ` +
-          "Give it a new node id",
       );
     }
   }
@@ -305,14 +290,14 @@ export class PeerGate {
   }
 
   #remember(hello: Hello): Latest {
-    const { nodeId, incarnation, storeId } = hello, run = runOf(hello);
-    if (storeId !== "" && this.#stores.get(nodeId) === undefined) {
+    const { nodeId, storeId, run } = hello;
+    if (this.#stores.get(nodeId) === undefined) {
       this.#stores.set(nodeId, storeId);
     }
     let latest = this.#latest.get(nodeId);
     if (latest?.run !== run) {
       this.expel(nodeId, "has started again");
-      latest = { run, incarnation, streams: { messages: 0, snapshot: 0 } };
+      latest = { run, streams: { messages: 0, snapshot: 0 } };
     }
     // The peer that connected last is forgotten last.
     this.#latest.delete(nodeId);

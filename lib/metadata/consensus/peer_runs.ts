@@ -3,7 +3,7 @@
  * But only one run answers when this node dials the member's address, and only that run is believed.
  */
 import { abortable } from "../../base/abortable.ts";
-import { type Hello, runOf } from "./transport.ts";
+import type { Hello } from "./transport.ts";
 
 export class PeerRuns {
   /** For each dialled peer, the run that has answered last. Undefined before the first answer. */
@@ -19,14 +19,14 @@ export class PeerRuns {
   /** Takes the Hello that has answered at a member's address. */
   answered(hello: Hello): void {
     if (!this.#runs.has(hello.nodeId)) return;
-    this.#runs.set(hello.nodeId, runOf(hello));
+    this.#runs.set(hello.nodeId, hello.run);
     this.#wake();
   }
 
   /** A node that is not dialled has no address to compare. */
   isBelieved(hello: Hello): boolean {
     return !this.#runs.has(hello.nodeId) ||
-      this.#runs.get(hello.nodeId) === runOf(hello);
+      this.#runs.get(hello.nodeId) === hello.run;
   }
 
   /** For a copy, this ends only with `signal`. */

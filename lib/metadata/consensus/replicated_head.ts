@@ -1,7 +1,7 @@
 /**
  * The head of a snapshot, which consensus writes before the chunks of the state machine. It
  * contains the time, the members with their addresses, and the latest requests. Equal heads give
- * equal bytes. The timeline ends the first chunk, where earlier versions ignore it.
+ * equal bytes. The timeline ends the first chunk. A stored head can lack it.
  */
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { snapshotChunkBytesMax } from "../limits.ts";
@@ -25,7 +25,7 @@ export interface ReplicatedHead {
 }
 
 /**
- * Format of a state of level 0. Each further level adds 1, so that earlier versions refuse the
+ * Format of a state of level 0. Each further level adds 1, so that a router below that level refuses the
  * snapshot.
  */
 const firstFormat = 1;

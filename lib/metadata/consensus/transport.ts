@@ -69,9 +69,9 @@ export interface Hello extends NodeIdentity {
   readonly version: number;
   /** Number of times that the node has opened its store. */
   readonly incarnation: number;
-  /** Id of the store. A node id can have had several stores. Empty from an earlier version. */
+  /** Id of the store. A node id can have had several stores. */
   readonly storeId: string;
-  /** The highest level of commands that the node supports. 0 from the first release. */
+  /** The highest level of commands that the node supports. */
   readonly level: number;
   /** Number of the stream in this incarnation. Each new stream has a higher one. */
   readonly stream: number;
@@ -87,15 +87,10 @@ export interface Hello extends NodeIdentity {
   readonly address: string;
   /** Index up to which the node has applied the log and is a member. 0 if it is not a member. */
   readonly memberAt: number;
-  /** A random number, which changes with each start. Absent from an earlier version. */
-  readonly run?: number;
-  /** The terms of its committed entries. Absent from an earlier version. */
-  readonly timeline?: Timeline;
-}
-
-/** Identifies one start of a node, as well as its version allows. */
-export function runOf({ run, incarnation }: Hello): number {
-  return run ?? incarnation;
+  /** A random number, which changes with each start. */
+  readonly run: number;
+  /** The terms of its committed entries. */
+  readonly timeline: Timeline;
 }
 
 /** The part of a node that its gate needs. */

@@ -1,6 +1,6 @@
 /**
  * The latest changes of pipelines. An update or a deletion keeps the configuration that it replaced,
- * so the present version is not stored twice, and a version of an earlier release can come back too.
+ * so the present version is not stored twice, and a version without an author can come back too.
  * Only commands with an author are recorded. Below level 3 a command has none.
  */
 import type {

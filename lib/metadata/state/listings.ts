@@ -35,7 +35,7 @@ export interface Listing {
 export interface ListedPod {
   readonly sidecarId: string;
   readonly localEndpoint: string;
-  /** "none": the sidecar is of release 6 or earlier, and passes no calls. */
+  /** "none": the sidecar has registered without traits, and passes no calls. */
   readonly reach: "own" | "sidecar" | "none";
   /** The token for calls through the sidecar. Absent if the sidecar takes a node token. */
   readonly token?: string;

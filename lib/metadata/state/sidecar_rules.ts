@@ -25,7 +25,7 @@ export function checkedSidecar(
       services,
     );
   }
-  // Earlier versions store the traits without counting them, and all versions must refuse the same commands.
+  // The traits do not count: a stored command that was accepted must be accepted in each replay.
   const counted = services.map(({ traits: _traits, ...rest }) => rest);
   const bad = badId("sidecar_id", sidecar.sidecarId) ??
     badId("registration_id", sidecar.registrationId) ??

@@ -12,7 +12,7 @@ import { snapshotChunkBytesMax } from "../limits.ts";
 import type { SnapshotEntries } from "./types.ts";
 
 /**
- * Increase this if the meaning of an entry changes, or if older versions must not ignore a new kind
+ * Increase this if the meaning of an entry changes, or if the previous release must not ignore a new kind
  * of entry.
  */
 export const snapshotVersion = 1;

@@ -7,7 +7,7 @@ import { openRecord, readInteger, recordKind, seal, unseal } from "./record.ts";
 import { StorageError } from "./storage_error.ts";
 import type { NodeIdentity } from "./store.ts";
 
-/** Format of the whole store. Raised when an older version could not read it. */
+/** Format of the whole store. Raise it if the previous release could not read the new form. */
 export const storeFormat = 2;
 
 /** Checks the identity as an option. */
@@ -41,7 +41,7 @@ export interface IdentityRecord extends NodeIdentity {
   readonly format: number;
   /** How often the store was opened. */
   readonly incarnation: number;
-  /** Random id from the creation of the store; empty if an earlier version created it. */
+  /** Random id from the creation of the store; empty in format 1. */
   readonly storeId: string;
 }
 

@@ -9,8 +9,8 @@ const ownNames =
   /^((raft|letters)\.(kv(-wal|-shm)?|mark|lock)|lock|opened|met|numbered|backups)$/;
 
 /**
- * Takes all rights of group and others from the router's files in `directory`. Deno KV and earlier
- * versions create files with these rights. Other files and the directory itself stay as they are,
+ * Takes all rights of group and others from the router's files in `directory`. Deno KV creates files
+ * with these rights, and a stored directory can have more. Other files and the directory itself stay as they are,
  * because an existing directory may be shared.
  */
 export async function makePrivate(directory: string): Promise<void> {

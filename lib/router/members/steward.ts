@@ -10,6 +10,7 @@ import { Code, ConveyorError } from "../../base/errors.ts";
 import { KeyedMutex } from "../../base/keyed_mutex.ts";
 import { log } from "../../base/log.ts";
 import type { Member } from "../../metadata/consensus/members.ts";
+import { tooOld } from "../../metadata/consensus/command_level.ts";
 import type { Metadata } from "../../metadata/consensus/metadata.ts";
 import { notLeader } from "../../metadata/consensus/not_leader.ts";
 import type { ConfChangeSingle } from "../../metadata/raft/types.ts";
@@ -89,8 +90,8 @@ export class Steward {
   async takeIn(request: JoinRequest, signal: AbortSignal): Promise<number> {
     const { metadata, seat } = this.#parts, { address, run } = request;
     let nodeId = Number(request.nodeId);
-    if (nodeId === 0 && request.level < metadata.levels.levelWritten) {
-      throw refusal(address, "it runs an earlier version than the cluster");
+    if (nodeId === 0 && request.level < metadata.levels.levelNeeded) {
+      throw refusal(address, tooOld);
     }
     // A request that was late, or one with a wrong address, must not push a member out.
     const there = await seat.port.greet(address, { member: seat.address })

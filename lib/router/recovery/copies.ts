@@ -1,6 +1,6 @@
 /**
  * Stops a copy of a data directory before its node starts. So it runs no pipeline beside its original,
- * and sends no Hello, which routers of earlier versions would believe. A directory that has once seen its
+ * and sends no Hello. A directory that has once seen its
  * original keeps a note of that, and does not take the original's place during a later outage.
  */
 import { systemClock } from "../../base/clock.ts";

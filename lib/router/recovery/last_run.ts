@@ -17,7 +17,7 @@ import { crashedMsMax, lastRunRenewMs } from "./limits.ts";
 /** Later versions must read this form. */
 const form = /^(\S+) (running|stopped) (\d+)\n$/;
 
-/** False for a directory without the file: it is new, or of an earlier version. */
+/** False for a directory without the file: nothing is known about its last run. */
 export async function mayBeRestored(
   directory: string,
   nowMs: number = systemClock.nowMs(),

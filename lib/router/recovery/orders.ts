@@ -107,6 +107,6 @@ async function take<T>(path: string): Promise<T | undefined> {
 function unanswered({ what }: LockedError): ConveyorError {
   return new ConveyorError(
     Code.Unavailable,
-    `${what}, and does not answer. It may still be starting, or run an earlier version. Stop it, and run this command again`,
+    `${what}, and does not answer. It may still be starting. Stop it, and run this command again`,
   );
 }

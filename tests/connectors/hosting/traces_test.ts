@@ -3,20 +3,11 @@
  * Method: the OpenTelemetry Collector, over HTTP and gRPC.
  */
 import { assert, assertEquals } from "@std/assert";
-import { AdminClient, Sidecar, SourceClient } from "@conveyor/grpc";
+import { AdminClient, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { ServerProcess } from "../../fixtures/process/server_process.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import {
-  packageOf,
-  releaseMissing,
-} from "../../fixtures/releases/released_source.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
-import {
-  line,
-  numbers,
-  RouterSetup,
-} from "../../fixtures/routers/router_setup.ts";
+import { line, numbers } from "../../fixtures/routers/router_setup.ts";
 import { registered } from "../../fixtures/services/registered.ts";
 import { PickyPods } from "../../fixtures/sidecars/picky_pods.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -134,59 +125,5 @@ testOrSkip(
       "route numbers at pod-a: dead_letter",
     ]);
     assertEquals(rootOf("2").status, { code: 2, message: "picky takes no 2" });
-  },
-);
-
-testOrSkip(
-  collectorMissing ?? await releaseMissing("4a8bf918"),
-  "a trace continues at a released sidecar to which its record is relayed",
-  async () => {
-    await using collector = new Collector();
-    await collector.start();
-    const variable = "OTEL_EXPORTER_OTLP_ENDPOINT",
-      receiver = collector.urls["http/protobuf"];
-    await using setup = await RouterSetup.start();
-    await (await setup.admin()).createPipeline(line("store"));
-    await using store = await serveSink(() => {}, {
-      address: "127.0.0.1:0",
-      signals: false,
-    });
-    await using old = new ServerProcess(["--listen-host", "127.0.0.1"], {
-      package: await packageOf("4a8bf918"),
-      script: "lib/sidecar/main.ts",
-      env: {
-        SIDECAR_ID: "old",
-        GRPC_PORT: "0",
-        CLUSTER_ENDPOINT: setup.url,
-        LOCAL_SERVICES: `store=sink@${store.url}`,
-        [variable]: receiver,
-      },
-    });
-    await old.url();
-    Deno.env.set(variable, receiver);
-    await using sidecar = new Sidecar({
-      sidecarId: "new",
-      routers: setup.url,
-      grpcAddr: "127.0.0.1:0",
-      services: [{ name: "numbers", type: "source" }],
-    });
-    const { grpc } = await sidecar.start().finally(() =>
-      Deno.env.delete(variable)
-    );
-    await using source = await SourceClient.connectToSidecar(
-      `http://${grpc}`,
-      "numbers",
-    );
-    await source.push(numbers(1));
-    const { spans } = collector;
-    await until(() =>
-      spans.filter(({ name }) => name === "route numbers").length >= 2
-    );
-    assertEquals(treeOf(spans.find((each) => !each.parentSpanId)!, spans), [
-      "route numbers at new: settled",
-      "  relay store at new: done",
-      "    route numbers at old: settled",
-      "      sink store at old: done",
-    ]);
   },
 );

@@ -2,12 +2,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { numbers } from "../../fixtures/drivers/open_reader.ts";
 import { ReplacingApi } from "../../fixtures/mocks/replacing_api.ts";
-import { ctl as runCtl } from "../../fixtures/process/ctl.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
-import {
-  releaseMissing,
-  withVersions,
-} from "../../fixtures/releases/released_source.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 import { passingTime } from "../../fixtures/time/passing_time.ts";
@@ -114,30 +109,5 @@ testOrSkip(kafkaMissing ?? natsMissing, "a reset to a time", async (t) => {
     await until(() => new Set(api.applied).size >= later.length);
     await ctl("delete b --force");
     assertEquals(new Set(api.applied.splice(0)), new Set(later));
-  });
-
-  await t.step({
-    name: "is refused until the last router is updated",
-    ignore: Boolean(await releaseMissing("4a8bf918")),
-    fn: () =>
-      withVersions("4a8bf918", async ({ released }) => {
-        await using mixed = await RouterCluster.start(
-          2,
-          (id) => ({ ...id === 2 && released, ...options }),
-        );
-        const reset = `offsets reset m/in --to ${time} --yes`.split(" ");
-        await mixed.apply(pipeline("m", { topic: "orders" }));
-        await arrive(all);
-        for (const url of mixed.urls) {
-          const { stderr } = await runCtl([...reset, "--router", url]);
-          assertMatch(stderr, /(node 2|the router) must be updated/);
-        }
-        await mixed.ctl("disable", "m", "--drain");
-        await mixed.restart(mixed.nodes.slice(1), options);
-        const { code, stderr } = await mixed.ctl(...reset);
-        assertEquals(code, 0, stderr);
-        await mixed.ctl("enable", "m");
-        await arrive(later);
-      }),
   });
 });

@@ -71,7 +71,7 @@ Deno.test("a new kind of command is refused until every member knows it, and the
   await until(() => cluster.ids.every((id) => cluster.machine(id).list.length));
 });
 
-Deno.test("a new kind of command is also refused through a follower, and by a leader of the first release", async () => {
+Deno.test("a new kind of command is also refused through a follower, and by a leader of level 0", async () => {
   for (const levels of [[1, 1, 0], [0, 1, 1]]) {
     const { cluster } = await clusterOf(levels);
     await using _ = cluster;
@@ -127,7 +127,7 @@ Deno.test("a member with an unknown level blocks new commands until the log cont
   }
 });
 
-Deno.test("a learner of the first release also blocks new commands", async () => {
+Deno.test("a learner of level 0 also blocks new commands", async () => {
   const { cluster, levels } = await clusterOf([1]);
   await using _ = cluster;
   levels.push(0);
@@ -142,7 +142,7 @@ Deno.test("a learner of the first release also blocks new commands", async () =>
   );
 });
 
-Deno.test("a node of the first release that joins after a new command stops with the reason", async () => {
+Deno.test("a node of level 0 that joins after a new command stops with the reason", async () => {
   const world = await clusterOf([1, 1, 1]);
   await using cluster = world.cluster;
   await until(() => isOpenAt(cluster, 1));
@@ -151,10 +151,10 @@ Deno.test("a node of the first release that joins after a new command stops with
   world.levels[2] = 0;
   await cluster.boot(3);
   const reason = await cluster.node(3).failed;
-  assertMatch(reason.message, /node 3: it runs an earlier version/);
+  assertMatch(reason.message, /node 3: its version is too old/);
 });
 
-Deno.test("a single router writes new commands at once, and an older version then refuses its log", async () => {
+Deno.test("a single router writes new commands at once, and a version of level 0 then refuses its log", async () => {
   const world = await clusterOf([1]);
   await using cluster = world.cluster;
   await cluster.metadata(1).propose(command, newKind);
@@ -163,6 +163,25 @@ Deno.test("a single router writes new commands at once, and an older version the
   await cluster.boot(1);
   const reason = await cluster.node(1).failed;
   assertMatch(reason.message, /a later version of the router wrote it/);
+});
+
+Deno.test("a silent member counts as having the floor, and each command is written at it", async () => {
+  await using cluster = await MetadataCluster.start(
+    3,
+    () => new ListMachine(2, 1),
+  );
+  for (const id of [1, 2, 3]) await cluster.crash(id);
+  for (const id of [1, 2]) await cluster.boot(id);
+  await cluster.leader();
+  for (const options of [{}, newField, newKind]) {
+    await cluster.metadata(1).propose(command, options);
+  }
+  assertEquals(cluster.machine(1).applied.map(({ level }) => level), [1, 1, 1]);
+  const { message } = await rejection(
+    cluster.metadata(1).propose(command, { levels: { full: 2, least: 2 } }),
+    Code.FailedPrecondition,
+  );
+  assertMatch(message, /node 3 must be started, or removed/);
 });
 
 Deno.test("MemberLevels forgets the member that it has not heard from for longest", () => {

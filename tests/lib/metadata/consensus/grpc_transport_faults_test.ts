@@ -4,7 +4,6 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { systemClock } from "../../../../lib/base/clock.ts";
-import { Code } from "../../../../lib/base/errors.ts";
 import { peerDialTimeoutMs } from "../../../../lib/metadata/limits.ts";
 import {
   PeerLink,
@@ -49,34 +48,6 @@ async function connected(
   one.transport.send([heartbeat(1, 2, 1)]);
   await two.until(() => two.received.length === 1);
 }
-
-Deno.test(
-  "a node whose incarnation went back can neither send nor receive",
-  unchecked,
-  async () => {
-    await using two = await RaftPeer.start(2);
-    {
-      await using one = await RaftPeer.start(1, { incarnation: 5 });
-      one.transport.setPeers(new Map([[2, two.url]]));
-      one.transport.send([heartbeat(1, 2, 1)]);
-      await two.until(() => two.received.length === 1);
-    }
-    await using wiped = await RaftPeer.start(1, { incarnation: 1 });
-    wiped.transport.setPeers(new Map([[2, two.url]]));
-    await wiped.until(() => wiped.count("refused") > 0);
-    const refused = wiped.events.find(({ kind }) => kind === "refused");
-    assert(refused?.kind === "refused");
-    assertEquals(refused.error.code, Code.FailedPrecondition);
-    assert(
-      refused.error.message.includes("its disk was wiped"),
-      refused.error.message,
-    );
-    two.transport.setPeers(new Map([[1, wiped.url]]));
-    two.transport.send([heartbeat(2, 1, 1)]);
-    await two.until(() => two.count("unreachable") > 0);
-    assertEquals(wiped.received, []);
-  },
-);
 
 Deno.test(
   "a cut connection is reported at once and replaced",

@@ -1,9 +1,5 @@
 import { assertEquals } from "@std/assert";
 import { commitOffsets } from "../../../../lib/metadata/consensus/offset_changes.ts";
-import {
-  steadyLead,
-  until,
-} from "../../../fixtures/consensus/metadata_cluster.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 const hold = { first: 101n, last: 200n };
@@ -38,19 +34,4 @@ Deno.test("commitOffsets() commits offsets with their holds, and returns the out
   );
   assertEquals(state.position("b", 3)?.offset, 7n);
   assertEquals(state.position("a", 0)?.hold, undefined);
-});
-
-Deno.test("commitOffsets() commits offsets without holds until every member knows holds", async () => {
-  await using cluster = await StateCluster.start(2, steadyLead, [1, 0]);
-  const { replicated } = cluster.node(1);
-  await commitOffsets(replicated, [
-    { ...place, offset: 100n, hold, epoch: 0 },
-  ]);
-  assertEquals(replicated.metadata.levels.levelOpen, 0);
-  const position = { offset: 100n, hold: undefined, epoch: 0 };
-  await until(() => cluster.node(2).replicated.state.position("a", 0));
-  for (const id of cluster.ids) {
-    const { state } = cluster.node(id).replicated;
-    assertEquals(state.position("a", 0), position);
-  }
 });

@@ -5,6 +5,7 @@ import type {
   Hello,
   NodeInfo,
 } from "../../../../lib/metadata/consensus/transport.ts";
+import { emptyTimeline } from "../../../../lib/metadata/consensus/timeline.ts";
 import { knownPeersMax } from "../../../../lib/metadata/limits.ts";
 import { helloOf } from "../../../fixtures/consensus/raft_stream.ts";
 
@@ -14,6 +15,8 @@ const nodeInfo: NodeInfo = {
   incarnation: 3,
   storeId: "own",
   level: 0,
+  run: 3,
+  timeline: emptyTimeline,
   lastIndex: 40,
   lastTerm: 5,
   term: 6,
@@ -86,21 +89,6 @@ Deno.test("expel() ends the streams of one node, which may connect again", async
   assert(!gate.admit(helloOf(3), "messages").isEnded);
 });
 
-Deno.test("admit() refuses an incarnation that went back, in every lane and in answers", () => {
-  const gate = gateOf();
-  gate.admit(helloOf(1, { incarnation: 7 }), "messages");
-  const wiped = helloOf(9, { incarnation: 6 });
-  for (const lane of ["messages", "snapshot"] as const) {
-    refusal(Code.FailedPrecondition, () => gate.admit(wiped, lane));
-  }
-  refusal(Code.FailedPrecondition, () => gate.admitAnswer(wiped, 1));
-  gate.admitAnswer(helloOf(0, { incarnation: 8 }), 1);
-  refusal(
-    Code.FailedPrecondition,
-    () => gate.admit(helloOf(2, { incarnation: 7 }), "messages"),
-  );
-});
-
 Deno.test("admit() refuses another store under the id of a known node", () => {
   const gate = gateOf();
   gate.admit(helloOf(1), "messages");
@@ -122,10 +110,6 @@ Deno.test("admit() refuses another store under the id of a known node", () => {
   }
   // A refused store does not replace the known one.
   gate.admit(helloOf(2), "messages");
-  // A node of an earlier version does not send its store id.
-  gate.admit(helloOf(3, { storeId: "" }), "messages");
-  gate.admit(helloOf(9, { nodeId: 3, storeId: "" }), "messages");
-  gate.admit(helloOf(10, { nodeId: 3, storeId: "its own" }), "messages");
 });
 
 Deno.test("storeOf() knows the store of this node and of admitted peers", () => {
@@ -165,15 +149,15 @@ Deno.test("onAdmitted() is called for each admitted stream, and for no other", (
 
 Deno.test("PeerGate forgets the peer that it has not heard from for longest", () => {
   const gate = gateOf();
-  const incarnations = (nodeId: number, incarnation: number): void =>
-    gate.admit(helloOf(1, { nodeId, incarnation }), "messages").release();
+  const admit = (nodeId: number, stream: number): void =>
+    gate.admit(helloOf(stream, { nodeId }), "messages").release();
   for (let nodeId = 10; nodeId < 10 + knownPeersMax; nodeId++) {
-    incarnations(nodeId, 5);
+    admit(nodeId, 5);
   }
-  incarnations(10, 6);
-  incarnations(1, 5);
-  refusal(Code.FailedPrecondition, () => incarnations(10, 5));
-  incarnations(11, 1);
+  admit(10, 6);
+  admit(1, 5);
+  refusal(Code.Aborted, () => admit(10, 5));
+  admit(11, 1);
 });
 
 /** What two gates conclude if the first one dials the second one at `calledAt`. */

@@ -8,9 +8,8 @@ import {
   commandLevel,
   levelOf,
   levelsOf,
-  restoreLevel,
+  oldestLevel,
 } from "../../../../lib/metadata/state/command_levels.ts";
-import { sourceIdLabel } from "../../../../lib/metadata/state/pull_shares.ts";
 import type { Command } from "../../../../proto/messages/state.ts";
 
 /** Levels as if leaving groups and the preferences of members were added later. */
@@ -49,18 +48,11 @@ Deno.test("atLevel() drops the fields that a version of this level does not know
   });
 });
 
-Deno.test("levelsOf() is 0 for every command of the first release", () => {
+Deno.test("levelsOf() is 0 for a command without a row", () => {
   assertEquals(levelsOf(leave), { full: 0, least: 0 });
   assertEquals(levelsOf(join), { full: 0, least: 0 });
   assertEquals(decodeCommand(encodeCommand(join), 0), join);
-  assertEquals(commandLevel, 11);
-});
-
-Deno.test("levelsOf() is 1 for the registration of a source replica", () => {
-  const withLabels = (labels: { [name: string]: string }) =>
-    levelsOf({ registerService: { service: { metadata: { labels } } } });
-  assertEquals(withLabels({ [sourceIdLabel]: "a" }), { full: 1, least: 1 });
-  assertEquals(withLabels({ zone: "a" }), { full: 0, least: 0 });
+  assertEquals([oldestLevel, commandLevel], [11, 11]);
 });
 
 Deno.test("levelsOf() needs the level of a pipeline to create, update and restore it", () => {
@@ -68,9 +60,8 @@ Deno.test("levelsOf() needs the level of a pipeline to create, update and restor
     [
       { createPipeline: { leastLevel } },
       { updatePipeline: { leastLevel } },
-      { beginRestore: { level: restoreLevel([0, leastLevel], false) } },
+      { beginRestore: { level: leastLevel } },
     ].map((command) => levelsOf(command).least).join()
   );
   assertEquals(found, ["0,0,0", "2,2,2", "3,3,3"]);
-  assertEquals(restoreLevel([], true), 3);
 });

@@ -47,11 +47,9 @@ Deno.test("an edit has its gap although its router never hears that it was store
   await assertGaps(cluster, [1]);
 });
 
-for (const level of [6, 7]) {
-  Deno.test(`the same edit at two routers makes one gap, with a member of level ${level}`, async () => {
-    await using cluster = await StateCluster.start(3, {}, [7, 7, level]);
-    const remove = await removalIn(cluster);
-    await Promise.all([remove(1), remove(2)]);
-    await assertGaps(cluster, [1]);
-  });
-}
+Deno.test("the same edit at two routers makes one gap", async () => {
+  await using cluster = await StateCluster.start(3);
+  const remove = await removalIn(cluster);
+  await Promise.all([remove(1), remove(2)]);
+  await assertGaps(cluster, [1]);
+});

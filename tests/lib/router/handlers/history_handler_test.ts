@@ -5,7 +5,6 @@ import { HistoryClient } from "../../../../clients/history_client.ts";
 import { Code } from "../../../../lib/base/errors.ts";
 import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
-import { bytesOf } from "../../../fixtures/state/machine.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 function clientsOf(cluster: StateCluster, id = 1) {
@@ -50,28 +49,6 @@ Deno.test("a rollback does not stop a pipeline that was enabled after its creati
   assertEquals([name, enabled], ["one", true]);
 });
 
-Deno.test("a cluster with an earlier version takes changes without a history, and refuses a backup with one", async () => {
-  await using mixed = await StateCluster.start(3, {}, [3, 2, 3]);
-  const { admin, history, backups } = clientsOf(mixed);
-  await admin.putPipeline(pipelineConfig({ name: "one" }));
-  await admin.putPipeline(pipelineConfig({ name: "two" }));
-  assertEquals(await history.changes("orders"), []);
-  const [first, ...others] = await Promise.all(
-    mixed.ids.map(async (id) =>
-      bytesOf((await mixed.node(id).replicated.upToDate()).snapshot())
-    ),
-  );
-  assertEquals(others, [first!, first!]);
-
-  await using updated = await StateCluster.start(1);
-  const from = clientsOf(updated);
-  await from.admin.putPipeline(pipelineConfig());
-  await from.backups.create("a");
-  const id = await backups.upload(from.backups.download("a"));
-  const refusal = await rejection(backups.restore(id), Code.FailedPrecondition);
-  assertStringIncludes(refusal.message, "node 2 must be updated");
-});
-
 Deno.test("a restore names the pipelines that it removes, and brings back the history of its backup", async () => {
   await using cluster = await StateCluster.start(1);
   const { admin, history, backups } = clientsOf(cluster);
@@ -94,19 +71,4 @@ Deno.test("a request that is repeated with another author is carried out once", 
     await replicated.change("create", command, undefined, new Uint8Array(16));
   }
   assertEquals(replicated.state.history.size, 1);
-});
-
-Deno.test("a cluster with an earlier version refuses references that it would misread", async () => {
-  await using mixed = await StateCluster.start(3, {}, [3, 2, 3]);
-  const { admin } = clientsOf(mixed);
-  const options = '{"max_bytes":"${env:NOT_SET:-5}"}';
-  const stages = [
-    { id: "in", source: "in" },
-    { id: "out", connector: { name: "log", options } },
-  ];
-  const refusal = await rejection(
-    admin.createPipeline({ id: "p", stages, edges: ["in -> out"] }),
-    Code.FailedPrecondition,
-  );
-  assertStringIncludes(refusal.message, "node 2 must be updated");
 });

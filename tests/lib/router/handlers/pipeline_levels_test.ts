@@ -1,88 +1,33 @@
-/** A cluster with a router of level 2 must not store a pipeline that this router cannot run. */
-import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { BackupClient } from "../../../../clients/backup_client.ts";
-import { StageType } from "../../../../proto/messages/router.ts";
-import { adminService } from "../../../../proto/services.ts";
-import { configCodec } from "../../../fixtures/flow/pipelines.ts";
+/** A cluster must not store a pipeline that one of its routers cannot run. The level above the floor is invented. */
+import { assertEquals, assertRejects } from "@std/assert";
+import { oldestLevel } from "../../../../lib/metadata/state/command_levels.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
-const { createPipeline, updatePipeline } = adminService.methods;
-const refusal = /node 3 must be updated/;
+const next = oldestLevel + 1;
 
-function printing(format: string): Parameters<typeof configCodec.encode>[0] {
-  const options = JSON.stringify({ format, columns: ["n"] });
-  return {
-    id: "ticks",
-    stages: [
-      {
-        id: "in",
-        stageType: StageType.Source,
-        connector: { name: "generate" },
-      },
-      {
-        id: "out",
-        stageType: StageType.Sink,
-        connector: { name: "stdout", options },
-      },
-    ],
-    edges: [{ fromStage: "in", toStage: "out" }],
-  };
-}
-
-Deno.test("a cluster refuses a later value of an option in a new pipeline, an update and a rollback", async () => {
-  await using cluster = await StateCluster.start(3, {}, [3, 3, 2]);
-  const { calls } = cluster.node(1);
-  const create = async (format: string) =>
-    (await calls.unary(createPipeline, { config: printing(format) })).message;
-  assertMatch((await create("tsv")).error, refusal);
-  assertEquals((await create("csv")).error, "");
-  for (const restoredVersion of [0n, 1n]) {
-    const request = {
-      pipelineId: "ticks",
-      config: printing("tsv"),
-      restoredVersion,
-    };
-    assertMatch(
-      (await calls.unary(updatePipeline, request)).message.error,
-      refusal,
+Deno.test("a cluster refuses a later setting in a new pipeline, an update and a restore", async () => {
+  await using cluster = await StateCluster.start(3, {}, [
+    next,
+    next,
+    oldestLevel,
+  ]);
+  const { replicated } = cluster.node(1);
+  const config = Uint8Array.of(1);
+  await replicated.change("create", {
+    createPipeline: { pipelineId: "a", config, leastLevel: oldestLevel },
+  });
+  for (
+    const command of [
+      { createPipeline: { pipelineId: "b", config, leastLevel: next } },
+      { updatePipeline: { pipelineId: "a", config, leastLevel: next } },
+      { beginRestore: { restoreId: "r", level: next } },
+    ]
+  ) {
+    await assertRejects(
+      () => replicated.change("change", command),
+      Error,
+      "node 3 must be updated",
     );
   }
-});
-
-Deno.test("a cluster refuses a rename until each member knows it", async () => {
-  await using cluster = await StateCluster.start(3, {}, [7, 7, 6]);
-  const { calls } = cluster.node(1);
-  await calls.unary(createPipeline, { config: printing("csv") });
-  const config = { ...printing("csv"), id: "beats", was: "ticks" };
-  const answer = await calls.unary(updatePipeline, {
-    pipelineId: "ticks",
-    config,
-  });
-  assertMatch(answer.message.error, refusal);
-});
-
-Deno.test("a cluster refuses a backup without a history whose pipeline has a later value of an option", async () => {
-  await using from = await StateCluster.start(1);
-  await using to = await StateCluster.start(3, {}, [3, 3, 2]);
-  const { calls, replicated } = from.node(1);
-  const source = new BackupClient(calls);
-  const target = new BackupClient(to.node(1).calls);
-  async function backupWith(format: string): Promise<string> {
-    const pipeline = {
-      pipelineId: format,
-      config: configCodec.encode(printing(format)),
-    };
-    // Without an author, the change leaves no history, which would need level 3 by itself.
-    await replicated.change("create", { createPipeline: pipeline });
-    await source.create(format);
-    return await target.upload(source.download(format));
-  }
-  await target.restore(await backupWith("csv"));
-  const later = await backupWith("tsv");
-  await assertRejects(
-    () => target.restore(later),
-    Error,
-    "node 3 must be updated",
-  );
-  assertEquals(to.node(1).replicated.state.pipelines.size, 1);
+  assertEquals(replicated.state.pipelines.size, 1);
 });

@@ -1,13 +1,6 @@
 /** Goal: a router never forgets the secret of a sidecar. Without it, the router would send its node token to the pod. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { BackupClient } from "../../../../clients/backup_client.ts";
-import { Code } from "../../../../lib/base/errors.ts";
-import {
-  limitsLevel,
-  previousRelease,
-} from "../../../../lib/metadata/state/command_levels.ts";
-import { wayBack } from "../../../../lib/router/handlers/way_back.ts";
-import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
 import { sidecarNamed } from "../../../fixtures/state/machine.ts";
 import { register } from "../../../fixtures/state/services.ts";
@@ -28,7 +21,6 @@ async function assertHasLimits({ replicated }: StateNode): Promise<void> {
   const { sidecars } = await replicated.upToDate();
   const { secret, only } = sidecars.get("shop-1")!;
   assertEquals({ secret, only }, limits);
-  assertEquals(replicated.metadata.levels.levelWritten, limitsLevel);
 }
 
 async function backupWithPod(to: StateNode): Promise<string> {
@@ -59,30 +51,4 @@ Deno.test("a restored backup keeps the secret and the patterns of a sidecar", as
   const node = cluster.node(1);
   await new BackupClient(node.calls).restore(await backupWithPod(node));
   await assertHasLimits(node);
-});
-
-Deno.test("a backup with a secret is not restored while an old router is a member", async () => {
-  const levels = [limitsLevel, previousRelease.level];
-  await using cluster = await StateCluster.start(2, {}, levels);
-  const node = cluster.node(1), id = await backupWithPod(node);
-  const restoring = new BackupClient(node.calls).restore(id);
-  const error = await rejection(restoring, Code.FailedPrecondition);
-  assertMatch(error.message, /node 2 must be updated/);
-});
-
-Deno.test("wayBack() offers a fresh backup only if no sidecar has a secret", async () => {
-  await using cluster = await StateCluster.start(1);
-  const { replicated } = cluster.node(1);
-  assert(wayBack(replicated).possible);
-  await registerPod(cluster.node(1));
-  assertEquals(wayBack(replicated), {
-    release: previousRelease.commit,
-    possible: false,
-    reason: "that release lacks the role sidecar, which a sidecar uses",
-  });
-  await replicated.change("register with a node token", {
-    registerSidecar: sidecarNamed("shop-1", ["shop-store"]),
-  });
-  assertEquals(wayBack(replicated).possible, false);
-  assertMatch(wayBack(replicated).reason, /can also restore a fresh backup/);
 });

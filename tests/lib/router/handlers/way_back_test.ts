@@ -1,39 +1,46 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { wayBackText } from "../../../../lib/command/cluster/cluster.ts";
+import {
+  oldestLevel,
+  previousRelease,
+} from "../../../../lib/metadata/state/command_levels.ts";
 import { wayBack } from "../../../../lib/router/handlers/way_back.ts";
 import { adminService } from "../../../../proto/services.ts";
-import { pipelineConfig, stage } from "../../../fixtures/flow/pipelines.ts";
+import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
-const { createPipeline, updatePipeline } = adminService.methods;
+const { createPipeline } = adminService.methods;
 
-Deno.test("wayBack() ends for good with the first setting that the release lacks", async () => {
+Deno.test("wayBack() names a pipeline with a setting that the release lacks", async () => {
   await using cluster = await StateCluster.start(1);
-  const { calls } = cluster.node(1);
-  // The sixth release lacks the rate of a stage.
-  const answer = () =>
-    wayBack(cluster.node(1).replicated, { commit: "4a8bf918", level: 6 });
-  const config = pipelineConfig(), pipelineId = "orders";
-  await calls.unary(createPipeline, { config });
-  assertEquals(answer(), { release: "4a8bf918", possible: true, reason: "" });
-
-  const stages = [stage("in", "source"), { ...stage("out", "sink"), rate: 5 }];
-  await calls.unary(updatePipeline, {
-    pipelineId,
-    config: { ...config, stages },
+  const { calls, replicated } = cluster.node(1);
+  await calls.unary(createPipeline, { config: pipelineConfig() });
+  assertEquals(wayBack(replicated), {
+    release: previousRelease.commit,
+    possible: true,
+    reason: "",
   });
   assertEquals(
-    wayBackText(answer()),
-    'Going back to release 4a8bf918 needs a backup from before the upgrade: that release lacks a setting of pipeline "orders"',
+    wayBackText(wayBack(replicated, { commit: "abc", level: oldestLevel - 1 })),
+    'Going back to release abc needs a backup from before the upgrade: that release lacks a setting of pipeline "orders"',
   );
-  assertEquals(wayBack(cluster.node(1).replicated).possible, true);
+});
 
-  await calls.unary(updatePipeline, { pipelineId, config });
+Deno.test("wayBack() ends for good with the first entry above the level of the release", async () => {
+  const leastLevel = oldestLevel + 1, pipelineId = "orders";
+  await using cluster = await StateCluster.start(1, {}, [leastLevel]);
+  const { calls, replicated } = cluster.node(1);
+  await calls.unary(createPipeline, { config: pipelineConfig() });
+  assertEquals(wayBack(replicated).possible, true);
+  const { config } = replicated.state.pipelines.get(pipelineId)!;
+  await replicated.change("update", {
+    updatePipeline: { pipelineId, config, leastLevel },
+  });
   await cluster.crash(1);
   await cluster.boot(1);
   await cluster.node(1).replicated.upToDate();
   assertMatch(
-    wayBackText(answer()),
+    wayBackText(wayBack(cluster.node(1).replicated)),
     /needs a backup .* has since been removed. .* a fresh backup/,
   );
 });
