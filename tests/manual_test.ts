@@ -8,7 +8,7 @@ import { blocksOf } from "./fixtures/manual/page_blocks.ts";
 import { referencePages } from "./fixtures/manual/reference_pages.ts";
 
 const allPages = filesAt("docs").filter((path) => path.endsWith(".md"))
-  .concat("README.md");
+  .concat("README.md", "CHANGELOG.md");
 const generated = ["docs/reference/commands.md", "docs/reference/limits.md"];
 const pages = allPages.filter((path) => !generated.includes(path));
 
@@ -112,11 +112,28 @@ Deno.test("the page of limits has at most 2,500 words", () => {
   assert(wordsIn("docs/reference/limits.md") <= 2_500);
 });
 
-Deno.test("the manual calls the command conveyor, except on the page for upgrades", () => {
+Deno.test("the manual calls the command conveyor, except in the changelog", () => {
   assertEquals(
     pages.filter((page) => /(?<![\w/])ctl\b/.test(readSource(page))),
-    ["docs/tasks/upgrade.md"],
+    ["CHANGELOG.md"],
   );
+});
+
+Deno.test("the changelog begins with this version, and each other entry has its commit", () => {
+  const [newest, ...others] = readSource("CHANGELOG.md").match(
+    /(?<=^## ).+/gm,
+  )!;
+  assertEquals(newest.split(" ")[0], manifest.version);
+  assertEquals(
+    others.filter((heading) => !/^[\d.]+ \([\da-f]{7,}\)$/.test(heading)),
+    [],
+  );
+});
+
+Deno.test("no page numbers the releases, or speaks of earlier ones", () => {
+  const diary =
+    /\brelease\s+\d+\b(?!\.\d)|\bearlier\s+releases?\b|\bolder\s+routers?\b/i;
+  assertEquals(allPages.filter((page) => diary.test(readSource(page))), []);
 });
 
 Deno.test("the page of recipes shows the pipeline of each recipe", () => {

@@ -12,7 +12,7 @@ import { warnAboutRelease } from "../net/runtime/deno_release.ts";
 import {
   checkout,
   copyFiles,
-  filesAt,
+  documents,
   program,
   sourceFiles,
   writeFile,
@@ -64,7 +64,7 @@ function argumentsFor(stage: string): readonly string[] {
 function stagedUpload(stage: string): string {
   const folder = resolve(stage, "package");
   copyFiles(
-    ["README.md", "LICENSE", "deno.lock", ...filesAt("docs"), ...sourceFiles()],
+    [...documents(), "deno.lock", ...sourceFiles()],
     folder,
   );
   for (const link of manifest.links) {

@@ -15,7 +15,7 @@ import { compile } from "./javascript.ts";
 import {
   checkout,
   copyFiles,
-  filesAt,
+  documents,
   sourceFiles,
   writeFile,
 } from "./package_files.ts";
@@ -44,7 +44,7 @@ async function writeDist(folder: string): Promise<void> {
 
 async function writeWhole(stage: string): Promise<void> {
   await writeDist(stage);
-  copyFiles(["README.md", "LICENSE", ...filesAt("docs")], stage);
+  copyFiles(documents(), stage);
   const built = {
     ...packageJson,
     scripts: undefined,

@@ -16,6 +16,11 @@ export function sourceFiles(): string[] {
   return ["mod.ts", "server.ts", "clients", "lib", "proto"].flatMap(filesAt);
 }
 
+/** The files that users read. Their links lead to each other. */
+export function documents(): string[] {
+  return ["README.md", "CHANGELOG.md", "LICENSE", "docs"].flatMap(filesAt);
+}
+
 /** The file at `path`, or all files in that folder, unless they are excluded from publishing. */
 export function filesAt(path: string): string[] {
   if (path === "lib/offline" || manifest.publish.exclude.includes(path)) {

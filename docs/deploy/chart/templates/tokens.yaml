@@ -34,8 +34,8 @@ data:
   {{- fail (printf "The Secret %s has other tokens than %s. Delete %s, upgrade again, and restart all routers and sidecars" $sidecarName $name $sidecarName) }}
 {{- end }}
 ---
-# The Secret above cannot gain a line, and older routers refuse the role sidecar. So this Secret has a
-# copy of the tokens file with that line. It has no other token, so applications can mount it.
+# The Secret above cannot gain a line. So this Secret has a copy of the tokens file, with the line of the
+# role sidecar. It has no other token, so applications can mount it.
 apiVersion: v1
 kind: Secret
 metadata:
