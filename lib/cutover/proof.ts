@@ -14,7 +14,7 @@ export interface Basis extends Omit<MirrorLedger, "position"> {
 export interface Proof extends Basis {
   readonly atMs: number;
   readonly tables: readonly ProvenTable[];
-  /** As it was before the first row was read. The proof of an earlier version lacks it. */
+  /** As it was before the first row was read. A stored proof can lack it. */
   readonly guard?: Guard;
 }
 

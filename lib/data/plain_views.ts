@@ -48,7 +48,7 @@ const watchedPayload = payloadGetter(function (this: PlainRecord): Uint8Array {
   return payload;
 });
 
-/** A client sends the changes of only these views. Released programs pass it the input of a stage, and expect the old payload. */
+/** A client sends the changes of only these views. Programs pass it the input of a stage, and expect the old payload. */
 class SentViews extends ViewedRecord {}
 
 /** The last SentViews whose record was copied after a change. */

@@ -69,7 +69,7 @@ export interface TableNotice {
   readonly database?: string;
   /** True if the notice "copy" came earlier, and no other is due. A sink that missed it lacks rows. */
   readonly hasCopy?: boolean;
-  /** One entry for each column of the table. Routers of d4ace07 send none. */
+  /** One entry for each column of the table. A notice in a buffer can lack them. */
   readonly details?: readonly ColumnDetail[];
   /** The columns that the source has, and does not send. */
   readonly excluded?: readonly { readonly id: string; readonly name: string }[];

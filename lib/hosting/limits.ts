@@ -88,5 +88,5 @@ export const refusalsKeptMs = 24 * 3_600_000;
 export const refusalsRenewMs = 3_600_000;
 /** Programs that a source remembers as its senders. With so many, any program can be a sender. */
 export const senderProgramsMax = 8;
-/** Age from which a pipeline counts as in use, because release 6 has not noted its accepted requests. */
+/** Age from which a pipeline counts as in use, because a stored pipeline can lack the note of its accepted requests. */
 export const presumedInUseMs = 24 * 3_600_000;

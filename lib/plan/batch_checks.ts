@@ -1,4 +1,4 @@
-/** A stage that sets one field of `batch` loses the sizes of its connector. Released pipelines run so, and get a warning. */
+/** A stage that sets one field of `batch` loses the sizes of its connector. Such a pipeline runs, and gets a warning. */
 import type { MessageInit } from "../../proto/codec.ts";
 import type { BatchPolicy } from "../../proto/messages/router.ts";
 import { quote } from "../base/errors.ts";

@@ -20,7 +20,7 @@ export function hasRouterWork(
     );
 }
 
-/** The configuration without options, code and credentials. Sidecars of all releases can still compile it. */
+/** The configuration without options, code and credentials. Sidecars can still compile it. */
 export function configForPods(config: PipelineConfig): PipelineConfig {
   const { stages, buffer, deadLetter } = config;
   return {

@@ -1,6 +1,6 @@
 /**
  * The basic types are the part of the model that the cluster stores as JSON, and that Parquet writes.
- * Routers of earlier versions read these entries and write them back, so their form never changes.
+ * Clusters have stored these entries, so their form never changes.
  */
 import {
   type DataType,
@@ -33,7 +33,7 @@ export function basicType(type: DataType): DataType {
   }
 }
 
-/** Takes each part of `exact` whose basic type is that part of `basic`. An earlier router may have stored more. */
+/** Takes each part of `exact` whose basic type is that part of `basic`. `basic` can have more parts, or wider ones. */
 export function refined(basic: DataType, exact: DataType): DataType {
   if (basic.kind === "object") {
     const known = new Map(exact.kind === "object" ? exact.fields : []);

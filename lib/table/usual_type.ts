@@ -5,7 +5,7 @@
  */
 import { type DataType, isSameType } from "./data_type.ts";
 
-/** The type of a column, and what a run has noted for the next one. Earlier versions have noted nothing. */
+/** The type of a column, and what a run has noted for the next one. A stored column can lack the notes. */
 export interface NotedType {
   readonly type: DataType;
   /** Set while the column is wider than its usual type. */
@@ -59,8 +59,8 @@ export function notedType(
 
 /**
  * For a column that stays text although its values suggest another type. Texts of digits can be codes. But a
- * source can have real numbers, for which `types` announces nothing, and an earlier version has not noted why
- * the column is text.
+ * source can have real numbers, for which `types` announces nothing, and a stored column can lack the note
+ * of why it is text.
  */
 export function isDoubtfulText(
   former: NotedType,

@@ -1,5 +1,5 @@
 /**
- * Finds the type that holds two others without loss. Routers of all versions join the types that the
+ * Finds the type that holds two others without loss. Each router joins the types that the
  * cluster stores, so the result for two basic types never changes.
  */
 import {

@@ -4,7 +4,6 @@ import type { LeaseKeeper } from "../../lib/metadata/consensus/lease_keeper.ts";
 import type { Metadata } from "../../lib/metadata/consensus/metadata.ts";
 import { ReplicatedState } from "../../lib/metadata/consensus/replicated_state.ts";
 import { encodeCommand } from "../../lib/metadata/state/command.ts";
-import { commandLevel } from "../../lib/metadata/state/command_levels.ts";
 import { State } from "../../lib/metadata/state/state.ts";
 import type { StateEvent } from "../../lib/metadata/state/types.ts";
 import { LeaseKind } from "../../proto/messages/state.ts";
@@ -12,8 +11,6 @@ import { type Process, tickMs, type World } from "./world.ts";
 
 export class Consensus {
   readonly ids: readonly number[];
-  /** The command level that all routers know. */
-  level: number = commandLevel;
   readonly state: State = new State();
   readonly log: { readonly command: Uint8Array; readonly atMs: number }[] = [];
   readonly members: Set<Member> = new Set();
@@ -85,9 +82,6 @@ export class Member {
     const metadata = {
       members: consensus.ids,
       disk: { slowWriteMs: 0, changeMs: 0, isOutpaced: false },
-      get levels() {
-        return { levelLowest: consensus.level, levelOpen: consensus.level };
-      },
       read: ({ signal }: Options) => this.#ask(() => {}, signal),
       propose: (command: Uint8Array, { signal }: Options) => {
         const has = (text?: string) =>

@@ -145,7 +145,7 @@ for (const interrupt of [restart, disableAndEnable]) {
   });
 }
 
-Deno.test("a stop leaves a gap if a key has changed, if a crash follows, or beside an earlier release", async () => {
+Deno.test("a stop leaves a gap if a key has changed, or if a crash follows", async () => {
   const gap = { isStale: true, told: ["gap"] };
   const changed: Fault = async (cluster, victim) => {
     await failWrite(cluster, victim);
@@ -161,13 +161,6 @@ Deno.test("a stop leaves a gap if a key has changed, if a crash follows, or besi
     cluster.restart(victim);
   };
   assertEquals(await outcomeOf({ size: 1 }, crash), gap);
-  const mixed: Fault = async (cluster, victim) => {
-    cluster.consensus.level = 5;
-    await settled502(cluster, victim);
-    await restart(cluster, victim);
-    await arriveLate(cluster, victim);
-  };
-  assertEquals(await outcomeOf({ size: 1 }, mixed), gap);
 });
 
 Deno.test("a doubt stays until both of two sinks are repaired", async () => {

@@ -40,7 +40,7 @@ export const counterMutants: readonly Mutant[] = [{
   args: ["router after gaps"],
   edits: [{
     file: "lib/mirror/target_lead.ts",
-    from: "if (!await isLevelOpen(7, stage)) return;",
+    from: "if (!Number.isSafeInteger(2 * commitIn(position))) return;",
     to: "if (stage) return;",
   }],
 }, {

@@ -225,7 +225,7 @@ const unitBugs: typeof bugs = [
     "",
   ],
   [
-    "trusts a fresh doubt that an earlier release has passed on",
+    "trusts a fresh doubt of a stored record without tracksFresh",
     "lib/records/pull/share_record.ts",
     "tracksFresh ? doubt : { ...doubt, isFresh: false }",
     "doubt",
@@ -300,12 +300,6 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
       "lib/records/pull/doubts.ts",
       ", suspects: undefined",
       "",
-    ],
-    [
-      "leaves keys that an earlier release would pass on",
-      "lib/records/pull/doubts.ts",
-      "levelOpen < suspectsLevel",
-      "false",
     ],
     [
       "commits an offset before a doubt is stored",

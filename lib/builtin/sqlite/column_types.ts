@@ -88,7 +88,7 @@ export function chosenName(type: DataType): string {
   return type === mixedType ? "" : typeName(type);
 }
 
-/** The name, the mark and the type of a column. A note comes last, where earlier versions pass over it. */
+/** The name, the mark and the type of a column. A note comes last. */
 export function typedDefinition(
   name: string,
   chosen: ChosenType,

@@ -4,7 +4,7 @@
  *   the mirror upserts 500 rows of orders     (orders, PID 71, is_own)  statements + 2, rows + 500
  *   a user updates the partition orders_2026  (orders_2026, PID 93)     statements + 1, so orders is verified again
  *
- * A transaction is the router's if it has the lock of `showingSql`, which released routers take too. The triggers are
+ * A transaction is the router's if it has the lock of `showingSql`. The triggers are
  * ALWAYS, so they see the writes of a replica, and no mirror takes them for the application's.
  */
 import { inTime } from "../../base/pause.ts";

@@ -58,7 +58,7 @@ export async function placedStep<Name extends typeof placedSteps[number]>(
       );
       return result === "" ? undefined! : JSON.parse(result);
     } catch (error) {
-      // That router lacks something too, or has an earlier version.
+      // That router lacks something too.
       if (!hasCode(error, Code.Unimplemented)) throw error;
     }
   }

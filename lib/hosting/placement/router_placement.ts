@@ -71,7 +71,7 @@ export class RouterPlacement {
     ]);
   }
 
-  /** After a crash, or after an earlier version, only this router has its latest keys. */
+  /** After a crash, only this router has its latest keys. */
   async #offerWhenLive(): Promise<void> {
     const { replicated: { state }, host, files } = this.#parts;
     const { signal } = this.#closing;

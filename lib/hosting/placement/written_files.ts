@@ -2,7 +2,7 @@
  * Notes in the replicated state which routers have written files into a folder that no other router shares.
  * The note is stored before the first write. So the cluster knows of the files, whenever their router dies.
  *
- * The notes are checkpoints, so routers of earlier versions replicate them too. Later versions must read this form.
+ * The notes are checkpoints. Later versions must read this form.
  */
 import { Presence } from "../../plan/placement.ts";
 import { messageOf, quote } from "../../base/errors.ts";

@@ -1,7 +1,6 @@
 /**
- * The stored form of gaps. They are checkpoints, so routers of earlier versions replicate them too. Each
- * partition with gaps has one, and each stage has one for what an operator has accepted. Later versions
- * must read this form.
+ * The stored form of gaps. Each partition with gaps has a checkpoint, and each stage has one for what an
+ * operator has accepted. Later versions must read this form.
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { SaveCheckpointRequest } from "../../../proto/messages/checkpoint.ts";

@@ -35,7 +35,7 @@ export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
     nextStep:
       "Check the disk of that server, and send the records of that time again",
   },
-  // Only release 8 notes this kind.
+  // No driver notes this kind, but a cluster can have stored it.
   new_query_columns: {
     endsWith: "repair",
     text:

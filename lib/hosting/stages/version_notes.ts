@@ -1,6 +1,6 @@
 /**
  * Notes in the memory of stages, which count until their pipeline is edited, enabled or disabled. They let a problem
- * outlast the process that found it. Earlier releases replicate these notes, and ignore them.
+ * outlast the process that found it.
  */
 import { messageOf } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";

@@ -15,11 +15,11 @@ import { sourceTypeBytesMax } from "./limits.ts";
 
 export interface StoredType {
   readonly stageId: string;
-  /** The place that a Parquet sink of d4ace07 writes to. A source has none. */
+  /** The place that a Parquet sink writes to. Only the stored entry of such a sink has it. */
   readonly target?: string | undefined;
-  /** Has only basic types, because routers of all versions read it. */
+  /** Has only basic types. */
   readonly type: DataType;
-  /** What a source has announced. Earlier routers ignore it, and drop it when they replace their entry. */
+  /** What a source has announced. A stored entry can lack it. */
   readonly exact?: DataType | undefined;
 }
 

@@ -106,7 +106,7 @@ export class Migrator {
       { log, pipelineId } = this.#session.stage;
     if (!unchecked) return;
     log.warn(
-      `Excluded columns may still have values at the target, if an earlier version sent them. To empty them, run: conveyor recopy ${
+      `Excluded columns may still have values at the target, if a pipeline has sent them before. To empty them, run: conveyor recopy ${
         shellWord(pipelineId)
       }`,
       { table: tableLabel(table), columns: unchecked.join(", ") },

@@ -46,7 +46,7 @@ export interface MirrorStore extends Disposable {
    */
   fit(target: string, source: SourceTable, claim: Claim): Promise<string[]>;
   /** The source's columns to which the target gives another type than a mirror would. It follows `claimOf` or `fit`. */
-  otherTypes?(target: string, source: SourceTable): Promise<ChosenTypes>;
+  otherTypes?(target: string, source: SourceTable): ChosenTypes;
   /** The rows that have these keys, in any order. Undefined if they have more than `bytesMax`. */
   read(
     table: StoreTable,
@@ -107,7 +107,7 @@ export interface Claim {
   readonly offset: string;
   /** True once a copy has begun in this origin. */
   readonly hasCopy: boolean;
-  /** The start of the first copy since the last gap of the source. Routers up to 4a8bf918 do not set it. */
+  /** The start of the first copy since the last gap of the source. A stored claim can lack it. */
   readonly since?: string | undefined;
   /** Counts the copies that began at a shared version. The target adds it, so a late write cannot undo a later copy. */
   readonly raise?: number | undefined;

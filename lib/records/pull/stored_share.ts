@@ -1,4 +1,4 @@
-/** The record of one share in the replicated state. It is a checkpoint, so routers of earlier versions replicate it too. */
+/** The record of one share, as a checkpoint in the replicated state. */
 import { createHash } from "node:crypto";
 import { Code, hasCode } from "../../base/errors.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";

@@ -1,5 +1,5 @@
 // Pure: no I/O, no clock, no randomness.
-/** The differences between the tables that `copy`, a mirror and `cutover` create. Each value is released, so it stays. */
+/** The differences between the tables that `copy`, a mirror and `cutover` create. Users have tables with each value, so it stays. */
 import type { LeftOutKind } from "../../connector/table_definition.ts";
 
 /** A mirror builds only columns, so it has only this part of a purpose. */

@@ -287,7 +287,7 @@ export class QueryReader implements Reader {
     const { memory, log, run, pipelineId, stageId } = this.#stage;
     const names = "fields" in type ? type.fields.map(([name]) => name) : [];
     const text = JSON.stringify(names);
-    // Release 8 may have stored this omission.
+    // The cluster can have a stored omission of this kind.
     if (floor === undefined) endOmission(log, "new_query_columns");
     this.#columns ??= await memory?.load(columnsName);
     if (text === this.#columns) return;

@@ -22,7 +22,7 @@ export function originOf(...facts: readonly unknown[]): string {
   return entryId(JSON.stringify(facts)).slice(0, originChars);
 }
 
-/** Undefined for a table of release 6, or of a first run that was stopped. */
+/** Undefined if the table has none, as after a first run that was stopped. */
 export function inventoryIn(comment: string): Inventory | undefined {
   const text = stored.exec(comment)?.[1];
   if (text === undefined) return undefined;

@@ -67,8 +67,8 @@ export function isOwnTable({ columns, comment }: FoundTable): boolean {
 }
 
 /**
- * True for the table of a pipeline, a file or release 5: values have typed a column that a copy would have declared.
- * In SQLite, a copy often declares none. Then only its rules show a table of release 6.
+ * True if values have typed a column that a copy would have declared, as in the table of a pipeline or a file.
+ * In SQLite, a copy often declares none. Then only its rules show a copied table without an inventory.
  */
 export function isMadeFromValues(
   wanted: WantedTable,
@@ -182,7 +182,7 @@ export function pairingOf(wanted: WantedTable, found: FoundTable): Pairing {
   };
 }
 
-/** A replace follows any source. Older inventories name no origin. */
+/** A replace follows any source. A stored inventory can lack the origin. */
 function isFromOrigin(
   wanted: WantedTable,
   parts: readonly PartPair[],
@@ -239,7 +239,7 @@ export function nextInventory(
   const isEnd = when === "end";
   const old = inventoryIn(found.comment);
   const entries = new Map(isEnd ? declined : old);
-  // A change of the comment locks a table of MySQL, so an older inventory does not get this entry.
+  // A change of the comment locks a table of MySQL, so a stored inventory without this entry does not get it.
   if (wanted.isCreated || (old?.has(sourceId) ?? wanted.isNamesake)) {
     // After a replace from a view, the former origin can bring the rules back.
     const former = wanted.parts.length === 0 ? old?.get(sourceId) : undefined;

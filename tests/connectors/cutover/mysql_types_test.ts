@@ -292,7 +292,7 @@ async function ownColumnsAreNamed(create: Create): Promise<void> {
   );
   await moving.mirror({}, recipe);
   await verify(moving);
-  // An earlier version stored this.
+  // A target can have this time in UTC.
   await moving.texts("update hits set at = '2026-01-04 23:30' where n = 1");
   await verify(moving, 1);
   await verify(moving, 0, "--repair");

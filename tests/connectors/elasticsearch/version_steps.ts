@@ -67,7 +67,6 @@ export async function versionSteps(
   server: OpenSearch,
 ): Promise<void> {
   await using proxy = recorder(server);
-  let level = 5;
   const notes: unknown[] = [];
   const open = (index: string, given = {}, call: Partial<WriteCall> = {}) =>
     openSink(
@@ -89,10 +88,6 @@ export async function versionSteps(
       }),
       {
         ...stageOf(),
-        memory: {
-          load: () => Promise.resolve(`${level}`),
-          save: () => Promise.resolve(),
-        },
         targetKeys: {
           note: (parts) => Promise.resolve(void notes.push(parts)),
         },
@@ -214,11 +209,8 @@ export async function versionSteps(
 
   await step("the router repairs while the sink has no versions", async () => {
     notes.length = 0;
-    level = 4;
-    await using early = await open("plain");
-    await early.write([row(50, "a")]);
-    level = 5;
     await using without = await open("plain", { versions: false });
+    await without.write([row(50, "a")]);
     await without.write([row(51, "b")]);
     assertMatch(await server.ask("GET", "plain/_doc/1"), /"_version":2,/);
     await using piped = await open("own");
@@ -227,7 +219,8 @@ export async function versionSteps(
     await rejection(piped.write([row(2, "b")]), Code.Aborted);
     proxy.ingest = (body) => body;
     assertEquals(notes, []);
-    await early.write([row(52, "c")]);
+    await using versioned = await open("plain");
+    await versioned.write([row(52, "c")]);
     assertMatch(await server.ask("GET", "plain/_doc/1"), /"_version":52,/);
     assertEquals(notes, [[]]);
   });

@@ -198,7 +198,7 @@ testOrSkip(postgresMissing, "types that the user has chosen", async (t) => {
     }
   });
 
-  await t.step("the table of a release follows the source", async () => {
+  await t.step("a table without stored types follows the source", async () => {
     const { name, c, migrate } = await tableOf("integer", "integer");
     await sink.write([...c.start(), c.end()]);
     await sql`update conveyor.table_states set state = state - 'types'`;

@@ -1,12 +1,9 @@
 /** What is special to a mirror in SQLite. The first steps make their own records, and the last ones run a pipeline. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
-import { levelName } from "../../../lib/connector/sink/router_level.ts";
-import { stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { postgresMissing } from "../servers/postgres.ts";
 import { Changes } from "./changes.ts";
-import { Memory } from "./memory.ts";
 import { MigratingTable } from "./migrating_table.ts";
 import { migrationSteps } from "./store_migrations.ts";
 import { pipelineSteps, stop, trialOf } from "./store_steps.ts";
@@ -157,18 +154,6 @@ testOrSkip(postgresMissing, "sqlite mirror", async (t) => {
         "select * from public_cased",
       ) as [unknown[]];
       assertEquals([id, old, added], [1n, "old", null]);
-    },
-  );
-
-  await t.step(
-    "keeps text while the cluster has an earlier router",
-    async () => {
-      const c = new Changes("mixed", "mixed"), memory = new Memory();
-      c.table = { ...c.table, columns: [["id", "numeric(5,2)"]] };
-      await memory.save(levelName, "3");
-      await using sink = await trial.openFor({ ...stageOf(), memory });
-      await sink.write([...c.start(), c.put({ id: "1.50" })]);
-      assertEquals(await rows("mixed", ["id"]), ["1.50"]);
     },
   );
 

@@ -1,7 +1,6 @@
 /** Tables without a key, which a mirror copies whole after changes. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { mysqlKeylessRowsMax } from "../../../lib/builtin/mysql/limits.ts";
-import { openLevelName } from "../../../lib/connector/sink/router_level.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -129,20 +128,20 @@ testTwoMirrors("tables without a key", async (mirrors, t) => {
   });
 
   await t.step(
-    "a mirror that an earlier version began leaves them out",
+    "a stored pipeline without the note for them leaves them out",
     async () => {
       const options = {
         tables: ["pairs"],
         existing_rows: true,
         cascades: "ignore",
       };
-      const [earlier, later] = [4, 5].map(() => new Source(source, options));
-      await earlier!.stage.memory.save(openLevelName, "4");
-      assertEquals(await earlier!.after(), []);
-      await earlier!.stage.memory.save(openLevelName, "5");
-      assertEquals((await later!.after()).length, await source.count("pairs"));
-      assertEquals(await earlier!.after("insert pairs (post) values (1)"), []);
-      assertEquals((await later!.after()).length, await source.count("pairs"));
+      const stored = new Source(source, options);
+      const fresh = new Source(source, options);
+      await stored.stage.memory.save("pipeline", "0123456789abcdef");
+      assertEquals(await stored.after(), []);
+      assertEquals((await fresh.after()).length, await source.count("pairs"));
+      assertEquals(await stored.after("insert pairs (post) values (1)"), []);
+      assertEquals((await fresh.after()).length, await source.count("pairs"));
     },
   );
 

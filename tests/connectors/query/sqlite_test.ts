@@ -228,7 +228,7 @@ Deno.test("a snapshot of SQLite keeps the borders of batches if a sink finds a t
   ], [true, false, true]);
 });
 
-Deno.test("the sample of a wide table of SQLite has the borders of release 6", async () => {
+Deno.test("the sample of a wide table of SQLite keeps the borders that stored cursors have", async () => {
   using file = new SqliteFile();
   const longs = range(1, 80).map((n) => `1 << 62 as c${n}`);
   file.exec(

@@ -1,6 +1,5 @@
 /** The steps that test the types of `create: true` in both SQLite and PostgreSQL. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { snapshotName } from "../../../lib/connector/snapshot.ts";
 import type { DataType } from "../../../lib/table/data_type.ts";
 import { ClusterTypes } from "../../fixtures/drivers/cluster_types.ts";
 import { bytesOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
@@ -219,17 +218,4 @@ export async function typedSteps(
       assertMatch(stage.logged.join(), /looks like hex text/);
     },
   );
-
-  await t.step("makes no typed table beside an earlier router", async () => {
-    const memory = {
-      load: (name: string) =>
-        Promise.resolve(name === snapshotName ? undefined : "3"),
-      save: () => Promise.resolve(),
-    };
-    const stage = { ...stageOf(), memory };
-    await using sink = await open("beside", {}, stage);
-    await sink.write([cells({ n: "1" })]);
-    assertMatch((await typesOf("beside")).join(), /^text$/i);
-    assertMatch(stage.logged.join(), /earlier version/);
-  });
 }

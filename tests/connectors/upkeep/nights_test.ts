@@ -107,7 +107,7 @@ const situations: Record<string, Situation> = {
   "ten nights of key": tenNights(update, 3 * testSeed + 1),
   "ten nights of append": tenNights(append, 3 * testSeed + 2),
 
-  async "what the user has added stays, also in a table of release 6"(
+  async "what the user has added stays, also in a table without an inventory"(
     from,
     to,
   ) {

@@ -117,16 +117,19 @@ testOrSkip(
       },
     );
 
-    await t.step("a NOT NULL stays in a table of release 6", async () => {
-      await to.forgetInventory("t");
-      await to.query("alter table t alter memo set not null");
-      assertMatch(await run(replace), /may be yours.*not null of t .memo/);
-      await from.query("update t set memo = null");
-      await assertRefusesRows(run(replace), "memo");
-      await to.query("alter table t alter memo drop not null");
-      await run(replace);
-      assertEquals(await to.query("select memo from t"), [{ memo: null }]);
-    });
+    await t.step(
+      "a NOT NULL stays in a table without an inventory",
+      async () => {
+        await to.forgetInventory("t");
+        await to.query("alter table t alter memo set not null");
+        assertMatch(await run(replace), /may be yours.*not null of t .memo/);
+        await from.query("update t set memo = null");
+        await assertRefusesRows(run(replace), "memo");
+        await to.query("alter table t alter memo drop not null");
+        await run(replace);
+        assertEquals(await to.query("select memo from t"), [{ memo: null }]);
+      },
+    );
 
     await t.step(
       "a table of SQLite that a query has made is no copy",

@@ -17,7 +17,7 @@ export interface Site {
   shape(table: string): Promise<string[]>;
   /** Reads the tables in a transaction that stays open. Absent for SQLite, which locks no single table. */
   report?(tables: readonly string[]): Promise<AsyncDisposable>;
-  /** Leaves the table as release 6 has created it. */
+  /** Leaves the table without an inventory. */
   forgetInventory(table: string): Promise<unknown>;
 }
 

@@ -92,7 +92,6 @@ class Databases {
       mirror: mirror as unknown as CutoverParts["mirror"],
       pipeline: "1",
       guardNote: { isSet: () => Promise.resolve(false), set: nothing },
-      hasEarlierRouters: () => Promise.resolve(false),
       setEnabled: () => end("disable").then(nothing),
       release: () => end("release").then(none),
     };

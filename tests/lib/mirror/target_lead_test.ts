@@ -4,7 +4,6 @@ import type {
   StageContext,
   StageMemory,
 } from "../../../lib/connector/contract.ts";
-import { openLevelName } from "../../../lib/connector/sink/router_level.ts";
 import { positionText } from "../../../lib/data/table_change.ts";
 import { liftedState, saveFloor } from "../../../lib/mirror/backfill/floor.ts";
 import { firstState } from "../../../lib/mirror/backfill/progress.ts";
@@ -19,8 +18,8 @@ function placeOf(name: string, commit: number) {
 }
 
 /** A mirror and its source. `asked` has the tables whose copies the mirror has asked for. */
-function mirrorAt(level = 7) {
-  const notes = new Map([[openLevelName, `${level}`]]), asked: string[] = [];
+function newMirror() {
+  const notes = new Map<string, string>(), asked: string[] = [];
   const memory: StageMemory = {
     load: (name) => Promise.resolve(notes.get(name)),
     save: (name, text) => Promise.resolve(void notes.set(name, text)),
@@ -45,7 +44,7 @@ function mirrorAt(level = 7) {
 }
 
 Deno.test("a copy below its target lifts the source, and lifts it higher after a crash", async () => {
-  const { lead, lift } = mirrorAt();
+  const { lead, lift } = newMirror();
   await lead.checkCopy(placeOf("a", 120), () => at(900));
   const { offset, queue } = (await lift(130))!;
   assertEquals(offset + 130, 900 + mirrorGapCommits);
@@ -55,14 +54,14 @@ Deno.test("a copy below its target lifts the source, and lifts it higher after a
 });
 
 Deno.test("a source ignores a floor that it has reached, and one of another origin", async () => {
-  const { lead, lift } = mirrorAt();
+  const { lead, lift } = newMirror();
   await lead.checkCopy(placeOf("a", 120), () => at(900));
   assertEquals(await lift(900), undefined);
   assertEquals(await lift(130, "second"), undefined);
 });
 
 Deno.test("a retry, repeated changes and a foreign version ask for no copy", async () => {
-  const { lead, asked } = mirrorAt();
+  const { lead, asked } = newMirror();
   await lead.checkCopy(placeOf("a", 120), () => at(120));
   await lead.checkCopy(placeOf("a", 120), () => at(900));
   await lead.checkTable(placeOf("a", 120), at(1e9));
@@ -70,12 +69,10 @@ Deno.test("a retry, repeated changes and a foreign version ask for no copy", asy
   assertEquals(asked, []);
 });
 
-Deno.test("a target that is a gap ahead is reported once, and not to a router of level 6", async () => {
-  for (const level of [6, 7]) {
-    const { lead, asked } = mirrorAt(level);
-    for (const name of ["a", "b"]) {
-      await lead.checkTable(placeOf(name, 120), at(100 + mirrorGapCommits));
-    }
-    assertEquals(asked, level === 7 ? ["a"] : []);
+Deno.test("a target that is a gap ahead is reported once", async () => {
+  const { lead, asked } = newMirror();
+  for (const name of ["a", "b"]) {
+    await lead.checkTable(placeOf(name, 120), at(100 + mirrorGapCommits));
   }
+  assertEquals(asked, ["a"]);
 });

@@ -10,7 +10,7 @@ import {
 import type { StageCheck } from "../../../proto/messages/placement.ts";
 
 const source = { named: [], folder: "in", role: "source" } as const;
-const cluster = { home: undefined, members: [1, 2, 3], isMixed: false };
+const cluster = { home: undefined, members: [1, 2, 3] };
 const files = { presence: Presence.Files },
   folder = { presence: Presence.Folder };
 

@@ -1,11 +1,8 @@
-import { assertEquals, assertMatch } from "@std/assert";
 import {
   assertDoes,
   book,
-  checked,
   credit,
   debit,
-  diamond,
   graph,
   orders,
   pulled,
@@ -57,10 +54,4 @@ Deno.test("a second pipeline keeps a producer's key if it may replace the first"
     first,
   );
   await assertDoes("nothing", linePlan("q", [orders, { sink: "mail" }]), first);
-});
-
-Deno.test("beside a router without own_keys, a pipeline of services keeps its level", async () => {
-  const { level, warnings } = await checked(diamond(), [], false);
-  assertEquals(level, 0);
-  assertMatch(warnings.join(), /own_keys/);
 });

@@ -1,4 +1,4 @@
-/** The form in which the cluster stores types. Routers of d4ace07 read and write the same entries. */
+/** The form in which the cluster stores types. Clusters have the entries that d4ace07 stored. */
 import { assertEquals } from "@std/assert";
 import { changeType } from "../../../lib/builtin/postgres/changes/change_type.ts";
 import type { Column } from "../../../lib/builtin/postgres/wire/pgoutput.ts";
@@ -52,7 +52,7 @@ const storedForms: { [Kind in DataType["kind"]]: [object, string] } = {
   ],
 };
 
-Deno.test("the cluster stores each kind of type in the form of the release d4ace07", async () => {
+Deno.test("the cluster stores each kind of type in the form of d4ace07", async () => {
   for (const [kind, [rest, stored]] of Object.entries(storedForms)) {
     const cluster = new ClusterTypes();
     await cluster.stage("in").types.announce({ kind, ...rest } as DataType);
@@ -69,7 +69,7 @@ Deno.test("basicType() has no decimal that Parquet lacks", () => {
   }
 });
 
-Deno.test("a PostgreSQL source stores for each id what the release d4ace07 stored", () => {
+Deno.test("a PostgreSQL source stores for each id what d4ace07 stored", () => {
   const released = new Map([
     [16, '{"kind":"boolean"}'],
     [17, '{"kind":"bytes","isHex":true}'],

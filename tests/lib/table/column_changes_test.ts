@@ -41,7 +41,7 @@ Deno.test("columnHolds() orders the types of a family by their values", () => {
   ) assert(!columnHolds(a, b) && !columnHolds(b, a), `${a}, ${b}`);
 });
 
-Deno.test("columnHolds() says for each pair of types what the release d4ace07 said", () => {
+Deno.test("columnHolds() says for each pair of types what d4ace07 said", () => {
   const released = recordedTypes("held_types.txt");
   const names = [...recordedTypes("target_types.txt").values()].flat();
   const types = new Set(names.map((name) => name.split(" = ")[0]!));

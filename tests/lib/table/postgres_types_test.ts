@@ -13,7 +13,7 @@ import { recordedTypes } from "../../fixtures/table/recorded_types.ts";
 import { targetTypes } from "../../fixtures/table/target_types.ts";
 import { typeText } from "../../fixtures/table/type_text.ts";
 
-Deno.test("with keep_text, each target makes of each type what the release d4ace07 made of it", async () => {
+Deno.test("with keep_text, each target makes of each type what d4ace07 made of it", async () => {
   let count = 0;
   for (const [released, names] of recordedTypes("target_types.txt")) {
     for (const name of names) {

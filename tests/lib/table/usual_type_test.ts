@@ -26,7 +26,7 @@ Deno.test("usualType() frees a column of text only after an edit of its rule", (
     usualType(notedType(text, undefined, noRule), auto, true),
     undefined,
   );
-  // An earlier version has noted no rule.
+  // A stored column can lack the rule.
   assertEquals(usualType({ type: text }, auto, true), text);
   assertEquals(
     usualType({ type: text }, { ...auto, namesColumn: true }, true),

@@ -57,7 +57,7 @@ export class ClickHouseEditor implements StoreEditor {
     text: string,
   ): Promise<void> {
     const name = identifier(column[0]),
-      own = typeOf(column, false, await this.#store.keepsText());
+      own = typeOf(column, false, this.#store.keepsText);
     const found = (await this.#store.describe(target)).get(column[0]);
     // Only a table that waits for its first rows has a new column in its key.
     if (found?.isKey) return;
@@ -91,7 +91,7 @@ export class ClickHouseEditor implements StoreEditor {
     const found = (await this.#store.describe(target)).get(column[0]);
     if (!found?.type.startsWith("Nullable") || found.isKey) return;
     const name = identifier(column[0]), inner = innerType(found.type);
-    for (const type of typesToTry(column, await this.#store.keepsText())) {
+    for (const type of typesToTry(column, this.#store.keepsText)) {
       // A mutation may misread the last digit of a float, and no copy would correct that.
       const isInexact = type.startsWith("Float") && moment === "after copy";
       if (type === inner || isInexact || !holderOf(inner)) return;

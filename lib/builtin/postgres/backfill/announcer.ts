@@ -58,7 +58,7 @@ export class Announcer {
       types: typesOf(table, catalog),
       serials: known?.serials ?? [],
       database: catalog.database,
-      ...rules.sendsDetails && detailsOf(table, known, rules),
+      ...detailsOf(table, known, rules),
     };
     const text = table.text + JSON.stringify(notice);
     if (!isDue && text === last.text) {

@@ -281,7 +281,7 @@ export function withoutPartitions(
   return tables.filter(({ id }) => !partitions.has(id));
 }
 
-/** True if the table has not merely got columns since a router of d4ace07 saw it. Such a router stored only checksums. */
+/** True if `seen` has only checksums, and the table has changed since by more than new columns. */
 export function isMigrated(
   table: CatalogTable,
   seen: Seen | undefined,

@@ -20,7 +20,7 @@ import {
 } from "./table_marks.ts";
 
 export interface CopyState extends CopyProgress<Seen> {
-  /** Says since when all routers read the details of notices: since the copy began, or since an update. */
+  /** Since when notices have details: since the copy began, or since a later read. A stored cursor can lack it. */
   readonly details?: "always" | "later" | undefined;
 }
 
@@ -30,17 +30,16 @@ export interface MigrationOptions {
   readonly old_partitions?: "remove" | "keep" | undefined;
 }
 
-/** Without options, a copy that a router of d4ace07 has begun keeps its rules for names and partitions. */
+/** Without options, a copy that began without details copies a renamed table again, and keeps old partitions. */
 export function rulesOf(
   { renames, new_columns, old_partitions }: MigrationOptions,
   { details }: CopyState,
 ): MigrationRules {
-  const sendsDetails = details !== undefined, isNew = details === "always";
+  const hasDetails = details !== undefined, isNew = details === "always";
   return {
-    sendsDetails,
-    followsRenames: sendsDetails && (renames ? renames === "follow" : isNew),
-    fillsColumns: sendsDetails && new_columns !== "copy",
-    keepsPartitions: !sendsDetails ||
+    followsRenames: hasDetails && (renames ? renames === "follow" : isNew),
+    fillsColumns: hasDetails && new_columns !== "copy",
+    keepsPartitions: !hasDetails ||
       (old_partitions ? old_partitions === "keep" : !isNew),
   };
 }
@@ -69,7 +68,8 @@ export function follow(
 ): CopyState {
   const rules = rulesOf(options, state);
   const count = found.reduce((sum, it) => sum + 1 + it.partitions.length, 0);
-  const hasDetails = rules.sendsDetails && count <= postgresDetailedTablesMax;
+  const hasDetails = state.details !== undefined &&
+    count <= postgresDetailedTablesMax;
   const tables: CopyState["tables"] = Object.fromEntries([
     ...found.map((it) => [it.id, seenOf(it, hasDetails)]),
     ...unsettled.flatMap((id) =>

@@ -204,7 +204,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
 
   async *#events(): AsyncGenerator<SourceEvent> {
     const { wal, changes, slotStart, gaps, start } = this.#stream;
-    await this.copier.checkLevel(stateOf(start.cursor) ? "later" : "always");
+    await this.copier.beginDetails(stateOf(start.cursor) ? "later" : "always");
     this.#reader.wantsLines = await wantsBlocks(this.stage);
     yield* this.run(changes.cursor(slotStart), () => gaps.length === 0);
     if (!start.signal.aborted) yield* wal.finish();
@@ -248,7 +248,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
       const { id, schema, name } = table, seen = before.tables[id];
       if (!seen || !hasLostPartition(seen, table)) continue;
       this.stage.log.warn(
-        "A partition was dropped or detached, and its rows stay at the target, because an earlier version began this mirror. " +
+        "A partition was dropped or detached, and its rows stay at the target, which is the default of this mirror. " +
           'Set "old_partitions" to remove or keep',
         { table: `${schema}.${name}` },
       );

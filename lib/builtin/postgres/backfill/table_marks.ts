@@ -49,14 +49,12 @@ export interface PartitionMarks {
 
 /** What a source does at a migration. */
 export interface MigrationRules {
-  /** False while the cluster has a router that needs a copy after each migration. */
-  readonly sendsDetails: boolean;
   readonly followsRenames: boolean;
   readonly fillsColumns: boolean;
   readonly keepsPartitions: boolean;
 }
 
-/** The marks in a short form, for the cursor. Routers of d4ace07 write no `details`. */
+/** The marks in a short form, for the cursor. A stored cursor can lack `details`. */
 export type Seen = readonly [
   shape: number,
   file: number,

@@ -23,8 +23,8 @@ import {
 } from "./source_tables.ts";
 
 /**
- * Marks the publications that a source has created. It changes and drops no others. Routers of
- * earlier versions compare the whole comment.
+ * Marks the publications that a source has created. It changes and drops no others. Servers have
+ * stored this text, so it never changes.
  */
 const ownMark = "Created by a Conveyor pipeline";
 

@@ -36,7 +36,7 @@ const tablesSql = `
     end loop;
   end $$`;
 
-/** A ledger of d4ace07 lacks these tables. */
+/** A stored ledger can lack these tables. */
 const migrationTablesSql = `
   create table conveyor.table_states (id integer primary key, state jsonb not null);
   create table conveyor.set_aside (

@@ -13,13 +13,13 @@ export interface TableState {
   readonly domains: readonly string[];
   readonly triggers: readonly string[];
   readonly hasPartitions: boolean;
-  /** True if d4ace07 has copied the table. That version took no rule away, and its users may rely on them. */
+  /** True if the table was copied without a stored state. It has lost no rule then, and its users may rely on the rules. */
   readonly isInherited: boolean;
   /** True if the table was there before the mirror. */
   readonly isAdopted: boolean;
-  /** True if the mirror took the table after the release 7948727. In other tables a cutover changes no type. */
+  /** Set when the mirror takes a table. A stored state can lack it, and then a cutover changes no type of the table. */
   readonly isRecent?: boolean;
-  /** The columns that the mirror has added to an adopted table. Releases up to 4a8bf918 have noted none. */
+  /** The columns that the mirror has added to an adopted table. A stored state can lack them. */
   readonly added?: readonly string[];
   /** The columns that a function fills. */
   readonly fields: readonly string[];
@@ -31,7 +31,7 @@ export interface TableState {
   readonly retyped: readonly string[];
   /**
    * The type that each column had at the source at the last notice. If the target has a type that does not
-   * hold it, the target's owner has chosen that one. Null if only releases have seen the table. They kept no such type.
+   * hold it, the target's owner has chosen that one. Null for an inherited table before its next notice.
    */
   readonly types:
     | readonly (readonly [name: string, type: string, declared?: string])[]

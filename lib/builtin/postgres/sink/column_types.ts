@@ -57,7 +57,7 @@ const chosenComment =
   /^Conveyor chose the type (.+?)(?: for values like (.+?)(?: \((.+)\))?)?, and changes it if a value needs that$/;
 const noSpelling = "these";
 
-/** Earlier versions read a note as a part of the spelling, and so still know the mark. */
+/** A note follows the spelling, so the rest of the mark is the same with and without it. */
 export function commentOf(chosen: ChosenType): string {
   const { type, spelling } = chosen, note = noteOf(chosen, nameOfType);
   const like = type.kind === "null"

@@ -24,9 +24,9 @@ export class SqliteEditor implements StoreEditor {
   readonly ignoresCase = true;
   readonly #database: Database;
   readonly #log: Log;
-  readonly #keepsText: () => Promise<boolean>;
+  readonly #keepsText: boolean;
 
-  constructor(database: Database, log: Log, keepsText: () => Promise<boolean>) {
+  constructor(database: Database, log: Log, keepsText: boolean) {
     this.#keepsText = keepsText;
     this.#database = database;
     this.#log = log;
@@ -63,7 +63,7 @@ export class SqliteEditor implements StoreEditor {
     text: string,
   ): Promise<void> {
     const table = identifier(target), name = identifier(column[0]);
-    const type = typeOf(column, false, await this.#keepsText());
+    const type = typeOf(column, false, this.#keepsText);
     if (this.#column(target, column[0])) this.convert(target, column, type);
     else {
       const definition = `${name} ${typeSql(column, type)}`;
@@ -85,12 +85,10 @@ export class SqliteEditor implements StoreEditor {
     );
   }
 
-  async retype(target: string, column: SourceColumn): Promise<void> {
-    this.convert(
-      target,
-      column,
-      typeOf(column, false, await this.#keepsText()),
-    );
+  retype(target: string, column: SourceColumn): Promise<void> {
+    return Promise.try(() => {
+      this.convert(target, column, typeOf(column, false, this.#keepsText));
+    });
   }
 
   /** Views follow. The table passes a third name, because SQLite refuses a change of case alone. */

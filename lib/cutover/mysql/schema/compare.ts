@@ -21,12 +21,7 @@ import { behaviourWarnings, listings } from "./behaviour.ts";
 import { brokenRows } from "./broken_rows.ts";
 import { withTypes } from "./column_types.ts";
 import { readZones } from "./zones.ts";
-import {
-  typeObstacles,
-  typeWarnings,
-  wallTimeTables,
-  type Zones,
-} from "./type_notes.ts";
+import { typeObstacles, typeWarnings, type Zones } from "./type_notes.ts";
 import { isRefusal } from "../../../builtin/postgres/mirror/alteration.ts";
 import type { Definition } from "../../../builtin/mysql/shown_table.ts";
 import { planSchema, type SchemaPlan } from "./plan.ts";
@@ -56,11 +51,6 @@ export class SchemaComparer {
 
   async survey(): Promise<void> {
     this.#surveyed = (await this.read()).sum;
-  }
-
-  /** Of the last plan. */
-  get wallTimeTables(): string[] {
-    return wallTimeTables(this.#pairs, this.target.options.time_zone);
   }
 
   /** Undefined if a migration has come since `survey`. The lifted keys count as present, and come back at the switch. */

@@ -9,7 +9,7 @@ export interface TargetTable extends TableName {
   readonly sql: string;
   /** True if the application has made the table. */
   readonly isAdopted: boolean;
-  /** False if a release up to 7948727 has begun the table's copy. */
+  /** False if the table's stored state lacks `isRecent`. Its times without a zone can then be in UTC. */
   readonly isRecent: boolean;
   readonly comment: string | null;
   readonly columns: readonly TargetColumn[];

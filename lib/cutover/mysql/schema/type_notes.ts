@@ -34,7 +34,7 @@ export function typeWarnings(
   const isBytes = (it: Column) => it.target.type === typeNames.bytes;
   const isPlain = (it: Column) => it.target.type === it.plainType;
   const differs = (other: Zone) => other[1] !== zones.mirror[1];
-  const wallTimes = all.filter(isWallTime);
+  const wallTimes = all.filter((it) => becomes(it, /^timestamp$/, "local"));
   // The target fills these by the clock of its session.
   const stamped = all.filter((it) =>
     becomes(it, /^(datetime|timestamp)$/, "local") &&
@@ -59,7 +59,7 @@ export function typeWarnings(
           zones.target[0]
         }. Unless the application sets its own, run there "ALTER DATABASE ${zones.database} SET timezone = '${zone}'", or it will read other times in`
       ]: names([...instants, ...stamped], () => differs(zones.target)),
-      [`An earlier version has stored UTC in these, and not the time of ${zone}. Run "conveyor verify --repair" once`]:
+      [`The mirror has stored UTC in these, and not the time of ${zone}. Run "conveyor verify --repair" once`]:
         names(wallTimes, (it) => zone !== "UTC" && !it.table.target.isRecent),
       "These take shorter texts or fewer digits than at the source": names(
         all,
@@ -144,21 +144,6 @@ export function typeObstacles(
       }`;
     return { object, reason };
   });
-}
-
-/** The tables in which a router up to 7948727 stores UTC, and not the time of `zone`. */
-export function wallTimeTables(
-  tables: readonly TablePair[],
-  zone = "UTC",
-): string[] {
-  return tables.filter((it) =>
-    zone !== "UTC" && columnsOf([it]).some(isWallTime)
-  )
-    .map(({ label }) => label);
-}
-
-function isWallTime(column: Column): boolean {
-  return becomes(column, /^timestamp$/, "local");
 }
 
 function columnsOf(tables: readonly TablePair[]): Column[] {

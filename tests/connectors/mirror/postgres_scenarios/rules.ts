@@ -33,7 +33,7 @@ export const rules: Scenarios = {
     );
   },
 
-  async "a table that d4ace07 copied loses a rule only if it refuses a row"(
+  async "a table that was copied without a state loses a rule only if it refuses a row"(
     trial,
   ) {
     const { source, target } = trial;

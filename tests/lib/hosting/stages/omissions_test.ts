@@ -70,7 +70,7 @@ Deno.test("another router knows a lasting omission, and can end it", async () =>
   assertEquals(await first.openAfter(0), []);
 });
 
-Deno.test("the new columns of a query that release 8 has stored stay open until a reset", async () => {
+Deno.test("a stored omission for the new columns of a query stays open until a reset", async () => {
   const kind = "new_query_columns";
   const cluster = new NotedMachine();
   const stored = { kind, part: "", detail: "columns=a", atMs: cluster.atMs };
@@ -81,7 +81,7 @@ Deno.test("the new columns of a query that release 8 has stored stay open until 
   assertEquals(await router.note(kind, { isOver: true }), []);
 });
 
-Deno.test("unpublished tables store nothing that release 8 would have to read", async () => {
+Deno.test("unpublished tables store nothing in the cluster", async () => {
   const router = new Router();
   const { index } = router.cluster;
   assertEquals(await router.note("unpublished_tables"), ["unpublished_tables"]);

@@ -1,5 +1,4 @@
-import { assertEquals, assertRejects } from "@std/assert";
-import { hasRouterBelow } from "../../../../lib/connector/sink/router_level.ts";
+import { assertEquals } from "@std/assert";
 import { History } from "../../../../lib/mirror/history.ts";
 import {
   Descriptions,
@@ -8,10 +7,7 @@ import {
 import { workDoneIn } from "../../../../lib/mirror/verify/remembered.ts";
 import { gapKey } from "../../../../lib/hosting/stages/gap_checkpoints.ts";
 import { ReplicatedMemory } from "../../../../lib/hosting/stages/replicated_memory.ts";
-import { trigger } from "../../../../lib/hosting/stages/scheduled_sources.ts";
-import type { Plan } from "../../../../lib/plan/plan.ts";
 import { adminService } from "../../../../proto/services.ts";
-import { steadyLead } from "../../../fixtures/consensus/metadata_cluster.ts";
 import { stageOf } from "../../../fixtures/drivers/direct_stage.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
@@ -71,7 +67,7 @@ Deno.test("ReplicatedMemory tells of a text that another router saves", async ()
   assertEquals(await changed, "b");
 });
 
-Deno.test("ReplicatedMemory stores notes, types and histories as earlier routers read them", async () => {
+Deno.test("ReplicatedMemory stores notes, types and histories in their fixed forms", async () => {
   await using cluster = await StateCluster.start(3);
   await create(cluster);
   await cluster.node(2).replicated.upToDate(new AbortController().signal);
@@ -98,24 +94,6 @@ Deno.test("ReplicatedMemory stores notes, types and histories as earlier routers
   );
   assertEquals(await memoryOf(cluster, 3, "out").load("types"), `[${types}]`);
   assertEquals(await memoryOf(cluster, 3).load("history"), "written");
-});
-
-Deno.test("ReplicatedMemory tells a driver and a trigger of a router of an earlier version", async () => {
-  for (const level of [3, 4]) {
-    await using cluster = await StateCluster.start(2, steadyLead, [4, level]);
-    await create(cluster);
-    const stage = { ...stageOf(), memory: memoryOf(cluster, 1) };
-    assertEquals(await hasRouterBelow(4, stage), level === 3);
-    const plan = {
-      config: { ...pipelineConfig(), enabled: true },
-      stages: [{ id: "in", facts: { isScheduled: true } }],
-    } as unknown as Plan;
-    await assertRejects(
-      () => trigger({ memoryOf: () => stage.memory }, plan, ""),
-      Error,
-      "all routers must be updated",
-    );
-  }
 });
 
 Deno.test("another router sees the writes and migrations of a mirror as work, but not its retries", async () => {

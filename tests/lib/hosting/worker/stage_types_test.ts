@@ -51,7 +51,7 @@ Deno.test("a source warns of a type that is too large, and goes on", async () =>
   assertEquals(cluster.saves, 0);
 });
 
-Deno.test("exact types refine the entries of earlier routers, and never contradict them", async () => {
+Deno.test("exact types refine stored entries that lack them, and never contradict them", async () => {
   const cluster = new ClusterTypes();
   const earlier = object({ id: "string", n: "long", old: "int" });
   for (const key of ["in 1", "in 2"]) {

@@ -1,11 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { openLevelName } from "../../../../lib/connector/sink/router_level.ts";
 import {
   changeEntry,
   positionText,
 } from "../../../../lib/data/table_change.ts";
 import { Commits } from "../../../../lib/mirror/backfill/commits.ts";
-import { Memory } from "../../../connectors/mirror/memory.ts";
 import { stageOf } from "../../../fixtures/drivers/direct_stage.ts";
 
 const at = (commit: bigint) => ({
@@ -14,9 +12,7 @@ const at = (commit: bigint) => ({
   eventTime: { seconds: 0n, nanos: 0 },
 });
 
-async function commitsOf(needCommits: boolean, level: number) {
-  const memory = new Memory();
-  await memory.save(openLevelName, `${level}`);
+async function commitsOf(needCommits: boolean) {
   const sinksBehind = () =>
     Promise.resolve({
       needCommits,
@@ -24,7 +20,7 @@ async function commitsOf(needCommits: boolean, level: number) {
       areSqlMirrors: true,
       isDirect: true,
     });
-  const commits = new Commits({ ...stageOf(), memory, sinksBehind });
+  const commits = new Commits({ ...stageOf(), sinksBehind });
   await commits.check();
   const due = (commit: bigint, isInTransaction: boolean) => {
     const place = commits.due(() => ({ place: at(commit), isInTransaction }));
@@ -34,7 +30,7 @@ async function commitsOf(needCommits: boolean, level: number) {
 }
 
 Deno.test("a read ends what an earlier one has left, and then only transactions with changes", async () => {
-  const { commits, due } = await commitsOf(true, 5);
+  const { commits, due } = await commitsOf(true);
   assertEquals([due(0n, false), due(1n, false), due(2n, false)], [
     undefined,
     "end",
@@ -47,10 +43,8 @@ Deno.test("a read ends what an earlier one has left, and then only transactions 
   );
 });
 
-Deno.test("a source sends no commits to other sinks, or beside a router of an earlier version", async () => {
-  for (const [isNeeded, level] of [[false, 5], [true, 4]] as const) {
-    const { commits, due } = await commitsOf(isNeeded, level);
-    assertEquals(commits.sending(at(1n)).metadata, {});
-    assertEquals(due(1n, false), undefined);
-  }
+Deno.test("a source sends no commits to other sinks", async () => {
+  const { commits, due } = await commitsOf(false);
+  assertEquals(commits.sending(at(1n)).metadata, {});
+  assertEquals(due(1n, false), undefined);
 });

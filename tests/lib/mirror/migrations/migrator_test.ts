@@ -11,7 +11,7 @@ import { batchOf } from "../../../fixtures/drivers/batches.ts";
 import { stageOf } from "../../../fixtures/drivers/direct_stage.ts";
 
 class Trial implements AsyncDisposable {
-  readonly texts = new Map([["open level", "4"]]);
+  readonly texts = new Map<string, string>();
   /** What the target does in place of a line. */
   readonly answers = new Map<string, Error | "copy">();
   isDirect = true;
@@ -197,8 +197,6 @@ Deno.test("a mirror skips a table that waits, until its notice passes and its co
     JSON.parse(trial.texts.get("waits")!)[0].waitsFor,
     "a fix: it is locked. Unlock it",
   );
-  trial.texts.set("open level", "3");
-  await assertRejects(() => trial.write(...batch()), Error, "Unlock it");
   trial.answers.clear();
   assertEquals(
     await trial.write(...batch()),

@@ -24,12 +24,11 @@ Deno.test("a takeover leaves a fresh doubt, until the lost holder says that no w
   assertEquals(withoutLease(held, "a"), { doubts: [], tracksFresh: true });
 });
 
-Deno.test("a doubt is no longer fresh after a router of ad00571 has had the share", () => {
+Deno.test("a doubt is no longer fresh if its stored record lacks tracksFresh", () => {
   const taken = claimed(held, "b", { from: at("5"), waitMs: 30 });
   const isFresh = (record: ShareRecord) =>
     claimed(record, "c", { from: at("9") }).doubts[0]!.isFresh;
   assertEquals(isFresh(withoutLease(taken, "b")), true);
-  // These are the fields that its claim and its release keep.
   assertEquals(isFresh({ holder: "old", doubts: taken.doubts }), false);
   assertEquals(isFresh({ doubts: taken.doubts }), false);
 });

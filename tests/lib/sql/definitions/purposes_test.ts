@@ -13,7 +13,7 @@ import type { IndexRule } from "../../../../lib/sql/definitions/rules.ts";
 
 const purposes = [copyPurpose, mirrorPurpose, cutoverPurpose];
 
-Deno.test("each purpose keeps its released types", () => {
+Deno.test("each purpose keeps the types that targets have", () => {
   const typesOf = (type: string, size?: number, isCheckedJson = false) =>
     purposes.map((it) => planColumn({ type, size, isCheckedJson }, it).type)
       .map((it) => it.replace(/ with.*|character /, "")).join(" ");
@@ -28,7 +28,7 @@ Deno.test("each purpose keeps its released types", () => {
   );
 });
 
-Deno.test("each purpose keeps its released names", () => {
+Deno.test("each purpose keeps the names that targets have", () => {
   assertEquals(purposes.map((it) => columnName("xmin", postgresNames, it)), [
     "xmin_",
     "source_xmin",

@@ -1,6 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
 import { StepPositions } from "../../../../../lib/builtin/mysql/backfill/positions.ts";
-import { openLevelName } from "../../../../../lib/connector/sink/router_level.ts";
 import {
   positionText,
   versionOf,
@@ -10,11 +9,15 @@ import { atTime } from "../../../../fixtures/time/at_time.ts";
 
 const nowMs = Date.UTC(2027, 0);
 
-/** The notes of 4a8bf918 after three steps behind transaction 5. */
-const released = () => new Map([["last-step", '["first",5120,3]']]);
+/** Stored notes with a plain count: three steps behind transaction 5. */
+const stored = () => new Map([["last-step", '["first",5120,3]']]);
 
 /** The first step of a new read behind transaction 5. */
-async function step(notes: Map<string, string>, atMs: number): Promise<string> {
+async function step(
+  notes: Map<string, string>,
+  atMs: number,
+  rises = true,
+): Promise<string> {
   const state = firstState("first");
   const positions = new StepPositions({
     memory: {
@@ -23,17 +26,17 @@ async function step(notes: Map<string, string>, atMs: number): Promise<string> {
     },
   });
   await positions.load(state);
-  return await atTime(atMs, () => positions.next(state, 5, true));
+  return await atTime(atMs, () => positions.next(state, 5, rises));
 }
 
 Deno.test("a step after a restore is above the forgotten steps", async () => {
-  const notes = released();
+  const notes = stored();
   await step(notes, nowMs);
-  assert(await step(notes, nowMs) < await step(released(), nowMs + 1_000));
+  assert(await step(notes, nowMs) < await step(stored(), nowMs + 1_000));
 });
 
-Deno.test("steps rise from a released count, and stay below the next transaction with any clock", async () => {
-  const notes = released(), all = [positionText(5_152n, 3)];
+Deno.test("steps rise from a stored plain count, and stay below the next transaction with any clock", async () => {
+  const notes = stored(), all = [positionText(5_152n, 3)];
   const border = 500 * (2 ** 32 - 2 ** 15);
   for (const ms of [0, nowMs, nowMs, 0, border - 1, border, 2 ** 50, 2 ** 50]) {
     all.push(await step(notes, ms));
@@ -45,8 +48,6 @@ Deno.test("steps rise from a released count, and stay below the next transaction
   });
 });
 
-Deno.test("steps keep their released form beside a router of level 6", async () => {
-  const notes = released().set(openLevelName, "6");
-  assertEquals(await step(notes, nowMs), positionText(5_152n, 4));
-  assertEquals(notes.get("last-step"), '["first",5120,4]');
+Deno.test("a step that does not rise keeps the position of a stored plain count", async () => {
+  assertEquals(await step(stored(), nowMs, false), positionText(5_152n, 3));
 });

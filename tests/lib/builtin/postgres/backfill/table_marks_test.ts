@@ -41,7 +41,7 @@ Deno.test("needsCopy() is true only if rows may have changed outside the WAL", (
   ) assertEquals(jobs(before, { ...before, ...harmful }), whole);
 });
 
-Deno.test("needsCopy() follows the options, and the rules of an earlier version", () => {
+Deno.test("needsCopy() follows the options, and the rules of a cursor that began without details", () => {
   const before = tableOf("id name !secret");
   const migrations = {
     added: tableOf("id name !secret note"),
