@@ -15,7 +15,7 @@ import {
 import { systemRandom } from "../base/random.ts";
 import { systemClock } from "../base/clock.ts";
 import type { Problem } from "../base/problem.ts";
-import { clientSessionsEnded } from "./runtime/http2_session_guard.ts";
+import { clientSessionsEnded } from "./runtime/ending_sessions.ts";
 import { refusalsMax, sessionEndTimeoutMs } from "./limits.ts";
 import { warnAboutRelease } from "./runtime/deno_release.ts";
 import { isRefused, metadataToGrpc } from "./runtime/status.ts";

@@ -4,10 +4,8 @@
  * server. The client uses the HTTP/2 of this package.
  */
 import { assertEquals } from "@std/assert";
-import "../../lib/net/runtime/grpc.ts";
 import { Code } from "../../lib/base/errors.ts";
 import { Channel } from "../../lib/net/channel.ts";
-import { installOwnHttp2 } from "../../lib/net/runtime/own_http2.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import {
   concat,
@@ -23,8 +21,6 @@ import {
   startTransform,
   transformService,
 } from "../fixtures/services/transform_server.ts";
-
-installOwnHttp2();
 
 const { getCapabilities } = transformService.methods;
 const { continuation, data, headers, ping, settings } = frameTypes;

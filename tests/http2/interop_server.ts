@@ -1,6 +1,7 @@
 /**
  * The server side of gRPC's interoperability tests, with grpc-js and the options of this package. Prints
- * its port. With the argument `tls` it uses the test certificate.
+ * its port. With the argument `tls` it uses the test certificate. With `node` as the second argument, it is a
+ * plain server of grpc-js on node:http2.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { credentialsFor } from "../../lib/net/rpc/server_credentials.ts";
@@ -89,7 +90,9 @@ const credentials = credentialsFor(
     ? { cert: tlsFile("server.pem"), key: tlsFile("server.key") }
     : undefined,
 );
-const server = new grpc.Server(resolveRpcServerOptions());
+const isPlain = Deno.args[1] === "node";
+if (isPlain) await import("../fixtures/net/guarded_http2.ts");
+const server = new grpc.Server(isPlain ? {} : resolveRpcServerOptions());
 server.addService(testService, handlers);
 server.bindAsync("127.0.0.1:0", credentials, (error, port) => {
   if (error) throw error;

@@ -7,7 +7,6 @@
  * `--tools FOLDER` keeps the Go programs for the next run.
  */
 import { parseArgs } from "@std/cli";
-import { isOwnHttp2Chosen } from "../../lib/net/runtime/own_http2.ts";
 import { expectedFailures } from "./expected_failures.ts";
 import { runH2load } from "./h2load.ts";
 import { runClientSpec, runServerSpec } from "./h2spec.ts";
@@ -18,25 +17,22 @@ import { isInstalled, makeGoTools } from "./tools.ts";
 const flags: Record<string, unknown> = parseArgs(Deno.args, {
   string: ["tools"],
 });
-const kind = isOwnHttp2Chosen() ? "own" : "node";
 
 /** Prints the results of a suite. Returns the number of unexpected failures. */
 function show({ name, tests }: SuiteReport): number {
   const failed = tests.filter(({ fault }) => fault !== undefined);
   console.log(`${name}: ${tests.length - failed.length} of ${tests.length}`);
-  const expected = expectedFailures[kind];
   for (const { name: test, fault } of failed) {
     console.log(
-      test in expected
-        ? `  expected: ${test}: ${expected[test]}`
+      test in expectedFailures
+        ? `  expected: ${test}: ${expectedFailures[test]}`
         : `  FAILED: ${test}: ${fault}`,
     );
   }
-  return failed.filter(({ name: test }) => !(test in expected)).length;
+  return failed.filter(({ name: test }) => !(test in expectedFailures)).length;
 }
 
 async function runAll(): Promise<number> {
-  console.log(`HTTP/2 under grpc-js: ${kind}`);
   let faults = 0;
   if (isInstalled("h2load")) faults += show(await runH2load());
   else console.log("Not run: h2load, which is not installed");

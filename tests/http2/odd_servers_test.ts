@@ -3,10 +3,8 @@
  * require. Method: servers with hand-written frames, and a client with the HTTP/2 of this package.
  */
 import { assertEquals } from "@std/assert";
-import "../../lib/net/runtime/grpc.ts";
 import { Code } from "../../lib/base/errors.ts";
 import { Channel } from "../../lib/net/channel.ts";
-import { installOwnHttp2 } from "../../lib/net/runtime/own_http2.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { goaway, reset } from "../fixtures/net/http2_frames.ts";
 import {
@@ -18,8 +16,6 @@ import {
 } from "../fixtures/net/odd_server.ts";
 import { transformService } from "../fixtures/services/transform_server.ts";
 import { until } from "../fixtures/time/until.ts";
-
-installOwnHttp2();
 
 const { getCapabilities } = transformService.methods;
 const content = getCapabilities.response.encode({ transformId: "odd" });

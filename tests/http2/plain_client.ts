@@ -1,11 +1,11 @@
 /** Sends one request to a URL over the HTTP/2 under grpc-js, and stays until the server closes. */
-import { chosenHttp2 } from "./chosen_http2.ts";
+import { packageHttp2 } from "./package_http2.ts";
 import net from "node:net";
 
 const url = new URL(Deno.args[0]!);
 const socket = net.connect(Number(url.port), url.hostname);
 socket.on("connect", () => {
-  const session = chosenHttp2.connect(url, {
+  const session = packageHttp2.connect(url, {
     maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
     createConnection: () => socket,
   });

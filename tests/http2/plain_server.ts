@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import type http2 from "node:http2";
 import type { AddressInfo } from "node:net";
-import { chosenHttp2 } from "./chosen_http2.ts";
+import { packageHttp2 } from "./package_http2.ts";
 
 const content = Buffer.from("An answer of some bytes");
 const answerMs = Number(Deno.args[0] ?? 0);
@@ -13,7 +13,7 @@ const options = {
   maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
   settings: { maxConcurrentStreams: 100 },
 };
-const server = chosenHttp2.createServer(options);
+const server = packageHttp2.createServer(options);
 server.on("stream", (stream: http2.ServerHttp2Stream) => {
   stream.on("error", () => {});
   stream.resume();

@@ -76,7 +76,7 @@ testOrSkip(
         spoilCache(user, runtimes.node20));
       await t.step("a program compiles with its types", async () => {
         await user.output(
-          `cp ${checkout}/tests/fixtures/{services/packaged_flow,net/destroyed_session}.ts .
+          `cp ${checkout}/tests/fixtures/services/packaged_flow.ts .
           node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node *.ts`,
         );
       });
@@ -114,14 +114,6 @@ testOrSkip(
           "is draining",
         );
       });
-      await t.step(
-        "Node.js survives a request to a destroyed session",
-        async () => {
-          await user.output(
-            `CONVEYOR_HTTP2=node ${runtimes.node20} destroyed_session.js`,
-          );
-        },
-      );
       await t.step("a router in a Node.js program is refused", async () => {
         const { stderr } = await user.run(
           `${runtimes.node20} -e 'new (require("@conveyor/grpc").RouterServer)()'`,

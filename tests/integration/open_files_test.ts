@@ -4,7 +4,6 @@
  */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { fileURLToPath } from "node:url";
-import { http2Variable } from "../../lib/net/runtime/own_http2.ts";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
@@ -129,38 +128,35 @@ testOrSkip(
   },
 );
 
-for (const http2 of ["own", "node"]) {
-  testOrSkip(
-    missing,
-    `gRPC and Raft with TLS serve again, with the HTTP/2 "${http2}"`,
-    async () => {
-      const ports = [freePort(), freePort()] as const;
-      await using router = await HostedRouter.start({
-        port: ports[0],
-        env: { [http2Variable]: http2 },
-        args: [
-          ...["--raft-addr", at(ports[1]), "--founders", at(ports[1])],
-          ...[
-            "--tls-cert",
-            certFile,
-            "--tls-key",
-            keyFile,
-            "--tls-ca",
-            certFile,
-          ],
+testOrSkip(
+  missing,
+  "gRPC and Raft with TLS serve again",
+  async () => {
+    const ports = [freePort(), freePort()] as const;
+    await using router = await HostedRouter.start({
+      port: ports[0],
+      args: [
+        ...["--raft-addr", at(ports[1]), "--founders", at(ports[1])],
+        ...[
+          "--tls-cert",
+          certFile,
+          "--tls-key",
+          keyFile,
+          "--tls-ca",
+          certFile,
         ],
-      });
-      (await shortage(router.process, ports))[Symbol.dispose]();
-      for (const port of ports) {
-        await until(() =>
-          greets(
-            Deno.connectTls({ hostname, port, caCerts, alpnProtocols: ["h2"] }),
-          )
-        );
-      }
-    },
-  );
-}
+      ],
+    });
+    (await shortage(router.process, ports))[Symbol.dispose]();
+    for (const port of ports) {
+      await until(() =>
+        greets(
+          Deno.connectTls({ hostname, port, caCerts, alpnProtocols: ["h2"] }),
+        )
+      );
+    }
+  },
+);
 
 testOrSkip(
   missing,

@@ -1,21 +1,16 @@
 /**
  * A server to be killed. It prints its port, serves until its standard input ends, and sends a GOAWAY on
- * SIGTERM. Arguments: [--unguarded] [PORT]. With `--unguarded` it uses plain grpc-js on the node:http2 of
- * the runtime, which shows whether the guards are still needed.
+ * SIGTERM. Its argument is the port, if any.
  */
 import { Buffer } from "node:buffer";
-import type { grpc } from "../../lib/net/runtime/grpc.ts";
+import { grpc } from "../../lib/net/runtime/grpc.ts";
 import { ownConnection } from "../../lib/net/runtime/own_connections.ts";
 import { echoService } from "./echo.ts";
 import { say } from "./lines.ts";
 
-const flag = "--unguarded";
-const { Server, ServerCredentials } = Deno.args.includes(flag)
-  ? await import("@grpc/grpc-js")
-  : (await import("../../lib/net/runtime/grpc.ts")).grpc;
-const port = Deno.args.find((argument) => argument !== flag) ?? "0";
+const [port = "0"] = Deno.args;
 
-const server = new Server({
+const server = new grpc.Server({
   ...ownConnection,
   "grpc.max_concurrent_streams": 1_000,
 });
@@ -27,7 +22,7 @@ server.addService(echoService, { echo, rss });
 const bound = await new Promise<number>((resolve, reject) =>
   server.bindAsync(
     `127.0.0.1:${port}`,
-    ServerCredentials.createInsecure(),
+    grpc.ServerCredentials.createInsecure(),
     (error, port) => error ? reject(error) : resolve(port),
   )
 );

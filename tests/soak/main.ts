@@ -1,7 +1,6 @@
 /**
  * Decides whether the router can use the Deno release that runs it. It repeats everything that has ever
- * crashed a process or leaked memory, on loopback, with the HTTP/2 that CONVEYOR_HTTP2 chooses. It takes
- * about three minutes at full size:
+ * crashed a process or leaked memory, on loopback. It takes about three minutes at full size:
  *
  *     deno task soak [--rounds 40 --sessions 50 --calls 300 --hostile 1000
  *                     --restarts 100 --seed 1]

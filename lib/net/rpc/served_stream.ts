@@ -13,16 +13,14 @@ export interface HandledStream {
 
 interface ServedCall {
   readonly call?: {
-    readonly stream?: Partial<HandledStream> & {
+    readonly stream?: HandledStream & {
       readonly session?: Http2Session | undefined;
     };
   };
 }
 
-/** Returns the stream of `call`. Undefined with node:http2, which does not count handlers. */
 export function streamOf(call: object): HandledStream | undefined {
-  const stream = (call as ServedCall).call?.stream;
-  return stream?.handlerStarted ? stream as HandledStream : undefined;
+  return (call as ServedCall).call?.stream;
 }
 
 /** Returns a function that tells whether the connection of `call` is open. It does not keep the call. */

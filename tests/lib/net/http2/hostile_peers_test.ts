@@ -26,10 +26,6 @@ import {
 const handshakeMs = 300;
 installHandshakeDeadlines(handshakeMs);
 await import("../../../../lib/net/runtime/grpc.ts");
-const { installOwnHttp2 } = await import(
-  "../../../../lib/net/runtime/own_http2.ts"
-);
-installOwnHttp2();
 const { Channel } = await import("../../../../lib/net/channel.ts");
 const { identityHandlers, startTransform, transformService } = await import(
   "../../../fixtures/services/transform_server.ts"

@@ -9,7 +9,6 @@ import { callUnary } from "../../../../lib/net/call.ts";
 import { createServer } from "../../../../lib/net/http2/server.ts";
 import { grpc } from "../../../../lib/net/runtime/grpc.ts";
 import { ownConnection } from "../../../../lib/net/runtime/own_connections.ts";
-import { isOwnHttp2Chosen } from "../../../../lib/net/runtime/own_http2.ts";
 
 const bytesMax = 1_000;
 
@@ -57,9 +56,7 @@ async function outcomeOf(client: grpc.Client): Promise<string | Code> {
 }
 
 for (const [name, frames, expected] of cases) {
-  Deno.test(`a direct call treats ${name} as the layers of grpc-js do`, {
-    ignore: !isOwnHttp2Chosen(),
-  }, async () => {
+  Deno.test(`a direct call treats ${name} as the layers of grpc-js do`, async () => {
     const requests: IncomingHttpHeaders[] = [];
     const server = createServer({}).listen(0, "127.0.0.1");
     server.on(

@@ -15,25 +15,7 @@ const { grpc } = await import("../../../../lib/net/runtime/grpc.ts");
 const { ownConnection } = await import(
   "../../../../lib/net/runtime/own_connections.ts"
 );
-const { http2Variable, isOwnHttp2Chosen } = await import(
-  "../../../../lib/net/runtime/own_http2.ts"
-);
 await import("../../../../lib/connector/connector.ts");
-
-Deno.test("isOwnHttp2Chosen() depends on the variable", () => {
-  const before = Deno.env.get(http2Variable);
-  try {
-    for (
-      const [value, chosen] of [["own", true], ["node", false], ["", true]]
-    ) {
-      Deno.env.set(http2Variable, String(value));
-      assertEquals(isOwnHttp2Chosen(), chosen);
-    }
-  } finally {
-    if (before === undefined) Deno.env.delete(http2Variable);
-    else Deno.env.set(http2Variable, before);
-  }
-});
 
 /** The parts of grpc-js that hold the sessions. */
 interface Served {
@@ -52,7 +34,6 @@ for (
   Deno.test({
     name:
       `installOwnHttp2() chooses the HTTP/2 for a server of ${whose}, and leaves node:http2 and node:tls as they are`,
-    ignore: !isOwnHttp2Chosen(),
     fn: async () => {
       const server = new grpc.Server(options);
       const port = await new Promise<number>((resolve) =>

@@ -1,7 +1,6 @@
 /**
  * Goal: a Deno client loses no message that a server wrote before an error status, whatever the speed of
- * its reader. Method: a real server and client over loopback, with bytes as messages. Without the guard,
- * most of these cases lose messages.
+ * its reader. Method: a real server and client over loopback, with bytes as messages.
  */
 import { Buffer } from "node:buffer";
 import type { ServerHttp2Stream } from "node:http2";
@@ -107,7 +106,7 @@ function turns(count: number): Promise<void> {
   });
 }
 
-Deno.test("installMessageOrderGuard() keeps five messages right before an error", async () => {
+Deno.test("a client keeps five messages right before an error", async () => {
   await withServer(writeThenFail(5), async (client) => {
     for (let round = 0; round < 20; round++) {
       assertEquals(await read(open(client)), {
@@ -118,7 +117,7 @@ Deno.test("installMessageOrderGuard() keeps five messages right before an error"
   });
 });
 
-Deno.test("installMessageOrderGuard() keeps every message for a slow reader", async () => {
+Deno.test("a client keeps every message for a slow reader", async () => {
   await withServer(writeThenFail(200), async (client) => {
     const slowly = (): Promise<void> => turns(3);
     assertEquals(await read(open(client), slowly), {
@@ -128,7 +127,7 @@ Deno.test("installMessageOrderGuard() keeps every message for a slow reader", as
   });
 });
 
-Deno.test("installMessageOrderGuard() keeps messages that span many chunks for a slow reader", async () => {
+Deno.test("a client keeps messages that span many chunks for a slow reader", async () => {
   await withServer(writeThenFail(40, 100_000), async (client) => {
     const slowly = (): Promise<void> => turns(3);
     assertEquals(await read(open(client), slowly), {
@@ -138,7 +137,7 @@ Deno.test("installMessageOrderGuard() keeps messages that span many chunks for a
   });
 });
 
-Deno.test("installMessageOrderGuard() keeps every message for a reader that starts late", async () => {
+Deno.test("a client keeps every message for a reader that starts late", async () => {
   await withServer(writeThenFail(50), async (client) => {
     const stream = open(client);
     await turns(200);
@@ -149,7 +148,7 @@ Deno.test("installMessageOrderGuard() keeps every message for a reader that star
   });
 });
 
-Deno.test("installMessageOrderGuard() passes on an error without messages", async () => {
+Deno.test("a client passes on an error without messages", async () => {
   await withServer(writeThenFail(0), async (client) => {
     assertEquals(await read(open(client)), {
       numbers: [],
@@ -158,7 +157,7 @@ Deno.test("installMessageOrderGuard() passes on an error without messages", asyn
   });
 });
 
-Deno.test("installMessageOrderGuard() ends a stream with OK after its last message", async () => {
+Deno.test("a client ends a stream with OK after its last message", async () => {
   const handle = (call: Call): void => {
     call.write(Buffer.alloc(4));
     call.end();
@@ -171,7 +170,7 @@ Deno.test("installMessageOrderGuard() ends a stream with OK after its last messa
   });
 });
 
-Deno.test("installMessageOrderGuard() allows cancelling a call between its messages", async () => {
+Deno.test("a client allows cancelling a call between its messages", async () => {
   const handle = (call: Call): void => {
     for (let i = 0; i < 100; i++) call.write(Buffer.alloc(4));
   };
@@ -188,7 +187,7 @@ Deno.test("installMessageOrderGuard() allows cancelling a call between its messa
   });
 });
 
-Deno.test("installMessageOrderGuard() ends a call at its deadline, also if it was not read yet", async () => {
+Deno.test("a client ends a call at its deadline, also if it was not read yet", async () => {
   await withServer(writeThenFail(50), async (client) => {
     const stream = client.makeServerStreamRequest(
       path,
@@ -204,7 +203,7 @@ Deno.test("installMessageOrderGuard() ends a call at its deadline, also if it wa
   });
 });
 
-Deno.test("installMessageOrderGuard() reports an error to a call that only writes", async () => {
+Deno.test("a client reports an error to a call that only writes", async () => {
   await withServer(writeThenFail(0), async (client) => {
     const stream = client.makeBidiStreamRequest(path, identity, identity);
     stream.write(Buffer.of(1));
@@ -215,7 +214,7 @@ Deno.test("installMessageOrderGuard() reports an error to a call that only write
   });
 });
 
-Deno.test("installMessageOrderGuard() ends a unary call that got a message and an error", async () => {
+Deno.test("a client ends a unary call that got a message and an error", async () => {
   await withServer(writeThenFail(1), async (client) => {
     const code = await new Promise((resolve) =>
       client.makeUnaryRequest(
@@ -264,7 +263,7 @@ function framed(count: number): Buffer {
 }
 
 for (const frameBytes of [1_000_000, 3, 301]) {
-  Deno.test(`installMessageOrderGuard() keeps every message if a server sends frames of ${frameBytes} bytes`, async () => {
+  Deno.test(`a client keeps every message if a server sends frames of ${frameBytes} bytes`, async () => {
     const bytes = framed(100);
     const frames: Buffer[] = [];
     for (let at = 0; at < bytes.length; at += frameBytes) {
