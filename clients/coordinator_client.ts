@@ -103,8 +103,7 @@ export class CoordinatorClient extends Client {
    * caller reads too slowly, and with `Unavailable` if the router is lost: call it again then. If a
    * registration is given, the stream ends when that no longer holds the id: with
    * `FailedPrecondition` if another one does, and with `NotFound` if none does. After a reset by a
-   * proxy, it goes on with what has changed meanwhile. An older router does not report what it has
-   * revoked meanwhile, but its answer to `heartbeat` does.
+   * proxy, it goes on with what has changed meanwhile.
    */
   watchAssignments(
     sidecarId: string,

@@ -165,7 +165,7 @@ export class DeadLetterClient extends Client {
     await this.call(methods.keep, request, options);
   }
 
-  /** The routers of the cluster. Rejects with Unimplemented if the router is too old to reach the others. */
+  /** The routers of the cluster. */
   async holders(options?: CallOptions): Promise<readonly LetterHolder[]> {
     return (await this.call(methods.listHolders, {}, options)).holders;
   }

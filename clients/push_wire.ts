@@ -21,7 +21,7 @@ export interface PushAck {
 export interface PushCredit {
   readonly credits: bigint;
   readonly expiresAtMs: bigint;
-  /** The receiver refuses a larger batch. Earlier versions do not state it. */
+  /** The receiver refuses a larger batch. A sidecar's advance credit does not state it. */
   readonly bufferBytes?: bigint | undefined;
 }
 

@@ -196,7 +196,7 @@ export class RecordNumbers {
       this.#use(partition, (offsets[partition] ?? 0n) - 1n);
       this.#use(partition, holds[partition]?.last ?? 0n);
     }
-    // This adds the records in flight. A router of an earlier version leaves both fields out.
+    // This adds the records in flight. A router that has not seen the partition leaves both fields out.
     const { message: { lastNumber, ownFrom } } = await transport.unary(
       requestCredits,
       { sourceId, producerId, numberedPartition: partition },

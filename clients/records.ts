@@ -178,7 +178,7 @@ export function batchWithPayloads(
     : batch as RecordBatchInit;
 }
 
-/** Released programs may send other fields beside a payload. So the payload wins, unless a program has changed a view of it. */
+/** A program may send other fields beside a payload. So the payload wins, unless a program has changed a view of it. */
 function withChange(given: Input): Input {
   let record;
   try {

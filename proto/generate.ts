@@ -22,8 +22,8 @@ const folder = new URL("./", import.meta.url);
 const lineWidth = 80;
 
 /**
- * Fields that came after the first release, in exported types that programs pass in. They are
- * optional in TypeScript, so that older programs still pass the type check.
+ * Fields that programs may leave out of the exported types that they pass in. They are optional in
+ * TypeScript.
  */
 const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.sink.WriteOptions.acceptsNotTried",

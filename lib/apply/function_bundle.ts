@@ -97,7 +97,7 @@ function requireSize(code: string, bytesMax: number, unit: string): number {
 }
 
 /**
- * A module that unpacks `module` and exports its function, so routers of all versions run it. Its code
+ * A module that unpacks `module` and exports its function, so a router runs it like any other. Its code
  * is in the first line, which the table of lines leaves out.
  */
 function compressed(module: string): string {

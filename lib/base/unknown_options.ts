@@ -1,4 +1,4 @@
-/** Warns of misspelled options. Released programs may pass further fields, so those are no error. */
+/** Warns of misspelled options. A program may pass further fields, so those are no error. */
 import { quote } from "./errors.ts";
 import { unknownOptionsWarnedMax } from "./limits.ts";
 import { log } from "./log.ts";

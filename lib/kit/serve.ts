@@ -63,8 +63,8 @@ export interface ConnectorOptions extends RpcServerOptions {
    * The order in which a function gets single records. With "key", records with the same key run
    * one after the other, and records without a key do so within their partition. If a record fails,
    * later ones of its key wait until it has been sent again. With "none", all run in parallel:
-   * faster, for functions to which the order does not matter. Older routers that do not know this
-   * option always get "none".
+   * faster, for functions to which the order does not matter. A caller that does not accept "not
+   * tried" as a result, unlike a router, always gets "none".
    * @default "key"; "none" for lookups
    */
   readonly order?: RecordOrder;

@@ -7,7 +7,7 @@
 export const messageBytesMax = 64 * 1024 * 1024;
 /** Bytes of a stream that wait in the socket. Above this, the writer waits. */
 export const streamUnsentBytesMax = 256 * 1024;
-/** Time that a passed stream waits for the router's headers. Then it opens anyway, as routers up to 0.1.1 send none. */
+/** Time that a passed stream waits for the router's headers. Then it opens anyway, because a proxy can hold them back. */
 export const heldHeadersMsMax = 1_000;
 /** Smaller buffers are not reused: Node already pools those under 4 KiB. */
 export const releasedBytesMin = 4 * 1024;

@@ -1,6 +1,5 @@
 import { assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
-import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import { pipelinePageBytes } from "../../lib/router/limits.ts";
 import { adminService } from "../../proto/services.ts";
 import { pipelineConfig } from "../fixtures/flow/pipelines.ts";
@@ -28,19 +27,4 @@ Deno.test("describePipelines() reads all pages", async () => {
       [..."abc"].map(async (id) => (await admin.getPipeline(id, options))!),
     ),
   );
-});
-
-Deno.test("describePipelines() asks an older router for each pipeline", async () => {
-  const admin = new AdminClient(new Loopback().add(adminService, {
-    listPipelines: () => ({ pipelines: [{ id: "a" }, { id: "deleted" }] }),
-    getPipeline: ({ pipelineId: id }) => ({
-      found: id === "a",
-      config: { id },
-      status: { version: 4n },
-    }),
-  }));
-  const found = await admin.describePipelines();
-  assertEquals(found.map(({ config, status }) => [config.id, status.version]), [
-    ["a", 4n],
-  ]);
 });

@@ -116,7 +116,7 @@ export class Rereader {
   }
 }
 
-/** An earlier release kept no header. The file has it, if its first line still has the names of the error. */
+/** A stored dead letter can lack the header. The file has it, if its first line still has the names of the error. */
 function headerOf(file: string, error: string): string | undefined {
   const [, names] = letters.header.exec(error) ?? [];
   if (names === undefined || !isRegularFile(file)) return undefined;

@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /**
  * Builds a straight pipeline for `runOnce`, in which each step gives its type of `json` to the next. An array of
- * stages cannot do that: its edges are texts, and released programs rely on `any` there.
+ * stages cannot do that: its edges are texts, and programs rely on `any` there.
  */
 import type { SinkContext } from "../../kit/serve_sink.ts";
 import type {

@@ -133,7 +133,7 @@ class Report implements Disposable {
   }
 }
 
-/** Each pipeline goes alone if the router cannot name its bounds, or cannot list what it has. */
+/** Each pipeline goes alone if the caller may not ask for the bounds, or the router cannot list what it has. */
 async function wavesOf(
   admin: AdminClient,
   pipelines: readonly FilePipeline[],

@@ -11,7 +11,7 @@ const ownThing = /^(stage|table|column|field|key|option|topic) $/i;
 /** A pipeline or a sidecar can be gone by now, so that nobody can look up its name. */
 const goneThing = /^(pipeline|sidecar) $/i;
 
-/** A list of names without quotes. Released routers write these texts, so they keep their form. */
+/** A list of names without quotes. Other routers of the cluster write these texts too, so they keep their form. */
 interface Listing {
   /** Matches the list, and nothing around it. */
   readonly list: RegExp;

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { isMismatch, isUnrouted } from "../../../lib/base/released_texts.ts";
 
-Deno.test("the reasons that released routers have stored are still known", () => {
+Deno.test("the reasons in stored dead letters are known", () => {
   const reasons = [
     "no edge or rule of the stage matches the record",
     "no edge takes the record, because the condition a > 1 failed",

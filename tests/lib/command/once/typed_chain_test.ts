@@ -53,10 +53,10 @@ Deno.test("chain() leaves json untyped if nothing gives it a type, and ends in a
   assertEquals(stages![2], { id: "write", connector });
 });
 
-Deno.test("the stages of runOnce keep json untyped behind a typed iterable, as released programs need", () => {
+Deno.test("the stages of runOnce keep json untyped behind a typed iterable", () => {
   void (() =>
     runOnce({
-      id: "released",
+      id: "untyped",
       stages: [
         { id: "in", source: orders() },
         { id: "tax", function: ({ json }) => ({ json: { tax: json.total } }) },

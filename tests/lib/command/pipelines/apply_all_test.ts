@@ -9,11 +9,14 @@ import { defaultBounds } from "../../../../lib/hosting/stages/hosted_bounds.ts";
 import { lineText } from "../../../fixtures/state/stored_plans.ts";
 
 /** Applies a, b and c, and then d, which has the sink of a. The test answers each call. */
-async function started({ isWatched = false, isOld = false } = {}) {
+async function started({ isWatched = false, isLimited = false } = {}) {
   const lines: string[] = [];
   const sent = new Map<string, PromiseWithResolvers<void>>();
   const admin: Partial<AdminClient> = {
-    hostedBounds: () => Promise.resolve(isOld ? undefined : defaultBounds),
+    hostedBounds: () =>
+      isLimited
+        ? Promise.reject(new ConveyorError(Code.PermissionDenied, "limited"))
+        : Promise.resolve(defaultBounds),
     listPipelines: () => Promise.resolve([]),
     getPipeline: () => Promise.resolve(undefined),
     async createPipeline({ id }, options) {
@@ -76,8 +79,8 @@ Deno.test("applyAll() sends no further wave without a router, and names all that
   assertEquals([sent(), lines], ["abc", created("b")]);
 });
 
-Deno.test("applyAll() sends one by one to a router that names no bounds", async () => {
-  const { answer, sent } = await started({ isOld: true });
+Deno.test("applyAll() sends one by one if its token may not ask for the bounds", async () => {
+  const { answer, sent } = await started({ isLimited: true });
   await answer("a");
   assertEquals(sent(), "ab");
 });

@@ -32,8 +32,8 @@ async function run(cluster: StateCluster, line: string): Promise<string> {
   return said;
 }
 
-async function filled(levels: readonly number[] = [1]): Promise<StateCluster> {
-  const cluster = await StateCluster.start(levels.length, {}, levels);
+async function filled(): Promise<StateCluster> {
+  const cluster = await StateCluster.start(1);
   await commitOffsets(cluster.node(1).replicated, [
     { sourceId: "orders", partition: 0, offset: 100n },
     {
@@ -109,13 +109,4 @@ Deno.test("ctl offsets reset names an invalid flag and its value", async () => {
     const { details } = await rejection(refused(), code);
     assertEquals(details[0]?.field, field, line);
   }
-});
-
-Deno.test("ctl offsets reset names the routers that must be updated first", async () => {
-  await using cluster = await filled([1, 0]);
-  const { message } = await rejection(
-    run(cluster, "offsets reset orders --to earliest --yes"),
-    Code.FailedPrecondition,
-  );
-  assertEquals(/node 2 must be updated/.test(message), true, message);
 });

@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { AdminClient, Sidecar } from "@conveyor/grpc";
+import { Code, ConveyorError } from "../../../../lib/base/errors.ts";
 import type { Call } from "../../../../lib/command/command.ts";
 import { StatusProblems } from "../../../../lib/command/status/problems.ts";
 import type { Transport } from "../../../../lib/net/transport.ts";
@@ -61,15 +62,16 @@ Deno.test("a sidecar that does not answer is a problem", async () => {
   );
 });
 
-Deno.test("status --check fails against a router that keeps no list", async () => {
+Deno.test("status --check fails if the router refuses the list", async () => {
   const errors: unknown[] = [];
   const problems = new StatusProblems({
     words: [],
     flags: { isSet: () => true, text: () => undefined },
     fail: (error: unknown) => errors.push(error),
   } as unknown as Call);
-  const older = { unary: () => Promise.resolve({ message: { nodeId: 1n } }) };
-  await problems.ask(new AdminClient(older as unknown as Transport));
+  const refusal = new ConveyorError(Code.PermissionDenied, "no viewer");
+  const router = { unary: () => Promise.reject(refusal) };
+  await problems.ask(new AdminClient(router as unknown as Transport));
   problems.check();
-  assertMatch(errors.join(), /router 1 keeps no list/);
+  assertMatch(errors.join(), /no viewer/);
 });
