@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "0aaf5fd46127ef46a1b0b820c027226e3dbc466fab03e64995785880274dd0d9";
+  "518fead14ca895f7494b382760793fc0def8c962327412b38094bb2789440bb0";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

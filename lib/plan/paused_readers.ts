@@ -43,10 +43,14 @@ export function pauseWarnings(state: SelectedFrom, own: Readers): string[] {
   return [...bySource(state, own)].flatMap(([name, { choice, readers }]) => {
     const others = without(readersOf(state, choice, running), own);
     if (others.length === 0) return [];
-    const all = commandWords(withFellows(state, readers));
     return `${lossText(name, readers, others)} To lose nothing, ` +
-      `pause all readers together: conveyor disable ${all}`;
+      `pause all readers together: ${disableCommand(state, readers)}`;
   });
+}
+
+/** The command that pauses these pipelines together with all that would otherwise ack their records. */
+export function disableCommand(state: SelectedFrom, readers: Readers): string {
+  return `conveyor disable ${commandWords(withFellows(state, readers))}`;
 }
 
 /** What paused pipelines miss from now on, because `own` have resumed a source that had no reader. */

@@ -251,20 +251,16 @@ export interface Hello {
    * does not report it.
    */
   storeId: string;
-  /**
-   * Highest command level that the sender supports. 0 from the first release,
-   * which does not report it.
-   */
+  /** Highest command level that the sender supports. */
   level: number;
   /**
    * A random number, which changes with each start of the sender. Its messages
    * are read only after the same run has answered at the member's address.
-   * Absent from earlier versions.
    */
   run?: number | undefined;
   /**
    * The sender's committed entries. No message passes between nodes whose
-   * timelines differ. Absent from earlier versions.
+   * timelines differ.
    */
   timeline?: Timeline | undefined;
 }

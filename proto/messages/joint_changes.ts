@@ -6,8 +6,8 @@ import type { DisablePipelineResponse, PipelineConfig } from "./router.ts";
 export interface JointChangesMethods {
   /**
    * Makes all changes between the same two records. A refused pipeline does not
-   * stop the others. FAILED_PRECONDITION if the cluster can only make these
-   * changes one by one.
+   * stop the others. FAILED_PRECONDITION, and no change, if the cluster cannot
+   * make them at once: the edits of running pipelines may have 2 MiB together.
    */
   changePipelines: {
     request: ChangePipelinesRequest;

@@ -327,10 +327,7 @@ export interface RegisteredService {
 export interface ServicePod {
   /** Id of its sidecar. */
   sidecarId: string;
-  /**
-   * Whether routers can call the service. Sidecars of release 6 and earlier
-   * pass no calls.
-   */
+  /** Whether routers can call the service. */
   passesCalls: boolean;
 }
 

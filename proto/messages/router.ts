@@ -758,14 +758,11 @@ export interface GetPipelineResponse {
   config?: PipelineConfig | undefined;
   /** Its status. */
   status?: PipelineStatus | undefined;
-  /**
-   * True if this router knows connectors, functions and buffers. The first
-   * release does not.
-   */
+  /** Always true: the router knows connectors, functions and buffers. */
   hostsStages: boolean;
-  /** The command level that this router knows; 0 if that is below 3. */
+  /** The command level that this router knows. */
   level: number;
-  /** The bounds of this router; older routers send none. */
+  /** The bounds of this router. */
   hostedBounds?: HostedBounds | undefined;
 }
 
@@ -998,10 +995,7 @@ export interface CutoverRequest {
   partial: boolean;
   /** Leaves owners and grants as the target has them. */
   noOwner: boolean;
-  /**
-   * Replaces pipeline_id. Use it with any later field: a router that would
-   * ignore them then refuses the call.
-   */
+  /** If set, it replaces pipeline_id. Use pipeline_id instead. */
   guardedId: string;
   /**
    * When the rows are verified: "during" the switch (also if empty), or
@@ -1025,7 +1019,9 @@ export interface CutoverRequest {
    * "users_seq=users.id".
    */
   sequences: string[];
-  /** Replaces guarded_id in the same way, for the fields from app_roles on. */
+  /**
+   * If set, it replaces guarded_id and pipeline_id. Use pipeline_id instead.
+   */
   secondGuardedId: string;
 }
 
@@ -1087,7 +1083,7 @@ export interface CutoverResult {
   undoFreeze: string;
   /** The application's roles, as which the target was checked. */
   appRoles: string[];
-  /** Set with "proof", unless an earlier version has stored that. */
+  /** Set with "proof", unless the stored proof has no guard against writes. */
   sinceProof?: CutoverSinceProof | undefined;
 }
 
@@ -1294,10 +1290,7 @@ export interface ListPipelinesRequest {
 export interface ListPipelinesResponse {
   /** The pipelines, sorted by id. */
   pipelines: PipelineConfig[];
-  /**
-   * The status of each pipeline, in the same order. Only if requested; older
-   * routers send none.
-   */
+  /** The status of each pipeline, in the same order. Only if requested. */
   statuses: PipelineStatus[];
   /** Requests the next page; empty: this is the last one. */
   nextPageToken: string;
@@ -1452,14 +1445,11 @@ export interface GetClusterStatusResponse {
    * met, and what to do.
    */
   alert?: string | undefined;
-  /** Set if the request asks for it, unless the router is too old. */
+  /** Set if the request asks for it. */
   problems?: ProblemReport | undefined;
-  /** Absent if the router is too old. */
+  /** Whether the cluster can go back. */
   wayBack?: WayBack | undefined;
-  /**
-   * Version of the answering router, such as "0.1.1". Absent if the router has
-   * version 0.1.0.
-   */
+  /** Version of the answering router, such as "0.2.0". */
   version?: string | undefined;
 }
 

@@ -84,10 +84,7 @@ export interface SidecarDataPlaneMethods {
     response: GetHeldPartitionsResponse;
     kind: "unary";
   };
-  /**
-   * Status of the pipelines on a sidecar or router. Older routers answer
-   * UNIMPLEMENTED.
-   */
+  /** Status of the pipelines on a sidecar or router. */
   getActivity: {
     request: GetActivityRequest;
     response: GetActivityResponse;
@@ -776,12 +773,9 @@ export interface GetActivityResponse {
   refusedSources: { [key: string]: string };
   /** Set by a router only. */
   router?: RouterActivity | undefined;
-  /** Set if the request asks for it, unless the process is too old. */
+  /** Set if the request asks for it. */
   problems?: ProblemReport | undefined;
-  /**
-   * The command level of a sidecar's version, sent with its problems. Absent: 8
-   * or lower.
-   */
+  /** The command level of a sidecar's version, sent with its problems. */
   level?: number | undefined;
 }
 
@@ -797,7 +791,7 @@ export interface RouterActivity {
   deadLetters: DeadLetterCount[];
   /** The lag of the partitions that it reads. */
   lags: StageLag[];
-  /** Absent in the answer of an older router. */
+  /** Its CPU time and memory. */
   usage?: RouterUsage | undefined;
 }
 

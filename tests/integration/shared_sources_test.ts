@@ -10,9 +10,12 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { AdminClient, RouterServer, SourceClient } from "@conveyor/grpc";
+import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import { onWarning } from "../../lib/base/log.ts";
+import { answers } from "../../lib/base/released_texts.ts";
 import { ServedFiles } from "../../lib/command/serve/served_files.ts";
 import { commandBytesMax } from "../../lib/metadata/limits.ts";
+import { routerParts } from "../../lib/router/router_parts.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import {
   reader,
@@ -86,12 +89,19 @@ function logOf(work: () => Promise<unknown>): Promise<string> {
 }
 
 /** One pass of `serve --disable-removed`. */
-async function serve({ router, load }: Site, ids: string[]): Promise<void> {
-  const path = load.file(readers(ids));
+async function servedErrors(
+  { router, load }: Site,
+  pipelines: readonly object[],
+): Promise<string> {
+  const path = load.file(pipelines);
   const options = { path, watches: false, disablesRemoved: true };
   const files = new ServedFiles(options, router);
   await files.start().finally(() => files.close());
-  assertEquals(files.errors, "");
+  return files.errors;
+}
+
+async function serve(site: Site, ids: string[]): Promise<void> {
+  assertEquals(await servedErrors(site, readers(ids)), "");
 }
 
 test("apply creates, pauses and resumes readers together", async ({ load }) => {
@@ -133,6 +143,22 @@ test("serve starts and replaces readers together", async (site) => {
   await serve(site, xy);
   await site.load.assertReplaced(abc, xy);
   assertEquals(await idsOf(site.admin), xy);
+});
+
+test("serve starts readers together after a temporary failure", async (site) => {
+  const { joint } = routerParts.get(site.router)!.admin;
+  const { changePipelines } = joint;
+  const failures = [
+    new ConveyorError(Code.Unavailable, "The cluster has no leader"),
+    new ConveyorError(Code.FailedPrecondition, answers.unknownVersion),
+  ];
+  joint.changePipelines = (...call) =>
+    failures.length > 0
+      ? Promise.reject(failures.shift())
+      : changePipelines(...call);
+  await serve(site, abc);
+  assertEquals(failures, []);
+  await site.load.assertWhole(abc);
 });
 
 test("the library changes readers together", async (site) => {
@@ -188,8 +214,77 @@ test("readers above one entry of the log start together", async ({ load }) => {
   assertEquals(await load.apply(abc.map(large)), "");
   await load.assertWhole(abc);
   assertEquals(await load.apply(readers(abc)), "");
-  const stopped = abc.map((id) => ({ ...large(id), enabled: false }));
-  assertMatch(await load.apply(stopped), /one by one.*at most 2097152 bytes/);
+});
+
+const tooLarge =
+  /at most 2097152 bytes, found 2\d{6}\. .* run "conveyor ([\w ]+)"/;
+
+/** The new order of their stages counts as a change of their routes. */
+function largeEdits(enabled: boolean) {
+  return abc.map(large)
+    .map((each) => ({ ...each, enabled, stages: each.stages.toReversed() }));
+}
+
+test("too large an edit changes no reader, and its way out loses nothing", async (site) => {
+  const { load, admin, router } = site;
+  // The reader "x" has no edit, but must pause too.
+  await load.apply(readers([...abc, "x"]));
+  const before = await admin.listPipelines(true);
+  const file = load.file([...largeEdits(true), paused("y")]);
+  const { code, stderr } = await load.attempt("apply", "-f", file);
+  assert(code > 0);
+  assertMatch(stderr, tooLarge);
+  assertStringIncludes(
+    stderr,
+    '"c": it must change together with pipeline "a"',
+  );
+  // The refusal has not kept the later file from being stored.
+  await admin.deletePipeline("y");
+  for (const client of [admin, router]) {
+    const error = await assertRejects(
+      () => client.applyAll(largeEdits(true)),
+      Error,
+    );
+    assertMatch(error.message, tooLarge);
+  }
+  assertEquals(await admin.listPipelines(true), before);
+  await load.assertWhole([...abc, "x"]);
+
+  assertEquals(await load.run(...tooLarge.exec(stderr)![1]!.split(" ")), "");
+  assertEquals(await load.apply(largeEdits(false)), "");
+  assertEquals(await load.run("enable", ...abc, "x"), "");
+  assertEquals(await load.apply(largeEdits(true)), "");
+  const { config } = (await admin.getPipeline("c"))!;
+  assertEquals(config.description, large("c").description);
+  await load.assertWhole([...abc, "x"]);
+});
+
+test("too large an edit prunes nothing", async ({ load, admin }) => {
+  await load.apply(readers([...abc, "x"]));
+  const file = load.file(largeEdits(true));
+  const { stderr } = await load.attempt(
+    "apply",
+    "-f",
+    file,
+    "--prune",
+    "--yes",
+  );
+  assertMatch(stderr, tooLarge);
+  assertStringIncludes(stderr, "Nothing was removed");
+  assertEquals(await idsOf(admin), [...abc, "x"]);
+});
+
+test("serve refuses too large an edit, and stops a removed reader with the next one", async (site) => {
+  const { load, admin } = site;
+  await serve(site, [...abc, "x"]);
+  const told = await logOf(async () =>
+    assertMatch(await servedErrors(site, largeEdits(true)), tooLarge)
+  );
+  assert(!told.includes("Pipeline disabled"), told);
+  await load.assertWhole([...abc, "x"]);
+  await serve(site, abc);
+  assertEquals(await idsOf(admin), abc);
+  await load.assertWhole(abc);
 });
 
 /** Each way pauses only the reader "a", and resolves with what its user is told. */

@@ -20,6 +20,15 @@ export const sharedSourceMutants: readonly Mutant[] = [{
     to: "true",
   }],
 }, {
+  name: "shared sources: the way out of a large edit leaves a reader running",
+  job: "integration/shared_sources",
+  filter: "its way out loses nothing",
+  edits: [{
+    file: "lib/plan/paused_readers.ts",
+    from: "commandWords(withFellows(state, readers))",
+    to: "commandWords(readers)",
+  }],
+}, {
   name: "shared sources: a record enters between the events of a command",
   job: "lib/router/pipeline_supervisor",
   filter: "between the events",

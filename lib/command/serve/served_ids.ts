@@ -55,7 +55,13 @@ export class ServedIds {
       }
     }
     const result = await apply(removedIds);
+    const after = await this.#parts.replicated.upToDate(signal);
     for (const id of removedIds) {
+      // Its joint change was refused, so the next pass must stop it.
+      if (after.pipelines.shownAs(id)?.enabled) {
+        gone.delete(id);
+        continue;
+      }
       log.warn(
         'Pipeline disabled: its file was removed. It keeps its position, slots and streams until "delete"',
         { pipeline: id },

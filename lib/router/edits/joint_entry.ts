@@ -7,18 +7,20 @@ import { sameBytes } from "../../base/same_bytes.ts";
 import { commandBytesMax } from "../../metadata/limits.ts";
 import { encodeCommand } from "../../metadata/state/command.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
+import type { SelectedFrom } from "../../metadata/state/selection.ts";
+import { disableCommand } from "../../plan/paused_readers.ts";
 
 export type Step = MessageInit<PipelineStep>;
 
 /** If the steps do not fit into one command, the pipelines that do not run yet are first stored as disabled ones. */
 export function jointCommands(
   steps: readonly Step[],
-  pipelines: Pick<PipelinesView, "get">,
+  state: SelectedFrom,
 ): readonly MessageInit<Command>[] {
   if (steps.length < 2) return steps;
   const whole = { changePipelines: { steps } };
   if (encodeCommand(whole).length <= commandBytesMax) return [whole];
-  const parts = steps.map((step) => inTwo(step, pipelines));
+  const parts = steps.map((step) => inTwo(step, state.pipelines));
   const last = { changePipelines: { steps: parts.map((it) => it.last) } };
   const { length } = encodeCommand(last);
   if (length <= commandBytesMax) {
@@ -26,8 +28,25 @@ export function jointCommands(
   }
   throw new ConveyorError(
     Code.FailedPrecondition,
-    `The edits of running pipelines must have at most ${commandBytesMax} bytes together, found ${length}`,
+    `Cannot change the readers of a source together: the change must have at most ${commandBytesMax} bytes, found ${length}. ${
+      wayOut(steps, state)
+    }`,
   );
+}
+
+/** With "enabled: false", a watch of `serve` cannot start the edited readers before the others. */
+function wayOut(steps: readonly Step[], state: SelectedFrom): string {
+  const edited = steps.flatMap(({ updatePipeline: edit }) =>
+    (edit && state.pipelines.get(edit.pipelineId!)) ?? []
+  ).filter(({ enabled }) => enabled);
+  if (edited.length === 0) {
+    return "Use several commands, each with all readers of its sources";
+  }
+  return "Edit the readers while none of them runs: " +
+    `set "enabled: false" in their files, run "${
+      disableCommand(state, edited)
+    }", and apply again. ` +
+    'Then start all of them with one "conveyor enable", and set "enabled: true" again';
 }
 
 function inTwo(

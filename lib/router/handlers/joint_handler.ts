@@ -135,7 +135,8 @@ export class JointHandler {
     call: CallContext,
   ): Promise<Stored> {
     const { replicated } = this.#parts;
-    const { pipelines } = await replicated.upToDate(call.signal);
+    const state = await replicated.upToDate(call.signal);
+    const { pipelines } = state;
     const switchOf = (id: string, enabled: boolean): Switch => {
       const pipelineId = pipelines.shownAs(id)?.pipelineId ?? noPipeline(id);
       return { id, pipelineId, enabled };
@@ -162,7 +163,7 @@ export class JointHandler {
     const edits = verdicts.filter(isEdit).map(({ step }) => step);
     const steps = [...switches.map(stepOf), ...edits];
     const requestId = requestIdOf(call);
-    for (const command of jointCommands(steps, pipelines)) {
+    for (const command of jointCommands(steps, state)) {
       await replicated.change(action, command, call.signal, requestId);
     }
     for (const { id, enabled } of switches) {

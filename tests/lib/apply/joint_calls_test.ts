@@ -5,7 +5,8 @@ import {
   type FilePipeline,
   readPipelines,
 } from "../../../lib/apply/pipeline_file.ts";
-import { Code, ConveyorError } from "../../../lib/base/errors.ts";
+import { Code } from "../../../lib/base/errors.ts";
+import { jointService } from "../../../proto/services.ts";
 import { lineText } from "../../fixtures/state/stored_plans.ts";
 
 function reader(id: string, source: string, bytes = 0): FilePipeline {
@@ -49,13 +50,14 @@ Deno.test("applyOrder() keeps large files of other sources out of a call", () =>
 
 Deno.test("warnings name only the readers of the source, however they select it", async () => {
   const warnings: string[] = [];
+  const { response } = jointService.methods.changePipelines;
+  const refusal = { code: Code.InvalidArgument, error: "bad" };
+  const applied = [{ version: 1n }, { version: 1n }, refusal];
   const port: ApplyPort = {
     warn: (text) => warnings.push(text),
-    change: () => Promise.reject(new ConveyorError(Code.Unimplemented, "old")),
-    applyOne: ({ config }) =>
-      config.id === "c"
-        ? Promise.reject(new ConveyorError(Code.InvalidArgument, "bad"))
-        : Promise.resolve("created"),
+    change: () =>
+      Promise.resolve(response.decode(response.encode({ applied }))),
+    applyOne: () => Promise.reject(new Error("All files are in the call")),
   };
   const [step] = stepsOf(
     reader("a", "orders"),
@@ -63,6 +65,6 @@ Deno.test("warnings name only the readers of the source, however they select it"
     reader("c", "orders-1"),
   );
   await new ApplyRun(port).jointly(step!.call!);
-  assertMatch(warnings[0]!, /^Pipelines "a", "c" share a source/);
-  assertMatch(warnings[1]!, /"c" was refused.* pipeline "a" reads/);
+  assertEquals(warnings.length, 1);
+  assertMatch(warnings[0]!, /"c" was refused.* pipeline "a" reads/);
 });

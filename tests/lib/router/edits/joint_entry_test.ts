@@ -12,27 +12,38 @@ const edits = (bytes: number) =>
   }));
 
 Deno.test("jointCommands() needs the new kind of command only for several steps", () => {
-  const { pipelines } = new Machine().state;
+  const { state } = new Machine();
   const steps = edits(9).map((createPipeline) => ({ createPipeline }));
-  assertEquals(jointCommands(steps.slice(2), pipelines), steps.slice(2));
+  assertEquals(jointCommands(steps.slice(2), state), steps.slice(2));
   const whole = { changePipelines: { steps } };
-  assertEquals(jointCommands(steps, pipelines), [whole]);
+  assertEquals(jointCommands(steps, state), [whole]);
 });
 
 Deno.test("jointCommands() starts large pipelines with its last command, and refuses large edits of running ones", () => {
   const machine = new Machine();
-  const { pipelines } = machine.state;
+  const { state } = machine;
   const large = edits(pipelineBytesMax);
   const creations = large.map((createPipeline) => ({ createPipeline }));
-  const running = jointCommands(creations, pipelines).map((command) => {
+  const running = jointCommands(creations, state).map((command) => {
     machine.run(command);
-    return pipelines.list().filter(({ enabled }) => enabled).length;
+    return state.pipelines.list().filter(({ enabled }) => enabled).length;
   });
   assertEquals(running, [0, 0, 0, 3]);
   const updates = large.map((updatePipeline) => ({ updatePipeline }));
   assertThrows(
-    () => jointCommands(updates, pipelines),
+    () => jointCommands(updates, state),
     ConveyorError,
-    "must have at most 2097152 bytes together",
+    "must have at most 2097152 bytes, found 3145",
+  );
+});
+
+Deno.test("jointCommands() advises several commands if it has too many switches", () => {
+  const steps = Array.from({ length: 30_000 }, (_, n) => ({
+    setPipelineEnabled: { pipelineId: `${n}`.padStart(70, "p") },
+  }));
+  assertThrows(
+    () => jointCommands(steps, new Machine().state),
+    ConveyorError,
+    "Use several commands",
   );
 });
