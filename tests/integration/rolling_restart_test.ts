@@ -108,9 +108,9 @@ edges: [in -> out]
         )
       );
     try {
-      // A majority cannot store the pipeline before it knows the version of the last router.
+      // A majority stores the pipeline without the last router.
       const [first] = routers.slice(0, 2).map(start);
-      await first!.line("Pipeline files wait for the cluster");
+      await first!.line("Pipeline files applied");
       start(routers[2]!);
       for (const router of routers) {
         repeat(pollMs, async () => {
