@@ -11,13 +11,12 @@ const unreachable = {
 };
 
 export async function addServices({ parts }: LocalRouter): Promise<void> {
-  const { options, node, records, started, server } = parts;
+  const { options, node, records, server } = parts;
   const services = await startServices(
     options,
     node,
     records,
     unreachable,
-    started,
   );
   services.addPublic(server);
 }

@@ -181,7 +181,6 @@ export class RunningRouter {
       node,
       records,
       own,
-      started,
     );
 
     services.addPeers(forPeers);

@@ -26,7 +26,7 @@ import {
   withStages,
 } from "../records/pipeline/pipeline.ts";
 import { placedPipeline } from "../records/pipeline/placed_pipeline.ts";
-import type { CompiledPipeline } from "../records/pipeline/types.ts";
+import type { CompiledStage } from "../records/pipeline/types.ts";
 import { disabledPipelinesKeptMax } from "./limits.ts";
 import type { NameFacts } from "../net/access/reach.ts";
 import { factsOfPod } from "./pod_facts.ts";
@@ -53,7 +53,6 @@ export interface AssignedPipelinesParts {
 
 interface RunningPipeline {
   readonly assignment: PipelineAssignment;
-  readonly compiled: CompiledPipeline;
   /**
    * Its serialized configuration. A pipeline that was deleted and created again may have the
    * version number of the old one.
@@ -61,8 +60,6 @@ interface RunningPipeline {
   readonly config: Uint8Array;
   /** Names of the sources whose records it takes. */
   readonly sources: readonly string[];
-  /** Stages whose records are relayed. */
-  readonly elsewhere: ReadonlySet<string>;
 }
 
 export class AssignedPipelines {
@@ -143,9 +140,7 @@ export class AssignedPipelines {
   withPods(pods: PodDirectory | undefined, assign: () => void): void {
     const hasChanged = this.#parts.table.setPods(pods);
     assign();
-    if (!hasChanged) return;
-    for (const running of this.#running.values()) this.#run(running);
-    this.#parts.flow.servicesChanged();
+    if (hasChanged) this.#parts.flow.servicesChanged();
   }
 
   /** Notes that no router has answered a heartbeat. */
@@ -208,25 +203,13 @@ export class AssignedPipelines {
       selector.serviceName
     );
     const config = configCodec.encode(configIn(assignment));
-    this.#run({ assignment, compiled, config, sources });
-  }
-
-  #run(pipeline: Omit<RunningPipeline, "elsewhere">): void {
-    const { flow, table } = this.#parts;
-    const { assignment, compiled, config } = pipeline;
-    const before = this.#running.get(assignment.pipelineId);
-    const elsewhere = table.set(assignment, compiled);
-    this.#running.set(assignment.pipelineId, { ...pipeline, elsewhere });
+    const before = this.#running.get(pipelineId);
+    this.#parts.table.set(assignment);
+    this.#running.set(pipelineId, { assignment, config, sources });
     if (
       before?.assignment.pipelineVersion !== assignment.pipelineVersion ||
-      !sameBytes(before.config, config) ||
-      before.elsewhere.symmetricDifference(elsewhere).size > 0
-    ) {
-      // Records that wait here for a service in another pod restart, and go there.
-      flow.setPipeline(
-        placedPipeline(compiled, (stageId) => elsewhere.has(stageId)),
-      );
-    }
+      !sameBytes(before.config, config)
+    ) this.#parts.flow.setPipeline(placedPipeline(compiled, isPulled));
   }
 
   /** Stops taking records for a pipeline. With `drainFirst`, its records get time to settle. */
@@ -255,8 +238,8 @@ export class AssignedPipelines {
   }
 
   /**
-   * Drains a disabled pipeline without a time limit, including records that other sidecars still
-   * send.
+   * Drains a disabled pipeline without a time limit, including records that still arrive by
+   * ReceiveRecords.
    */
   #finish(pipelineId: string): void {
     this.invalidIds.delete(pipelineId);
@@ -284,6 +267,11 @@ export class AssignedPipelines {
     this.#leaving.get(pipelineId)?.();
     this.#leaving.delete(pipelineId);
   }
+}
+
+/** Consumers pull from routers, so the records of such a stage are relayed to one. */
+function isPulled(stage: CompiledStage): boolean {
+  return stage.kind === "sink" && stage.delivery === "pull";
 }
 
 /** The configuration in an assignment. */

@@ -19,7 +19,7 @@ async function failedAgain(
   return again!;
 }
 
-Deno.test("a dead letter of a pod is replayed in a pod, and the replay is refused if no pod is left", async () => {
+Deno.test("a dead letter of a pod is replayed with the services of pods, and the replay is refused if no pod is left", async () => {
   await using pods = await PickyPods.start();
   const { url, sidecar } = await pods.pod("pod-1", "picky", "store");
   const letter = await pods.push(url);
@@ -46,7 +46,7 @@ Deno.test("a dead letter of a pod is replayed in a pod, and the replay is refuse
   assertEquals([pods.stored.toSorted(), await pods.letters()], [[1, 2, 3], []]);
 });
 
-Deno.test("a dead letter that is replayed in one pod and fails again in another keeps its id and history", async () => {
+Deno.test("a dead letter that passes the service of one pod and fails again in another keeps its id and history", async () => {
   await using pods = await PickyPods.start();
   await pods.pod("pod-store", "store");
   const { url } = await pods.pod("pod-picky", "picky");

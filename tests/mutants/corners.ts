@@ -18,14 +18,6 @@ export const cornerMutants: readonly Mutant[] = [{
     to: "lastIndex < firstIndex",
   }],
 }, {
-  name: "corner: a sidecar keeps a replay that has ended",
-  job: "lib/sidecar/cluster_letters",
-  edits: [{
-    file: "lib/sidecar/cluster_letters.ts",
-    from: "this.#collected.delete(id);",
-    to: "",
-  }],
-}, {
   name: "corner: on the wire, headers wait for a message",
   job: "integration/stream_headers",
   filter: "is silent",

@@ -453,8 +453,8 @@ export const recordMutants: readonly Mutant[] = [{
   job: "lib/sidecar/cluster_letters",
   edits: [{
     file: "lib/sidecar/cluster_letters.ts",
-    from: "await this.#keep(others);",
-    to: "await this.#keep(others).catch(() => {});",
+    from: "await this.#keep(letters);",
+    to: "await this.#keep(letters).catch(() => {});",
   }],
 }, {
   // Undoes a fix of be803402.

@@ -1,5 +1,4 @@
 /** The state and the ports that all parts of a flow share. */
-import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
 import type {
   NoteTurnRequest,
   NoteTurnResponse,
@@ -116,8 +115,6 @@ export interface ReplayHistory {
   readonly goal?: Goal | undefined;
   /** Why the replay failed. Undefined if it has not failed. */
   failure: Failure | undefined;
-  /** Dead letters that other sidecars made of the record and did not store. */
-  readonly handedBack: DeadLetter[];
 }
 
 /** Shared by all parts of one flow. */

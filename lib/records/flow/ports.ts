@@ -90,7 +90,7 @@ export interface SinkPort {
   readonly hold?: ((records: number) => () => void) | undefined;
 }
 
-/** Calls another sidecar, which runs a stage and all stages behind it. Errors are those of TransformPort. */
+/** Relays records to a router, from which consumers pull them. Errors are those of TransformPort. */
 export interface RelayPort {
   /** Sends a serialized ReceiveRecordsRequest. Resolves with a serialized ReceiveRecordsResponse. */
   call(request: Uint8Array, limits: CallLimits): PromiseLike<Uint8Array>;
@@ -198,7 +198,7 @@ export interface RegisteredSource {
 export interface ServiceDirectory {
   /** Chooses a healthy instance. */
   pick<Kind extends ServedKind>(request: InstanceRequest<Kind>): Picked<Kind>;
-  /** Undefined for a stage that runs in this process, or in another sidecar. */
+  /** Undefined for a stage that runs in this process, or whose records are relayed. */
   replicas?(stage: ServedStage): Replicas | undefined;
   /** The registered service with the source's id. */
   source(sourceId: string): RegisteredSource | undefined;

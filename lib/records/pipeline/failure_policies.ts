@@ -13,9 +13,7 @@ export function changesOnlyPolicies(
 ): boolean {
   const isSame = (part: (config: PipelineConfig) => unknown): boolean =>
     isDeepStrictEqual(part(before.config), part(after.config));
-  return !isSame(allPolicies) && isSame(withoutPolicies) &&
-    // A stage that moves to another sidecar becomes a relay.
-    before.stages.every(({ kind }, at) => kind === after.stages[at]!.kind);
+  return !isSame(allPolicies) && isSame(withoutPolicies);
 }
 
 export function haveSamePolicies(a: CompiledStage, b: CompiledStage): boolean {

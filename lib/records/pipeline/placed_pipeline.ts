@@ -6,15 +6,14 @@ import { relayBatchRecords } from "../limits.ts";
 import { withStages } from "./pipeline.ts";
 import type { CompiledPipeline, CompiledStage, RelayStage } from "./types.ts";
 
-/** Replaces the stages for which `isElsewhere` is true by relay stages, except sources. */
+/** Replaces the stages for which `isElsewhere` is true by relay stages. */
 export function placedPipeline(
   pipeline: CompiledPipeline,
-  isElsewhere: (stageId: string) => boolean,
+  isElsewhere: (stage: CompiledStage) => boolean,
 ): CompiledPipeline {
   return withStages(
     pipeline,
-    (stage) =>
-      stage.kind !== "source" && isElsewhere(stage.id) ? relayOf(stage) : stage,
+    (stage) => isElsewhere(stage) ? relayOf(stage) : stage,
   );
 }
 
@@ -25,19 +24,18 @@ function relayOf(stage: CompiledStage): RelayStage {
     kind: "relay",
     index,
     id,
-    // One sidecar runs the stage for all keys.
+    // One router takes the records of all keys.
     selector: { ...selector, loadBalance: "round_robin" },
     parallelism,
     queueRecords,
-    // A call lasts until all later stages are done. Larger batches take the records that gather in
+    // A call lasts until consumers have acked its records. Larger batches take the records that gather in
     // the meantime.
     batch: {
       ...batch,
       recordsMax: Math.max(batch.recordsMax, relayBatchRecords),
     },
     retry,
-    // The process that runs the stage handles an unavailable service. Here only the sidecar can be
-    // unavailable, until its stages move.
+    // Only a router can be unavailable here, and then the records wait for another one.
     onUnavailable: "block",
     routes: { kind: "fixed", targets: [] },
   };

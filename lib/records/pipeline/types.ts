@@ -119,7 +119,7 @@ export interface SinkStage extends StageSettings {
   readonly extendsKeys?: boolean;
 }
 
-/** A stage that forwards records to another process, which runs this stage and all later ones. */
+/** A stage of a sidecar that forwards its records to a router, from which consumers pull them. */
 export interface RelayStage extends StageSettings {
   readonly kind: "relay";
 }

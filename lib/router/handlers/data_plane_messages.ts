@@ -2,12 +2,8 @@
  * Reads and writes those SidecarDataPlane messages that every batch needs, without the general
  * codec.
  */
-import {
-  AckStatus,
-  type ReplayedLetter,
-} from "../../../proto/messages/sidecar.ts";
+import { AckStatus } from "../../../proto/messages/sidecar.ts";
 import type { BackpressureLevel } from "../../../proto/messages/source.ts";
-import { codecNamed } from "../../../proto/schema.ts";
 import { sidecarDataService } from "../../../proto/services.ts";
 import { WireReader } from "../../../proto/wire.ts";
 import { WireWriter } from "../../../proto/wire_writer.ts";
@@ -24,14 +20,10 @@ import { unreadable } from "./batch_in.ts";
 
 const codec = sidecarDataService.methods.pushRecords.response;
 
-const replayedLetter = codecNamed<ReplayedLetter>(
-  "conveyor.sidecar.ReplayedLetter",
-);
-
 /** Records that another process sends to a stage. */
 export interface ReceivedHandover extends Handover {
-  /** History of a replayed dead letter; undefined for new records. */
-  readonly replayed: ReplayedLetter | undefined;
+  /** True if the request has the history of a dead letter. */
+  readonly isReplay: boolean;
 }
 
 /**
@@ -115,7 +107,7 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
     let [start, end] = [0, 0];
     const lineages: number[] = [];
     const traceparents = new Map<number, string>();
-    let replayed: ReplayedLetter | undefined;
+    let isReplay = false;
     while (reader.pos < reader.end) {
       const tag = reader.tag();
       if (tag === 0x0a) pipelineId = reader.string();
@@ -128,9 +120,8 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
         const last = reader.delimited();
         while (reader.pos < last) lineages.push(reader.double());
       } else if (tag === replayedTag) {
-        const last = reader.delimited();
-        replayed = replayedLetter.decode(bytes.subarray(reader.pos, last));
-        reader.pos = last;
+        reader.bytes();
+        isReplay = true;
       } else if (tag === traceparentsTag) {
         traceparents.set(...entryIn(reader.bytes()));
       } else reader.skip(tag & 7, tag >>> 3);
@@ -142,7 +133,7 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
       start,
       end,
       lineages: lineages.length === 0 ? undefined : Float64Array.from(lineages),
-      replayed,
+      isReplay,
       ...traceparents.size > 0 && { traceparents },
     };
   } catch (error) {

@@ -36,7 +36,7 @@ export function shareOf(
   return { held, ...names.length > 0 && { routerSources: { serviceNames } } };
 }
 
-/** A sidecar relays records with its own token. So only sidecars with a node token learn of each other in this way. */
+/** A sidecar of 0.1.3 relays records with its own token. So only sidecars with a node token learn of each other in this way. */
 export function withSafeRelays(
   assignment: MessageInit<PipelineAssignment>,
   sidecars: Pick<SidecarsView, "get">,

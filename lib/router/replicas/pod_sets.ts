@@ -27,7 +27,7 @@ export class PodSets {
     healthy: readonly Listing[],
     setOf: (inPod: readonly Listing[]) => ReplicaSet,
   ) {
-    // The placement has the same hash, so an upgraded sidecar goes on with the pod to which it has relayed.
+    // The placement has the same hash, so the calls go to the pod that the assignment names.
     const key = [pipelineId, stageId, ownId].map(hashText).reduce(hashPair);
     const score = (id: string): number =>
       id === ownId ? Infinity : hashPair(key, hashText(id));

@@ -62,7 +62,7 @@ interface Selected extends Pick<Replicas, "absence"> {
   pods?: PodSets;
 }
 
-export const roleTypes: Readonly<Record<Role, ServiceType>> = {
+const roleTypes: Readonly<Record<Role, ServiceType>> = {
   transform: ServiceType.Transform,
   lookup: ServiceType.Lookup,
   sink: ServiceType.Sink,
@@ -119,7 +119,7 @@ export class ReplicaDirectory {
       this.#byName.set(name, named);
     }
     this.#all = undefined;
-    this.hangUp();
+    this.#hangUp();
   }
 
   /** Moves the keys of the instances that have been out of reach for so long, and returns all others. True if any move. */
@@ -131,17 +131,12 @@ export class ReplicaDirectory {
     );
     if (ids.symmetricDifference(this.#givenUp).size === 0) return false;
     this.#givenUp = ids;
-    this.set(this.named(""));
+    this.set(this.#named(""));
     return true;
   }
 
-  /** Closes the connections that no instance needs. */
-  hangUp(): void {
-    this.#channels.keepOnly(this.#users);
-  }
-
   /** The instances with this name. An empty name matches all. */
-  named(name: string): readonly Listing[] {
+  #named(name: string): readonly Listing[] {
     if (name !== "") return this.#byName.get(name) ?? none;
     return this.#all ??= [...this.#byName.keys()].sort()
       .flatMap((each) => this.#byName.get(each)!);
@@ -211,21 +206,23 @@ export class ReplicaDirectory {
     this.#countUser(listing, 1);
     void this.calls.none(id, new AbortController().signal).then(() => {
       this.#countUser(listing, -1);
-      this.hangUp();
+      this.#hangUp();
     });
   }
 
-  /** A healthy old sidecar takes no calls, but may still settle records that were relayed to it. */
+  /** Closes the connections that no instance needs. */
+  #hangUp(): void {
+    this.#channels.keepOnly(this.#users);
+  }
+
   #countUser(listing: Listing, change: number): void {
-    if (isCallable(listing) || listing.isHealthy) {
-      addCount(this.#users, listing.url, change);
-    }
+    if (isCallable(listing)) addCount(this.#users, listing.url, change);
   }
 
   #find(stage: ServedStage): Selected {
     const { kind, selector } = stage;
     const known = this.#selected.get(selector);
-    const named = this.named(selector.serviceName);
+    const named = this.#named(selector.serviceName);
     if (known?.from === named) return known;
     // A relay calls no service.
     const role = kind as Role;
@@ -284,7 +281,7 @@ export class ReplicaDirectory {
     if (!(error instanceof UnansweredError)) this.#unreachedMs.delete(id);
     else if (error.reason === "unsent" && !this.#unreachedMs.has(id)) {
       // Nothing would remove the note of an instance that has left.
-      if (!this.named(name).some((each) => each.id === id)) return;
+      if (!this.#named(name).some((each) => each.id === id)) return;
       this.#unreachedMs.set(id, systemClock.monotonicMs());
     }
   }
@@ -333,7 +330,7 @@ function whyNone(
     const sidecar = `sidecar ${quote(inPod.pod!.sidecarId)}`;
     return isCallable(inPod)
       ? `the ${service} of ${sidecar} ${lackOfPod(selector)}`
-      : `the ${service} is behind ${sidecar}, which is too old to pass calls: update that sidecar`;
+      : `the ${service} is behind ${sidecar}, which passes no calls: run "conveyor sidecar" of this version in that pod`;
   }
   const other = named.find((each) => isSelected(selector, each))?.type;
   if (!other) return undefined;

@@ -1,56 +1,62 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
-import { systemScheduler } from "../../../lib/base/scheduler.ts";
-import { LetterReplay } from "../../../lib/records/dead_letters/letter_replay.ts";
+import { assertEquals } from "@std/assert";
+import { messageOf } from "../../../lib/base/errors.ts";
 import { LetterReplays } from "../../../lib/router/letter_replays.ts";
-import { sidecarDataService } from "../../../proto/services.ts";
-import { recordCodec } from "../../../proto/shared_codecs.ts";
-import { letter, openLetters, unbounded } from "../../fixtures/flow/letters.ts";
-import { served } from "../../fixtures/net/served.ts";
-import { stateOf } from "../../fixtures/routers/placed_state.ts";
+import type { ReplayState } from "../../../lib/router/replay_checks.ts";
+import { configCodec } from "../../../proto/shared_codecs.ts";
+import { letter } from "../../fixtures/flow/letters.ts";
+import { line } from "../../fixtures/routers/router_setup.ts";
 
-const place = { pipelineId: "line", stageId: "a" };
+const config = configCodec.encode(line("a", "b"));
 
-/** Replays the dead letter "whole" at a sidecar, which returns two parts. */
-async function replayInParts(lettersMax: number) {
-  await using stack = new AsyncDisposableStack();
-  const folder = await Deno.makeTempDir();
-  stack.defer(() => Deno.remove(folder, { recursive: true }));
-  await using letters = await openLetters(folder, { lettersMax });
-  const record = recordCodec.encode({ recordType: "whole" });
-  await letters.put([letter(0, { ...place, record })], unbounded);
-  const deadLetters = ["first", "second"]
-    .map((recordType) => ({ ...place, record: { recordType }, lineage: 1 }));
-  const { receiveRecords } = sidecarDataService.methods;
-  await using sidecar = await served(
-    { ...sidecarDataService, methods: { receiveRecords } },
-    { receiveRecords: () => ({ success: true, deadLetters }) },
-  );
-  await using flow = new LetterReplays({
-    nodeId: 1,
-    state: stateOf([], ["a", "b"], sidecar.url),
-    flow: { replayFirst: () => [] },
-    letters,
-    dial: {},
-  });
-  const replay = new LetterReplay(
-    { letters, flow, scheduler: systemScheduler },
-    false,
-    new AbortController().signal,
-  );
-  const [result] = await Array.fromAsync(replay.run({}));
-  const stored = await Array.fromAsync(
-    letters.list(),
-    ({ record }) => recordCodec.decode(record).recordType,
-  );
-  return { result, stored };
+/** A pipeline through "a" and "b", with these services registered. */
+function stateOf(registered: readonly string[]): ReplayState {
+  return {
+    pipelines: { get: () => ({ pipelineId: "line", enabled: true, config }) },
+    services: {
+      list: ({ name }: { name: string }) =>
+        registered.filter((each) => each === name).map(() => ({
+          identity: { name, capabilities: [] },
+          endpoint: { host: name },
+          metadata: {},
+          health: {},
+        })),
+    },
+    groups: { groupsOf: () => [] },
+    sidecars: { list: () => [] },
+  } as unknown as ReplayState;
 }
 
-Deno.test("the parts that fail at a sidecar take the place of their dead letter", async () => {
-  assertEquals((await replayInParts(100)).stored, ["first", "second"]);
+/** Replays a dead letter at each of the stages. Returns the outcomes of one call. */
+function outcomesOf(
+  registered: readonly string[],
+  ...stageIds: readonly (string | undefined)[]
+): Promise<string[]> {
+  const replays = new LetterReplays(stateOf(registered), {
+    replayFirst: (all) => all.map(() => Promise.resolve({ kind: "settled" })),
+  });
+  const outcomes = replays.replayFirst(stageIds.map((stageId) => ({
+    ...letter(0, { pipelineId: "line", lineage: 0 }),
+    letterId: "1",
+    stageId,
+  })));
+  return Promise.all(outcomes.map((it) => it.then((it) => it.kind, messageOf)));
+}
+
+Deno.test("LetterReplays needs all services from a stage on, and names the missing ones", async () => {
+  const refusal = "Cannot replay dead letter: no router and no pod reaches";
+  assertEquals(await outcomesOf(["a", "b"], "a"), ["settled"]);
+  assertEquals(await outcomesOf(["b"], "b"), ["settled"]);
+  assertEquals(await outcomesOf(["a"], "a"), [`${refusal} service "b"`]);
+  assertEquals(await outcomesOf([], undefined), [
+    `${refusal} service "a" and service "b"`,
+  ]);
+  // The flow refuses unknown stages.
+  assertEquals(await outcomesOf([], "c"), ["settled"]);
 });
 
-Deno.test("a dead letter stays whole if the store has no room for its parts", async () => {
-  const { result, stored } = await replayInParts(1);
-  assertEquals(stored, ["whole"]);
-  assertStringIncludes(JSON.stringify(result), "which is the limit");
+Deno.test("LetterReplays ends a batch before the first dead letter that it refuses", async () => {
+  assertEquals(await outcomesOf(["b"], "b", "b", "a", "b"), [
+    "settled",
+    "settled",
+  ]);
 });

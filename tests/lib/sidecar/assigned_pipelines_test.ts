@@ -33,7 +33,6 @@ class Setup {
       table: new RoutingTable({
         sidecarId: "pod-1",
         pool: this.pool,
-        ownUrl: () => "http://10.0.0.1:9091",
         services: podOf(),
         routers: ["http://10.0.0.9:50051"],
       }),
@@ -131,18 +130,23 @@ Deno.test("AssignedPipelines finishes a disabled pipeline without a time limit, 
   await setup.close();
 });
 
-Deno.test("AssignedPipelines moves waiting records when their stage moves to another pod", async () => {
+Deno.test("AssignedPipelines relays the records of a pulled stage, and none to another pod", async () => {
   const setup = new Setup();
   const { world, assigned } = setup;
   assigned.assign(assignment());
   const source = world.source();
   source.push(orders(1, 3));
-  assigned.assign(assignment({ remoteSidecar }));
   let handedOver = 0;
   world.relays.set("archive", {
-    id: "pod-2",
+    id: "router",
     port: { sender: "pod-1", call: () => new Promise(() => handedOver++) },
   });
+  assigned.assign(assignment({ remoteSidecar }));
+  world.time.pass(2_000);
+  assertEquals(handedOver, 0);
+  const pulled = structuredClone(config);
+  pulled.stages[1]!.serviceSelector!.labels = { "conveyor/delivery": "pull" };
+  assigned.assign(assignment({}, { config: pulled }));
   assert(world.time.runUntil(() => handedOver === 1, 2_000));
   assertEquals(source.acks, []);
   await setup.close();

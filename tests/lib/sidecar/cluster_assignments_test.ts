@@ -44,7 +44,6 @@ async function coordinated(
     table: new RoutingTable({
       sidecarId,
       pool,
-      ownUrl: () => "http://127.0.0.1:9091",
       services: podOf(),
       routers: [],
     }),

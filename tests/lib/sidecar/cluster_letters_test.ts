@@ -38,26 +38,6 @@ Deno.test("ClusterLetters gives a dead letter the same id each time, and differe
   }
 });
 
-Deno.test("ClusterLetters forgets a replay that has ended or failed, so a late dead letter reaches the cluster", async () => {
-  for (const end of [() => Promise.resolve(), () => Promise.reject()]) {
-    let kept = 0, replayOf = "";
-    const port = new ClusterLetters(
-      { keep: ({ length }) => Promise.resolve(void (kept += length)) },
-      { nowMs: () => 0, monotonicMs: () => 0 },
-      () => 0.5,
-    );
-    const put = () =>
-      port.put([letter(1, { record: new Uint8Array(0), replayOf })]);
-    await Promise.allSettled([port.collect((id) => {
-      replayOf = id;
-      return put().then(end);
-    })]);
-    assertEquals(kept, 0);
-    await put();
-    assertEquals(kept, 1);
-  }
-});
-
 Deno.test("ClusterLetters counts the dead letters that a full router has stored", async () => {
   const stored = new Set<string | undefined>();
   const full = new ConveyorError(

@@ -15,14 +15,13 @@ import { podOf } from "../../fixtures/sidecars/local_instances.ts";
 import { withPods } from "../../fixtures/state/pods.ts";
 
 const routers = ["http://localhost:8", "http://localhost:9"];
-const remoteSidecar = { sidecarId: "old", endpoint: "http://localhost:7" };
 const own = ["http://localhost:1", "http://localhost:2"];
 const replicas = podReplicas(
   withPods(own.map((localEndpoint) => ({ localEndpoint })), [{}]).state,
 );
 
-/** The table of a pod, with a pipeline whose sink the cluster has placed at an old sidecar. */
-function podWith(labels: Record<string, string> = {}, sidecarId = "pod-1") {
+/** The table of a pod, and the selector of the sink "store". */
+function podWith(sidecarId = "pod-1") {
   const broken = new Set<string>(), pool = new UnpluggedPool();
   const kept: string[][] = [];
   pool.keepOnly = (urls) =>
@@ -34,7 +33,6 @@ function podWith(labels: Record<string, string> = {}, sidecarId = "pod-1") {
   const table = new RoutingTable({
     sidecarId,
     pool,
-    ownUrl: () => "http://localhost:3",
     services,
     routers,
   });
@@ -42,27 +40,9 @@ function podWith(labels: Record<string, string> = {}, sidecarId = "pod-1") {
     stages: [stage("orders", "source"), stage("store", "sink")],
     edges: [edge("orders", "store")],
   });
-  config.stages[1]!.serviceSelector!.labels = labels;
   const compiled = compilePipeline(config, true);
   if (compiled.kind === "invalid") throw new Error("invalid pipeline");
-  const { pipeline } = compiled, { selector } = pipeline.stages[1]!;
-  const stages = [{
-    stageId: "store",
-    stageType: 3,
-    serviceName: "store",
-    nextStages: [],
-    remoteSidecar,
-  }];
-  const assign = (
-    pipelineId = "p",
-  ) => [
-    ...table.set({
-      pipelineId,
-      isLocalComplete: false,
-      pipelineVersion: 1n,
-      stages,
-    }, pipeline),
-  ];
+  const { selector } = compiled.pipeline.stages[1]!;
   const pick = async (
     more: Partial<InstanceRequest> = {},
   ): Promise<string | undefined> => {
@@ -80,7 +60,7 @@ function podWith(labels: Record<string, string> = {}, sidecarId = "pod-1") {
     if (picked === "busy") return await nextTurn().then(() => pick(more));
     return typeof picked === "object" ? picked.id : picked;
   };
-  return { table, broken, kept, selector, assign, pick };
+  return { table, broken, kept, selector, pick };
 }
 
 Deno.test("RoutingTable takes turns in its own pod, and leaves it if no service there works", async () => {
@@ -97,7 +77,7 @@ Deno.test("RoutingTable takes turns in its own pod, and leaves it if no service 
 
 Deno.test("RoutingTable gives a key the same replica in all pods", async () => {
   const [first, second] = await Promise.all(["pod-1", "pod-2"].map((id) => {
-    const pod = podWith({}, id);
+    const pod = podWith(id);
     pod.table.setPods({ version: "1", replicas });
     const selector = {
       ...pod.selector,
@@ -112,18 +92,9 @@ Deno.test("RoutingTable gives a key the same replica in all pods", async () => {
   assertEquals(new Set(first).size, 3);
 });
 
-Deno.test("RoutingTable relays to an old sidecar until a newer pod has the service", async () => {
-  const { table, assign, pick } = podWith({}, "pod-3");
-  assertEquals(assign(), ["store"]);
-  assertEquals(await pick({ kind: "relay" }), "old http://localhost:7");
-  table.setPods({ version: "1", replicas });
-  assertEquals(assign(), []);
-});
-
 Deno.test("RoutingTable sends the records of a pulled stage to a router, or to the next one", async () => {
-  const { assign, pick } = podWith({ "conveyor/delivery": "pull" });
+  const { pick } = podWith();
   const [first, second] = routers.map((url) => `router ${url}`);
-  assertEquals(assign(), ["store"]);
   assertEquals(await pick({ kind: "relay" }), first);
   assertEquals(
     await pick({ kind: "relay", leaveOut: (id) => id === first }),
@@ -131,14 +102,11 @@ Deno.test("RoutingTable sends the records of a pulled stage to a router, or to t
   );
 });
 
-Deno.test("RoutingTable closes the connection to a pod once no pipeline relays to it", () => {
-  const { table, kept, assign } = podWith();
-  assign("p");
-  assign("q");
-  table.delete("p");
-  assertEquals(kept, []);
-  table.delete("q");
-  assertEquals(kept, [[]]);
+Deno.test("RoutingTable keeps its connections to routers when a pod leaves, as they can have relayed records", () => {
+  const { table, kept } = podWith("pod-3");
+  table.setPods({ version: "1", replicas });
+  table.setPods({ version: "2", replicas: [] });
+  assertEquals(kept.at(-1), routers);
 });
 
 Deno.test("a sidecar asks for the new token at once if a restarted sidecar refuses the old one", async () => {
@@ -147,7 +115,6 @@ Deno.test("a sidecar asks for the new token at once if a restarted sidecar refus
   const { channels } = new RoutingTable({
     sidecarId: "pod-1",
     pool,
-    ownUrl: () => "http://localhost:3",
     services: podOf([], new Set()),
     routers,
     onOldToken: () => asked++,

@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * A batch of records that arrived from a source, from another sidecar, or as a replayed dead letter. It has the acks
+ * A batch of records that arrived from a source, from a sidecar, or as a replayed dead letter. It has the acks
  * of its records. The sender gets one message for all acks that are known at the same time.
  *
  * The bytes are kept until every record is answered and no stage reads them any longer. Until then, the records can

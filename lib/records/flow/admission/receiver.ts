@@ -1,5 +1,5 @@
 /**
- * Accepts records from other sidecars for stages that run here. The sender gets its answer when every record is
+ * Accepts records that a sidecar relays, for stages that run here. The sender gets its answer when every record is
  * settled by the last sink, so acks work across pods.
  *
  * These records have their own limit for each stage, separate from sources. Otherwise two sidecars that send records
@@ -20,7 +20,7 @@ import type { StageEntry } from "./stage_entry.ts";
 import type { Traceparents } from "../tracing/tracer.ts";
 import { malformed } from "./waiting_batches.ts";
 
-/** Records from another sidecar for a stage. */
+/** Records from a sidecar for a stage. */
 export interface Handover {
   readonly pipelineId: string;
   readonly stageId: string;

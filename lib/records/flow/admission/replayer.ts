@@ -12,7 +12,6 @@ import { SourceAccount } from "../acks/budget.ts";
 import { Outcome } from "../acks/inbound_batch.ts";
 import { type Failure, stopping } from "../failure.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
-import type { DeadLetter } from "../../../../proto/messages/dead_letters.ts";
 import { WireError } from "../../../../proto/wire.ts";
 import type { FlowContext, ReplayHistory } from "../flow_context.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
@@ -46,12 +45,7 @@ export interface Replay {
 /** The outcome of a replay. If it failed, the dead letter is stored under its id again. */
 export type ReplayOutcome =
   | { readonly kind: "settled" }
-  | {
-    readonly kind: "failed";
-    readonly failure: Failure;
-    /** Dead letters that other sidecars made of the record. The caller stores them. */
-    readonly handedBack?: readonly DeadLetter[];
-  }
+  | { readonly kind: "failed"; readonly failure: Failure }
   | { readonly kind: "given_up" };
 
 /** Where a record enters its pipeline. */
@@ -91,15 +85,10 @@ export class Replayer {
   }
 
   /**
-   * Replays a dead letter and resolves with the outcome. Rejects with NotFound if the pipeline or stage no longer
-   * exists, with ResourceExhausted if there is no room, and with Unavailable while the flow drains. The dead letter is
-   * then unchanged.
+   * Replays the first dead letters. Returns their outcomes, or none if the first one has no room. An outcome rejects
+   * with NotFound if the pipeline or stage no longer exists, and with Unavailable while the flow drains. The dead
+   * letter is then unchanged.
    */
-  replay(replay: Replay): Promise<ReplayOutcome> {
-    return this.replayFirst([replay])[0] ?? Promise.reject(full());
-  }
-
-  /** As `replay`, for the first dead letters. Returns their outcomes, or none if the first one has no room. */
   replayFirst(replays: readonly Replay[]): Promise<ReplayOutcome>[] {
     const { messageBytesMax = Infinity } = this.#context.ports;
     // A source stage finds a record that is too large only if that comes alone.
@@ -234,7 +223,6 @@ function runningOf(
     sourceRecord,
     goal,
     failure: undefined,
-    handedBack: [],
     run,
     stage,
     hasPassed,
@@ -245,15 +233,11 @@ function runningOf(
 
 function outcomeOf(
   outcome: Outcome,
-  { failure, handedBack }: ReplayHistory,
+  { failure }: ReplayHistory,
 ): ReplayOutcome {
   if (outcome !== Outcome.Accepted) return { kind: "given_up" };
   if (failure === undefined) return { kind: "settled" };
-  return {
-    kind: "failed",
-    failure,
-    ...handedBack.length > 0 && { handedBack },
-  };
+  return { kind: "failed", failure };
 }
 
 /** Index of the source stage that takes the records of this source. The first one if none does. */
@@ -271,11 +255,7 @@ function stageOf(
   { pipeline }: PipelineRun,
   stageId: string,
 ): number | undefined {
-  // A stage of another sidecar is skipped. If both sidecars believed that the other one runs the stage, the record
-  // would never arrive.
-  return pipeline.stages.find(({ id, kind }) =>
-    id === stageId && kind !== "relay"
-  )?.index;
+  return pipeline.stages.find(({ id }) => id === stageId)?.index;
 }
 
 function gone({ pipelineId, stageId }: Replay): ConveyorError {
@@ -295,13 +275,6 @@ function beforeMirror(stageId: string): ConveyorError {
     `Cannot replay dead letter: the record would reach a mirror from stage ${
       quote(stageId)
     }, and a mirror takes only the changes of its source, in order. Discard the dead letter, and run "conveyor recopy" if the mirror lacks its row`,
-  );
-}
-
-function full(): ConveyorError {
-  return new ConveyorError(
-    Code.ResourceExhausted,
-    "Cannot replay dead letter: the limit for records in flight is reached",
   );
 }
 

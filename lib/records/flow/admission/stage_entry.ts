@@ -1,6 +1,6 @@
 /**
  * Accepts records that enter a pipeline at a stage and not from a source. These are replayed dead letters, repairs,
- * and records from other sidecars. They have no offsets.
+ * and records that a sidecar relays. They have no offsets.
  */
 import type { SourceAccount } from "../acks/budget.ts";
 import { type BatchSender, InboundBatch } from "../acks/inbound_batch.ts";
@@ -18,7 +18,7 @@ export interface Entry {
   readonly account: SourceAccount;
   /** The lineages of the records, as in a RecordBuffer. */
   readonly lineage: number | Float64Array;
-  /** The records that another sidecar has sampled. Undefined if they are sampled here. */
+  /** The records that the sending sidecar has sampled. Undefined if they are sampled here. */
   readonly traceparents?: Traceparents;
   /** Sends each record to its stage. */
   readonly send: (buffer: RecordBuffer) => void;

@@ -5,7 +5,6 @@
 import type { Failure } from "../failure.ts";
 import type { LaneBatch } from "./lane_batch.ts";
 import type { ServedKind, ServiceInstance } from "../ports.ts";
-import type { DeadLetter } from "../../../../proto/messages/dead_letters.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 
 export interface StageCall {
@@ -53,15 +52,13 @@ export interface MadeRecords {
   readonly spent?: Uint8Array;
 }
 
-/** Records were written or accepted by another sidecar. They end here. */
+/** Records were written, or relayed to a router. They end here. */
 export interface WrittenRecords {
   readonly kind: "written";
   /** The sink in which the records are pending. Undefined if they are durable. */
   readonly pendingIn?: PendingSink | undefined;
   /** Why some records were not accepted. These are still open. */
   readonly left?: Failure | undefined;
-  /** Dead letters that another sidecar made of a replayed record and did not store. */
-  readonly deadLetters?: readonly DeadLetter[];
   /** The answer, if its bytes can be freed. */
   readonly spent?: Uint8Array;
 }

@@ -23,7 +23,7 @@ export interface InstanceConnection {
   /** Changes with each new connection. */
   readonly incarnation: () => number;
   readonly hold?: SinkPort["hold"];
-  /** Id of the sending sidecar, if the instance is another sidecar. */
+  /** Id of the sending sidecar, if the records are relayed. */
   readonly sender?: string;
 }
 

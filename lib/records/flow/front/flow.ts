@@ -324,11 +324,6 @@ export class Flow implements AsyncDisposable {
     return this.#sources.numbers(name, partition, producerId);
   }
 
-  /** As `Replayer.replay`. */
-  replay(replay: Replay): Promise<ReplayOutcome> {
-    return this.#replayer.replay(replay);
-  }
-
   /** As `Replayer.replayFirst`. */
   replayFirst(replays: readonly Replay[]): Promise<ReplayOutcome>[] {
     return this.#replayer.replayFirst(replays);

@@ -85,7 +85,7 @@ const stageMetrics: readonly (readonly [
   [
     "held_back",
     "gauge",
-    "1 if the records of a stage wait only for a later stage or another sidecar.",
+    "1 if the records of a stage wait only for a later stage or a router.",
     ({ isHeldBack }) => isHeldBack ? 1 : 0,
   ],
 ];

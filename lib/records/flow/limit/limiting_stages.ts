@@ -27,7 +27,7 @@ export function limitsOf(
     if (full.length > 0 || later.some((it) => isSlower(it, stage))) continue;
     for (const each of later) catchingUp.add(each);
     if (isStopped(stage) || isSilent(stage)) continue;
-    // The sidecar that runs a relayed stage knows the reason.
+    // The router that runs a relayed stage knows the reason.
     if (stage.settings.kind === "relay") continue;
     limits.set(stage.settings.index, reasonOf(stage));
   }
@@ -35,7 +35,7 @@ export function limitsOf(
   return limits;
 }
 
-/** True if the records of the stage wait only for another stage: a later one, or one in another sidecar. */
+/** True if the records of the stage wait only for another stage: a later one, or one at a router. */
 export function isHeldBack(stage: StageFacts): boolean {
   if (stage.isTroubled) return false;
   return stage.settings.kind === "relay" ||

@@ -55,7 +55,7 @@ export class BatchOutcomes {
 
   /** Settles written records, or passes them to the flusher. */
   settleWritten(
-    { pendingIn, left, deadLetters = [] }: WrittenRecords,
+    { pendingIn, left }: WrittenRecords,
     positions: Uint32Array,
   ): void {
     const batch = this.#batch;
@@ -63,10 +63,6 @@ export class BatchOutcomes {
     const done = batch.refused === 0 && left === undefined
       ? positions
       : batch.positionsWith(positions, RecordStatus.Done);
-    if (deadLetters.length > 0) {
-      const slot = batch.slots[positions[0]!]!;
-      this.#stage.deadLetters.handedBack(slot, deadLetters);
-    }
     if (pendingIn) return flusher!.add(pendingIn, batch, done);
     flusher?.wroteDurably();
     run.settle(batch.slotsOf(done));

@@ -411,7 +411,7 @@ export class BatchRun {
   #advance(uncounted: number): void {
     const { counters, settings } = this.#stage;
     const done = this.batch.count - this.#calls.count;
-    // Records at another sidecar are counted there.
+    // Relayed records are counted at their router.
     if (settings.kind !== "relay") {
       counters.processed += done - this.#done - uncounted;
     }

@@ -23,7 +23,6 @@ import {
   letterSourceRepeatedBytesMax,
   lettersWaitingMax,
 } from "../../limits.ts";
-import type { DeadLetter } from "../../../../proto/messages/dead_letters.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
@@ -135,14 +134,6 @@ export class DeadLetterQueue {
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     this.#put();
-  }
-
-  /** Notes the dead letters that another sidecar made of a replayed record. The caller of the replay stores them. */
-  handedBack(slot: number, deadLetters: readonly DeadLetter[]): void {
-    const replay = this.#stage.run.context.replays.get(slot)!;
-    const [{ errorCode, errorMessage }] = deadLetters as [DeadLetter];
-    replay.handedBack.push(...deadLetters);
-    replay.failure = { code: errorCode, message: errorMessage };
   }
 
   /** Finds the records in these slots. */

@@ -138,7 +138,7 @@ export class StageRun implements LaneStage, FlushedStage {
     if (this.settings.kind === "source") {
       return this.run.heldAt(this.settings.index) + this.deadLetters.count;
     }
-    // Records at another sidecar are counted there, unless the stage has trouble.
+    // Relayed records are counted at their router, unless the stage has trouble.
     if (this.settings.kind === "relay" && !this.trouble) return this.#waiting;
     return this.unfinished + this.deadLetters.count +
       (this.flusher?.count ?? this.#dedupe?.count ?? 0);

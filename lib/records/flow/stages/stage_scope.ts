@@ -48,7 +48,7 @@ export interface StageScope {
   readonly rate?: StageRate | undefined;
   /** Defined for a lookup with a cache. */
   readonly isCached?: IsCached | undefined;
-  /** False if calls can take any time, as consumers pull the records or another sidecar processes them. */
+  /** False if calls can take any time, as consumers pull the records, here or at a router. */
   readonly hasTimeout: boolean;
   /** Continues if the stage waited for its service, for room, or for the store of dead letters. */
   wake(isServiceBack?: boolean): void;

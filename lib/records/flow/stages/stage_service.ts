@@ -290,7 +290,7 @@ export class StageService {
     this.trouble = undefined;
     this.awaitedQuota = this.#refusedSinceMs = undefined;
     counters.countCall(ms, records, timed.endMs);
-    // Records at another sidecar are measured there.
+    // Relayed records are measured at their router.
     if (this.#served.kind !== "relay") counters.latency.observe(ms, records);
     model.passed(timed);
     this.passedMs = timed.endMs;

@@ -94,7 +94,7 @@ class TracedCall implements StageCall {
     for (const span of this.#spans.values()) span.end("failed", failure);
   }
 
-  /** Lets the other sidecar continue the traces. */
+  /** Lets the router continue the traces. */
   #withTraceparents(request: Uint8Array): Uint8Array {
     const writer = new WireWriter().raw(request);
     for (const [n, { span }] of this.#spans) {

@@ -83,7 +83,7 @@ export class Tracer {
     return this.#bySlot.size === 0;
   }
 
-  /** Samples the accepted records of a batch. If another sidecar has sampled them, `chosen` has its choice. */
+  /** Samples the accepted records of a batch. If the sending sidecar has sampled them, `chosen` has its choice. */
   accepted(
     batch: InboundBatch,
     slots: Uint32Array,

@@ -22,28 +22,20 @@ const config = pipelineConfig({
   ],
 }) as PipelineConfig;
 
+const inPod = {
+  identity: { name: "enrich", serviceType: 2 },
+  metadata: { labels: {} },
+  pod: { sidecarId: "pod-1", passesCalls: true },
+};
+
 async function notesOf(
   listServices: () => Promise<unknown>,
-  sidecarStatuses: Record<string, { readonly trouble: string }> = {},
   configs: readonly PipelineConfig[] = [config],
 ): Promise<string[]> {
   const notes: string[] = [];
   const registry = { listServices, [Symbol.asyncDispose]: async () => {} };
-  const all = configs.map((config) => ({
-    config,
-    status: { sidecarStatuses },
-  }));
-  const admin = {
-    getPipeline: (id: string) =>
-      Promise.resolve(all.find(({ config }) => config.id === id)),
-    describePipelines: () => Promise.resolve(all),
-    [Symbol.asyncDispose]: async () => {},
-  };
   const call = {
-    session: {
-      registry: () => Promise.resolve(registry),
-      admin: () => Promise.resolve(admin),
-    },
+    session: { registry: () => Promise.resolve(registry) },
     note: (line: string) => void notes.push(line),
   };
   await noteMissingServices(call as unknown as Call, configs);
@@ -71,19 +63,17 @@ Deno.test("noteMissingServices does not fail if the registry does not answer", a
 });
 
 Deno.test("noteMissingServices does not warn about a service in a pod with a sidecar", async () => {
-  const statuses = { enrich: { trouble: "" }, archive: { trouble: "none" } };
-  assertEquals(await notesOf(() => Promise.resolve([]), statuses), [
+  assertEquals(await notesOf(() => Promise.resolve([inPod])), [
     'Warning: no sink "archive" is registered. Records wait at stage "archive" of pipeline "orders" until one is, or a sidecar has it',
   ]);
 });
 
-Deno.test("noteMissingServices finds the services in pods for many pipelines", async () => {
-  const statuses = { enrich: { trouble: "" }, archive: { trouble: "none" } };
+Deno.test("noteMissingServices warns once about a service that many pipelines lack", async () => {
   const many = Array.from(
     { length: 40 },
     (_, at) => ({ ...config, id: `p${at}` }),
   );
-  const notes = await notesOf(() => Promise.resolve([]), statuses, many);
+  const notes = await notesOf(() => Promise.resolve([inPod]), many);
   assertEquals(notes.length, 1);
   assertMatch(notes[0]!, /no sink "archive" .* and 37 more /);
 });
@@ -94,7 +84,7 @@ Deno.test("noteMissingServices names every stage that waits for the same service
     serviceSelector: { ...each.serviceSelector!, serviceName: "wall" },
   }));
   const both = pipelineConfig({ id: "orders", stages }) as PipelineConfig;
-  assertEquals(await notesOf(() => Promise.resolve([]), {}, [both]), [
+  assertEquals(await notesOf(() => Promise.resolve([]), [both]), [
     'Warning: no sink "wall" is registered. Records wait at stage "all" of pipeline "orders", stage "late" of pipeline "orders" until one is, or a sidecar has it',
   ]);
 });

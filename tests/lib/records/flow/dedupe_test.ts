@@ -95,7 +95,7 @@ class World extends FlowWorld {
   replay(stageId: string | undefined): void {
     const letter = this.letters[0]!;
     const record = letter.record.slice();
-    void this.flow.replay({ ...letter, record, letterId: "1", stageId });
+    void this.replayOne({ ...letter, record, letterId: "1", stageId });
     this.time.pass(60_000);
   }
 }

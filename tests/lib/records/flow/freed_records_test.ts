@@ -180,7 +180,7 @@ for (const stageId of ["book", "check"]) {
   Deno.test(`a replay at "${stageId}" passes a stage that waits for room`, async () => {
     await using shop = fullShop();
     shop.fails = () => false;
-    const outcome = shop.flow.replay({
+    const outcome = shop.replayOne({
       ...shop.letters[0]!,
       letterId: "1",
       stageId,
@@ -201,7 +201,7 @@ for (const stageId of ["book", "check"]) {
 
 Deno.test("a replay is refused if its failed part finds no room", async () => {
   await using shop = fullShop();
-  const outcome = shop.flow.replay({ ...shop.letters[0]!, letterId: "1" });
+  const outcome = shop.replayOne({ ...shop.letters[0]!, letterId: "1" });
   shop.time.pass(60_000);
   await assertRejects(() => outcome, Error, "full");
 });

@@ -52,7 +52,7 @@ async function outcomeOf(
   world: FlowWorld,
   replay: Replay,
 ): Promise<ReplayOutcome> {
-  const outcome = world.flow.replay(replay);
+  const outcome = world.replayOne(replay);
   world.time.pass(60_000);
   return await outcome;
 }
@@ -179,7 +179,7 @@ Deno.test("Flow limits the bytes of waiting dead letters", () => {
   world.flow.close();
 });
 
-Deno.test("Flow.replay() sends a dead letter to its stage, and resolves when it is settled", async () => {
+Deno.test("Flow.replayFirst() sends a dead letter to its stage, and resolves when it is settled", async () => {
   const world = new FlowWorld();
   const state = { broken: true };
   world.serve("archive", refusesAll(state));
@@ -207,7 +207,7 @@ Deno.test("Flow.replay() sends a dead letter to its stage, and resolves when it 
   world.flow.close();
 });
 
-Deno.test("Flow.replay() sends a dead letter with the same idempotency key", async () => {
+Deno.test("Flow.replayFirst() sends a dead letter with the same idempotency key", async () => {
   const world = new FlowWorld();
   const state = { broken: true };
   world.serve("archive", refusesAll(state), { exactlyOnce: true });
@@ -227,7 +227,7 @@ Deno.test("Flow.replay() sends a dead letter with the same idempotency key", asy
   world.flow.close();
 });
 
-Deno.test("Flow.replay() keeps the id and the history of a dead letter that fails again", async () => {
+Deno.test("Flow.replayFirst() keeps the id and the history of a dead letter that fails again", async () => {
   const world = new FlowWorld();
   world.serve("archive", refusesAll({ broken: true }));
   world.flow.setPipeline(straight());
@@ -250,7 +250,7 @@ Deno.test("Flow.replay() keeps the id and the history of a dead letter that fail
   world.flow.close();
 });
 
-Deno.test("Flow.replay() refuses missing pipelines and stages, malformed records, and records without room", async () => {
+Deno.test("Flow.replayFirst() refuses missing pipelines and stages, malformed records, and records without room", async () => {
   const world = new FlowWorld({ bufferRecordsMax: 2 });
   const letter: FailedRecord = {
     lineage: 0,
@@ -266,7 +266,7 @@ Deno.test("Flow.replay() refuses missing pipelines and stages, malformed records
   };
   const refusal = async (more: Partial<Replay>): Promise<string> => {
     const error = await assertRejects(
-      () => world.flow.replay(replayOf(letter, more)),
+      () => world.replayOne(replayOf(letter, more)),
       ConveyorError,
     );
     return `${Code[error.code]}: ${error.message}`;
@@ -283,12 +283,12 @@ Deno.test("Flow.replay() refuses missing pipelines and stages, malformed records
   assert(
     (await refusal({ record: Uint8Array.of(255) })).startsWith("DataLoss"),
   );
-  void world.flow.replay(replayOf(letter));
-  assert((await refusal({})).startsWith("ResourceExhausted"));
+  void world.replayOne(replayOf(letter));
+  assertEquals(world.flow.replayFirst([replayOf(letter)]), []);
   await world.flow.close();
 });
 
-Deno.test("Flow.replay() resolves as given up if the pipeline is given up or the flow closes", async () => {
+Deno.test("Flow.replayFirst() resolves as given up if the pipeline is given up or the flow closes", async () => {
   for (const how of ["remove", "close"] as const) {
     const world = new FlowWorld();
     const state = { broken: true };
@@ -298,7 +298,7 @@ Deno.test("Flow.replay() resolves as given up if the pipeline is given up or the
     source.push([order(1)]);
     assert(world.time.runUntil(() => source.acks.length === 1));
     world.stop("archive");
-    const outcome = world.flow.replay(replayOf(world.letters[0]!));
+    const outcome = world.replayOne(replayOf(world.letters[0]!));
     world.time.pass(1_000);
     if (how === "remove") {
       void world.flow.removePipeline("orders");
@@ -309,7 +309,7 @@ Deno.test("Flow.replay() resolves as given up if the pipeline is given up or the
   }
 });
 
-Deno.test("Flow.replay() rejects while the flow drains", async () => {
+Deno.test("Flow.replayFirst() rejects while the flow drains", async () => {
   const world = new FlowWorld();
   const state = { broken: true };
   world.serve("archive", refusesAll(state));
@@ -319,7 +319,7 @@ Deno.test("Flow.replay() rejects while the flow drains", async () => {
   assert(world.time.runUntil(() => source.acks.length === 1));
   const drained = world.flow.drain();
   const error = await assertRejects(
-    () => world.flow.replay(replayOf(world.letters[0]!)),
+    () => world.replayOne(replayOf(world.letters[0]!)),
     ConveyorError,
   );
   assertEquals(error.code, Code.Unavailable);
@@ -351,7 +351,7 @@ Deno.test("Flow stores a dead letter for each failed part of a split record", ()
   world.flow.close();
 });
 
-Deno.test("Flow.replay() resolves for each of many dead letters that fail again", async () => {
+Deno.test("Flow.replayFirst() resolves for each of many dead letters that fail again", async () => {
   const world = new FlowWorld();
   world.serve("archive", failsWith(Code.Internal));
   world.flow.setPipeline(straight(retries(2, 10)));

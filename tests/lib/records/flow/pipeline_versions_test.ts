@@ -340,7 +340,7 @@ Deno.test("PipelineVersions end the replay of a dead letter in a replaced versio
   assertEquals(source.outcomes(), ["Accepted"]);
   const [letter] = world.letters;
   world.stop("archive");
-  const outcome = world.flow.replay({ letterId: "a", ...letter! });
+  const outcome = world.replayOne({ letterId: "a", ...letter! });
   world.time.pass(1_000);
   world.flow.setPipeline(fan("archive", "live"));
   world.time.pass(100);

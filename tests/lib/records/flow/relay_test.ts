@@ -66,7 +66,7 @@ class Pods {
       },
     });
     this.here.flow.setPipeline(
-      placedPipeline(pipeline, (id) => id === moved),
+      placedPipeline(pipeline, ({ id }) => id === moved),
     );
   }
 
@@ -235,7 +235,7 @@ Deno.test("Flow relays records again if the other flow rejects them", () => {
 
 Deno.test("Flow makes a dead letter of a relayed record that is refused, and repeats the others", () => {
   const here = new FlowWorld();
-  here.flow.setPipeline(placedPipeline(pipeline, (id) => id === "archive"));
+  here.flow.setPipeline(placedPipeline(pipeline, ({ id }) => id === "archive"));
   here.serve("split", passesOn);
   const statuses = [[1, 2, 3], [1]];
   here.relays.set("archive", {
@@ -289,7 +289,7 @@ Deno.test("Flow restarts relayed records in both flows if an update removes a de
   });
   there.serve("vault", writesAll);
   there.flow.setPipeline(next);
-  here.flow.setPipeline(placedPipeline(next, (id) => id === "split"));
+  here.flow.setPipeline(placedPipeline(next, ({ id }) => id === "split"));
   source.push(orders(21, 30));
   assert(pods.run(() => source.acks.length === 30));
   assert(source.acks.every(({ outcome }) => outcome === "Accepted"));

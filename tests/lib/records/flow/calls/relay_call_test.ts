@@ -4,7 +4,6 @@ import {
   RecordStatus,
 } from "../../../../../lib/records/flow/calls/lane_batch.ts";
 import { RelayCall } from "../../../../../lib/records/flow/calls/relay_call.ts";
-import type { ReplayHistory } from "../../../../../lib/records/flow/flow_context.ts";
 import { Views } from "../../../../../lib/records/flow/views.ts";
 import { handoverIn } from "../../../../../lib/router/handlers/data_plane_messages.ts";
 import { codecOf } from "../../../../../proto/codec.ts";
@@ -30,25 +29,16 @@ const instance = {
   },
 };
 
-function planned(
-  replays: ReadonlyMap<number, ReplayHistory> = new Map(),
-  from = 0,
-): { call: RelayCall; batch: LaneBatch } {
+function planned(): { call: RelayCall; batch: LaneBatch } {
   const { batch, all } = batchOf(recordsOf(1, 2, 3));
-  const positions = all.subarray(from);
-  const views = new Views();
-  const call = new RelayCall(stage, views, replays, batch, positions, instance);
+  const call = new RelayCall(stage, new Views(), batch, all, instance);
   return { call, batch };
 }
 
 Deno.test("RelayCall sends all records, and accepts one success for all of them", () => {
   const { call, batch } = planned();
-  const { pipelineId, stageId, replayed } = handoverIn(call.encode("b"));
-  assertEquals([pipelineId, stageId, replayed], [
-    "orders",
-    "archive",
-    undefined,
-  ]);
+  const { pipelineId, stageId } = handoverIn(call.encode("b"));
+  assertEquals({ pipelineId, stageId }, stage);
   const { left } = call.decode(response.encode({ success: true }));
   assertEquals(left, undefined);
   assertEquals(
@@ -57,7 +47,7 @@ Deno.test("RelayCall sends all records, and accepts one success for all of them"
   );
 });
 
-Deno.test("RelayCall reports why the sidecar did not accept every record", () => {
+Deno.test("RelayCall reports why the router did not accept every record", () => {
   const { call, batch } = planned();
   const { left } = call.decode(response.encode({
     recordAcks: [AckStatus.Success, AckStatus.Retry].map((status, i) => ({
@@ -69,19 +59,4 @@ Deno.test("RelayCall reports why the sidecar did not accept every record", () =>
   assertEquals(left, { code: "UNAVAILABLE", message: "no room" });
   const { Done, Open } = RecordStatus;
   assertEquals([...batch.statuses.subarray(0, 3)], [Done, Open, Open]);
-});
-
-Deno.test("RelayCall sends a replayed dead letter alone, with its history", () => {
-  const history = {
-    letterId: "l",
-    attempts: 4,
-    firstFailureMs: 1_000,
-    failure: undefined,
-    handedBack: [],
-  };
-  const replays = new Map([[2, history]]);
-  assertEquals([...planned(replays).call.positions], [0]);
-  const { call } = planned(replays, 1);
-  assertEquals([...call.positions], [1]);
-  assertEquals(handoverIn(call.encode("b")).replayed?.attempts, 4);
 });

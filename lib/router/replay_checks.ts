@@ -1,8 +1,4 @@
-/**
- * Decides where a dead letter can be replayed: on this router if it can call all services after its
- * stage, else on an old sidecar that reaches them. If neither is possible, the reason names the
- * missing services.
- */
+/** Checks whether a router can replay a dead letter. */
 import { StageType } from "../../proto/messages/router.ts";
 import { quote } from "../base/errors.ts";
 import {
@@ -23,64 +19,33 @@ import {
 } from "../metadata/state/listings.ts";
 import type { State } from "../metadata/state/state.ts";
 
-/** The place, or the reason why there is none. */
-export type ReplayPlace =
-  | { readonly kind: "router" }
-  | {
-    readonly kind: "sidecar";
-    readonly sidecarId: string;
-    readonly url: string;
-    /** The stage that gets the record. */
-    readonly stageId: string;
-  }
-  | { readonly kind: "nowhere"; readonly reason: string };
-
-export type PlacedState = Pick<
+export type ReplayState = Pick<
   State,
-  "assignments" | "pipelines" | "groups" | "services" | "sidecars"
+  "pipelines" | "groups" | "services" | "sidecars"
 >;
 
-/** Finds the place for a dead letter. Without `stageId` it starts at the source of its pipeline. */
-export function replayPlace(
-  state: PlacedState,
+/**
+ * Names the services from a stage on that a router cannot call. Undefined if there are none. Without
+ * `stageId`, the record starts at the source of its pipeline.
+ */
+export function missingServices(
+  state: ReplayState,
   pipelineId: string,
   stageId: string | undefined,
-): ReplayPlace {
+): string | undefined {
   const pipeline = state.pipelines.get(pipelineId);
   const { stages } = pipeline ? outlineOf(pipeline) : { stages: [] };
   const entry = stages.find(({ id, stageType }) =>
     stageId === undefined ? stageType === StageType.Source : id === stageId
   );
   // The flow refuses pipelines that are not enabled here.
-  if (!pipeline?.enabled || !entry) return { kind: "router" };
-  const served = servedFrom(entry, stages);
+  if (!pipeline?.enabled || !entry) return undefined;
   // Each router hosts connectors and functions, which are not in the registry.
-  const unregistered = served.filter((stage) =>
+  const missing = servedFrom(entry, stages).filter((stage) =>
     stage.service !== hostedName(pipelineId, stage.id) &&
     !isListed(state, stage)
   );
-  if (unregistered.length === 0) return { kind: "router" };
-  let inNoPod = served;
-  for (
-    const { sidecarId, assignment } of state.assignments.ofPipeline(pipelineId)
-  ) {
-    const here = new Map(
-      assignment.stages.map((stage) => [stage.stageId, stage]),
-    );
-    const isEntered = entry.stageType === StageType.Source ||
-      here.get(entry.id)?.localEndpoint !== undefined;
-    const missing = served.filter(({ id }) =>
-      !here.get(id)?.localEndpoint && !here.get(id)?.remoteSidecar
-    );
-    const { endpoint: url, secret } = state.sidecars.get(sidecarId) ?? {};
-    // A sidecar with a secret relays nothing, and routers can call all its services.
-    if (secret !== undefined) continue;
-    if (isEntered && missing.length === 0 && url) {
-      return { kind: "sidecar", sidecarId, url, stageId: entry.id };
-    }
-    if (missing.length < inNoPod.length) inNoPod = missing;
-  }
-  return { kind: "nowhere", reason: reasonOf(unregistered, inNoPod) };
+  return missing.length > 0 ? namesOf(missing) : undefined;
 }
 
 /**
@@ -88,7 +53,7 @@ export function replayPlace(
  * record can start at the source again.
  */
 export function isUntransformed(
-  state: Pick<PlacedState, "pipelines">,
+  state: Pick<ReplayState, "pipelines">,
   pipelineId: string,
   lineage: number,
 ): boolean {
@@ -129,23 +94,12 @@ function servedFrom(
 }
 
 function isListed(
-  state: PlacedState,
+  state: ReplayState,
   { service: serviceName, groupId, labels }: StageOutline,
 ): boolean {
   const selector = { serviceName, groupId, labels: Object.entries(labels) };
   return routerListings(state, serviceName)
     .some((each) => isSelected(selector, each) && isCallable(each));
-}
-
-function reasonOf(
-  unregistered: readonly StageOutline[],
-  inNoPod: readonly StageOutline[],
-): string {
-  const nowhere = unregistered.filter((stage) => inNoPod.includes(stage));
-  return nowhere.length > 0
-    ? `no router and no pod reaches ${namesOf(nowhere)}`
-    : `${namesOf(unregistered)} is reached by pods only, and ` +
-      `${namesOf(inNoPod)} by routers only`;
 }
 
 function namesOf(stages: readonly StageOutline[]): string {
