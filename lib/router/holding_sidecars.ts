@@ -30,7 +30,7 @@ export function holdingSidecars(
         dial,
       });
       for (const { sidecarId, answer } of answers) {
-        if (!(answer instanceof ConveyorError) || holdsNothing(answer)) {
+        if (!(answer instanceof ConveyorError) || hasEnded(answer)) {
           continue;
         }
         throw new ConveyorError(
@@ -45,7 +45,7 @@ export function holdingSidecars(
   };
 }
 
-/** Whether the sidecar has no holds: its version does not know them, or its process has ended. */
-function holdsNothing({ code, message }: ConveyorError): boolean {
-  return code === Code.Unimplemented || /\bECONNREFUSED\b/.test(message);
+/** A process that has ended has no holds. */
+function hasEnded({ message }: ConveyorError): boolean {
+  return /\bECONNREFUSED\b/.test(message);
 }

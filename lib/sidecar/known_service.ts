@@ -6,13 +6,9 @@ import {
 } from "../../proto/messages/sidecar.ts";
 
 /** A configured or discovered service. */
-export interface KnownService
-  extends
-    Omit<LocalService, "traits">,
-    Partial<Omit<LocalServiceTraits, "isUnhealthy">> {
-  /** Whether the service has another name too, as this one may also belong to other services. */
-  readonly isAlias?: boolean;
-}
+export type KnownService =
+  & Omit<LocalService, "traits">
+  & Partial<Omit<LocalServiceTraits, "isUnhealthy">>;
 
 /** True if stages can call the service. */
 export function isCalled({ serviceType }: KnownService): boolean {

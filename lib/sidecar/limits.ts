@@ -4,7 +4,7 @@
  */
 
 /**
- * Disabled pipelines for which a sidecar still takes records of other sidecars. Older ones are
+ * Disabled pipelines for which a sidecar still takes relayed records. With more, the oldest is
  * removed.
  */
 export const disabledPipelinesKeptMax = 1_000;

@@ -26,7 +26,7 @@ import {
 import { healthAt } from "../hosting/addresses/service_health.ts";
 import type { ChannelPool } from "../net/channel_pool.ts";
 import type { SidecarState } from "./cluster_assignments.ts";
-import { discover, type DiscoveryRange } from "./discovery.ts";
+import { addressName, discover, type DiscoveryRange } from "./discovery.ts";
 import type { KnownService } from "./known_service.ts";
 import { recheckMs, uselessPortLooksMax } from "./limits.ts";
 
@@ -69,16 +69,8 @@ export class LocalServices {
     this.#parts = parts;
   }
 
-  /** Services that share an alias are no replicas of each other, so the first one keeps it. */
   get list(): readonly KnownService[] {
-    const all = [
-      ...this.#parts.configured,
-      ...[...this.#found.values()].flat(),
-    ];
-    return all.filter((service) =>
-      !service.isAlias ||
-      service === all.find((each) => isReplica(each, service))
-    );
+    return [...this.#parts.configured, ...[...this.#found.values()].flat()];
   }
 
   /** The services as the cluster gets them. */
@@ -205,12 +197,11 @@ export class LocalServices {
       this.#found.set(port, services);
       const names = services.map(({ serviceName }) => serviceName).join();
       log.info("Services of the pod discovered", { services: names, port });
-      if (services.some(({ isAlias }) => isAlias)) {
+      const service = addressName(range.host, port);
+      if (services.some(({ serviceName }) => serviceName === service)) {
         log.warn(
           "Service without an id: its name is made of its host and port",
-          {
-            service: services[0]!.serviceName,
-          },
+          { service },
         );
       }
     }

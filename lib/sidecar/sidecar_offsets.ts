@@ -9,7 +9,7 @@ import type {
   PartitionCommit,
   PartitionPosition,
 } from "../records/flow/ports.ts";
-import { asConveyorError, Code, messageOf } from "../base/errors.ts";
+import { messageOf } from "../base/errors.ts";
 import { offsetLookupTimeoutMs } from "../router/limits.ts";
 import { sidecarCommitsAtOnce, sidecarSourcesKeptMax } from "./limits.ts";
 import { log } from "../base/log.ts";
@@ -123,24 +123,17 @@ export class SidecarOffsets implements OffsetPort {
     { sourceId, partition, offset, hold, epoch }: PartitionCommit,
   ): Promise<void> {
     const position = { offset, hold, epoch };
-    try {
-      const isCommitted = await this.#checkpoints.commitPosition(
-        sourceId,
-        partition,
-        position,
-      );
-      const known = this.#bySource.get(sourceId);
-      // The answer can come after the offsets of a reset were applied.
-      const isOutdated = epoch < (known?.get(partition)?.epoch ?? 0);
-      if (isOutdated) return;
-      if (isCommitted) known?.set(partition, position);
-      else await this.#followReset(sourceId, partition);
-    } catch (error) {
-      // A router of an older version does not accept a hold without an offset.
-      const isOlder = offset === undefined &&
-        asConveyorError(error).code === Code.Unimplemented;
-      if (!isOlder) throw error;
-    }
+    const isCommitted = await this.#checkpoints.commitPosition(
+      sourceId,
+      partition,
+      position,
+    );
+    const known = this.#bySource.get(sourceId);
+    // The answer can come after the offsets of a reset were applied.
+    const isOutdated = epoch < (known?.get(partition)?.epoch ?? 0);
+    if (isOutdated) return;
+    if (isCommitted) known?.set(partition, position);
+    else await this.#followReset(sourceId, partition);
   }
 
   /** After a reset, the cluster refuses each commit until the sidecar has the new epoch. */

@@ -186,7 +186,7 @@ test("a batch larger than the free room is accepted piece by piece", async () =>
     },
   });
   await using setup = await RouterSetup.start({
-    flow: { sourceRecordsMax: 1_000, refusedHoldMs: 1 },
+    flow: { sourceRecordsMax: 1_000 },
   });
   const stored = await setup.store();
   const admin = await setup.admin();

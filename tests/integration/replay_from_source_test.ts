@@ -68,7 +68,7 @@ async function begin(
       (await Array.fromAsync(letters.list())).map(({ record }) =>
         numberOf(record!)
       ),
-    /** Stores the dead letter again as earlier releases did: without the source's record. */
+    /** Stores the dead letter again, without the source's record. */
     makeOld: async () => {
       const [letter] = await Array.fromAsync(letters.list());
       await letters.discard({ pipelineId: "line" });

@@ -2,7 +2,7 @@
 /**
  * Stores the source's record with a dead letter whose record was changed on its way. It is the last
  * field of the stored record, with a number that protobuf reserves, so no Record can ever have it.
- * Earlier releases read such a dead letter, and take the field for an unknown one.
+ * A stored dead letter can lack that field.
  */
 import { FieldReader } from "../../../proto/field_reader.ts";
 import { WireError } from "../../../proto/wire.ts";

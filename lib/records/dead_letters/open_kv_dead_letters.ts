@@ -138,7 +138,7 @@ export async function openKvDeadLetters(
   }
 }
 
-/** Adds an id to a store of an earlier version, for its mark. Resolves with false if it had one. */
+/** Adds an id to a store that lacks one, for its mark. Resolves with false if it had one. */
 async function name(kv: MarkedKv, place: string): Promise<boolean> {
   // `recover` reports a file that cannot be read.
   const value = await kv.get(identityKey).then(

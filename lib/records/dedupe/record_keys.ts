@@ -27,8 +27,8 @@ const byteFields = new Map<string, RecordField>([
 const parts = new JsonParts();
 
 /**
- * The digest covers each name, and the value as `JSON.stringify` writes it. So the keys of an earlier
- * version match no other fields.
+ * The digest covers each name, and the value as `JSON.stringify` writes it. So if a pipeline
+ * gets other fields, its stored keys match none of them.
  */
 export function keyReader(names: readonly string[]): ReadKey {
   const out = new ByteWriter();

@@ -1,6 +1,6 @@
 /**
  * Notices when `int()` or `uint()` reads an empty text as 0, such as an empty cell of CSV. In CEL that is an error.
- * The 0 is released, so it stays, with a warning. It is no failure and no mismatch, so it makes no dead letter.
+ * Pipelines can rely on the 0, so it stays, with a warning. It is no failure and no mismatch, so it makes no dead letter.
  *
  * For an empty `stock`:
  * - `int(stock) < 10` is true. A second evaluation by CEL's rule fails, so the 0 has decided, and there is a warning.

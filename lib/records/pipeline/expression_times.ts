@@ -60,7 +60,7 @@ export function timeFunctions(prefix: string): Overload[] {
     const method = `${timestampType}.${prefix}${name}`;
     const inUtc = (time: Date): bigint => BigInt(get(time));
     const inZone = (time: Date, zone: string): bigint =>
-      // Only this getter takes an empty zone for UTC. That result is released.
+      // Only this getter takes an empty zone for UTC. Pipelines can rely on that result.
       inUtc(
         zone === "" && name === "getDayOfYear" ? time : shifted(time, zone),
       );

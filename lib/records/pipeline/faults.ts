@@ -15,7 +15,7 @@ export class Faults {
   readonly isStored: boolean;
   #count = 0;
 
-  /** `isStored` is true for a pipeline that was accepted before, possibly by the first release. */
+  /** `isStored` is true for a pipeline that was accepted before, possibly under fewer rules. */
   constructor(isStored = false) {
     this.isStored = isStored;
   }
@@ -36,7 +36,7 @@ export class Faults {
   }
 
   /**
-   * Like `add`, for rules that the first release did not have. They do not apply to stored
+   * Like `add`, for rules that a stored pipeline can break. They apply only to new
    * pipelines.
    */
   addIfNew(field: string, rule: string, found: unknown): void {

@@ -1,6 +1,6 @@
 /**
  * Expands the short forms of a pipeline: chains of edges, and stages without `stage_type`.
- * Routers store the long form, which every version reads.
+ * Routers store the long form.
  */
 import {
   type Edge,

@@ -1,6 +1,6 @@
 /**
  * Warns of names with a space at an end or a control character. These are invisible, but make a name
- * differ from the name that a service or an operator uses. The first release accepted such names.
+ * differ from the name that a service or an operator uses. A stored pipeline can have such names.
  */
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { quote } from "../../base/errors.ts";

@@ -38,8 +38,8 @@ const unroutedPolicies = ["filter", "dead_letter"] as const;
 
 /**
  * Compiles `config`. An empty id is valid, because the router generates one when the pipeline is
- * created. `isStored` is true for a pipeline that is already in the state. Rules that came after
- * the first release do not apply to it.
+ * created. `isStored` is true for a pipeline that is already in the state. The rules of
+ * `Faults.addIfNew` do not apply to it.
  */
 export function compilePipeline(
   config: PipelineConfig,

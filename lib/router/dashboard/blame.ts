@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Finds the stage that late records wait for: one that fails, or that limits the pipeline. An older router reports no
- * limit, and neither does a stage that hangs. The cause is then the last stage with a backlog.
+ * Finds the stage that late records wait for: one that fails, or that limits the pipeline. A stage that hangs
+ * reports no limit. The cause is then the last stage with a backlog.
  */
 import { backlogCalls, stageQueueRecords } from "../../records/limits.ts";
 import { blameMs } from "./limits.ts";

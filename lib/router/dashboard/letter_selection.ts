@@ -4,7 +4,7 @@
  */
 import type { DeadLetterFilter } from "../../../proto/messages/dead_letters.ts";
 import { abortable } from "../../base/abortable.ts";
-import { asConveyorError, Code } from "../../base/errors.ts";
+import { messageOf } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
 import { msOf } from "../../base/wire_time.ts";
 import type { Reach } from "../../net/access/reach.ts";
@@ -123,8 +123,5 @@ export async function onRouters(
 }
 
 export function routerFailure(nodeId: number, error: unknown): string {
-  const { code, message } = asConveyorError(error);
-  return code === Code.Unimplemented
-    ? `Router ${nodeId} runs an older version: use "conveyor letters" for its dead letters`
-    : `Router ${nodeId} failed: ${message}`;
+  return `Router ${nodeId} failed: ${messageOf(error)}`;
 }

@@ -25,7 +25,7 @@ import {
   recordTailService,
   registryService,
 } from "../../../proto/services.ts";
-import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import { Code, ConveyorError } from "../../base/errors.ts";
 import { forbiddenAddress } from "../../base/permissions.ts";
 import { msOf } from "../../base/wire_time.ts";
 import {
@@ -87,12 +87,6 @@ export interface Place {
 
 export function routerName(nodeId: number): string {
   return `router ${nodeId}`;
-}
-
-/** Why a process has not answered. */
-export function silenceOf(error: unknown): string {
-  const { code, message } = asConveyorError(error);
-  return code === Code.Unimplemented ? "it runs an older version" : message;
 }
 
 export class Places {

@@ -4,6 +4,7 @@ import {
   Code,
   ConveyorError,
   invalidArgument,
+  messageOf,
   quote,
 } from "../../base/errors.ts";
 import type { State } from "../../metadata/state/state.ts";
@@ -12,7 +13,7 @@ import { recentErrorsMax } from "../../records/limits.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
 import { shownBytes, shownFields } from "./cluster_letters.ts";
 import { reasonsMax } from "./limits.ts";
-import { type Places, silenceOf } from "./places.ts";
+import type { Places } from "./places.ts";
 import type { Query } from "./query.ts";
 import type { Traffic } from "./traffic.ts";
 import type { ErrorRow, StageFailures, StuckRow } from "./types.ts";
@@ -48,7 +49,7 @@ export async function stageFailures(
         if (answer.stuck) stuck.push(stuckRow(place, answer.stuck));
       } catch (error) {
         warnings.push(
-          `The errors of ${place} are missing: ${silenceOf(error)}`,
+          `The errors of ${place} are missing: ${messageOf(error)}`,
         );
       }
     }

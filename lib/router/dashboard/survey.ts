@@ -4,6 +4,7 @@
  */
 import type { RouterActivity } from "../../../proto/messages/sidecar.ts";
 import type { Clock } from "../../base/clock.ts";
+import { messageOf } from "../../base/errors.ts";
 import { outlineOf } from "../../metadata/state/pipeline_outline.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import {
@@ -12,7 +13,7 @@ import {
 } from "../../records/pipeline/buffer_stages.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
 import { pointMs, surveyMsMax } from "./limits.ts";
-import { type Place, silenceOf } from "./places.ts";
+import type { Place } from "./places.ts";
 import { type Report, Traffic } from "./traffic.ts";
 import type { LetterGroup, Trend } from "./types.ts";
 import { shownIds } from "../../plan/shown_ids.ts";
@@ -156,7 +157,7 @@ async function askAll(places: readonly Place[], isWatched: boolean) {
           notices.push({ text, process: name, source });
         }
       } catch (error) {
-        const text = `The figures leave out ${name}: ${silenceOf(error)}`;
+        const text = `The figures leave out ${name}: ${messageOf(error)}`;
         notices.push({ text, process: name });
       }
     }

@@ -377,7 +377,7 @@ export interface NodeRow {
     readonly applied: number;
     /** Log entries that another router has applied and this one has not. */
     readonly lag: number;
-    /** The use of CPU: 1 is one full core. An older router reports neither this nor its memory. */
+    /** The use of CPU: 1 is one full core. Undefined until the router has answered twice. */
     readonly cores: number | undefined;
     readonly memoryBytes: number | undefined;
   } | undefined;

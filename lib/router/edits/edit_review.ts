@@ -134,7 +134,7 @@ export class EditReview {
     });
   }
 
-  /** The command of the change has stored its gaps already, unless a member has an earlier version. */
+  /** The command of the change can have stored a gap already. That gap is only logged. */
   async #keepGaps(effects: readonly Effect[]): Promise<void> {
     const { gaps } = this.#parts.hosted;
     for (const [stage, gap] of this.#gapsOf(effects)) {

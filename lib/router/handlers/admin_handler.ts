@@ -235,6 +235,7 @@ export class AdminHandler implements AdminHandlers {
       hostedStagesMax: BigInt(this.#hosted.bounds.hostedStagesMax),
       functionsMax: BigInt(this.#hosted.bounds.functionsMax),
     };
+    // Clients of 0.1.3 read `hostsStages` and `level`, and refuse a pipeline that needs a higher level.
     const known = { hostsStages: true, level: commandLevel, hostedBounds };
     if (pipeline === undefined) return { found: false, ...known };
     const lags = includeLag ? await this.#activity.lags(signal) : undefined;

@@ -85,6 +85,7 @@ export class SourceAdminHandler implements SourceAdminHandlers {
     given: CutoverRequest,
     context: CallContext,
   ): AsyncGenerator<MessageInit<CutoverResponse>> {
+    // Clients of 0.1.3 send the id in a guarded field if the request has certain options.
     const id = given.secondGuardedId || given.guardedId ||
       given.pipelineId;
     const { check, verify } = given, { signal } = context;

@@ -33,9 +33,6 @@ import { audit } from "./audit.ts";
 import { holdsIn } from "./offset_maps.ts";
 import { requestIdOf } from "./request_id.ts";
 
-/** An earlier router would ignore a start cursor, and read its partition from the beginning. */
-const startLevels = { least: 7, full: 7 };
-
 /** Each method needs a state that is up to date. */
 export class SourceResets {
   readonly #replicated: ReplicatedState;
@@ -152,7 +149,7 @@ export class SourceResets {
   ): Promise<void> {
     const { answer } = await this.#replicated.metadata.propose(
       encodeCommand({ saveCheckpoint }),
-      { levels: startLevels, signal },
+      { signal },
     );
     const { refusal } = decodeAnswer(answer);
     if (refusal) throw refusalError("store where a source starts", refusal);

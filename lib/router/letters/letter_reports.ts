@@ -1,6 +1,6 @@
 /**
- * What each router has reported about its dead letters. The reports are checkpoints, so routers of earlier
- * versions replicate them too. Later versions must read this form.
+ * What each router has reported about its dead letters. The reports are stored as checkpoints.
+ * Later versions must read this form.
  */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command } from "../../../proto/messages/state.ts";
@@ -11,7 +11,7 @@ export interface Report {
   /** A backup can bring the reports of another cluster. */
   readonly clusterId: string;
   readonly storeId: string;
-  /** The versionstamp of the store's last commit. Earlier versions leave it out. */
+  /** The versionstamp of the store's last commit. A stored report can lack it. */
   readonly stamp?: string;
   readonly count: number;
   /** The pipelines with the most dead letters. */
@@ -54,6 +54,6 @@ export function reportCommand(
 }
 
 /** "1 dead letter", "2 dead letters". */
-export function lettersText(count: number | bigint): string {
-  return `${count} dead letter${Number(count) === 1 ? "" : "s"}`;
+export function lettersText(count: number): string {
+  return `${count} dead letter${count === 1 ? "" : "s"}`;
 }

@@ -27,7 +27,7 @@ import { type DoneStep, doneSteps, removal } from "./done_sources.ts";
 import { type LostSource, lostSources } from "./lost_sources.ts";
 
 export interface PulledNote {
-  /** The selection of the stage. Earlier releases ignore it, and do not write it. */
+  /** The selection of the stage. A stored note can lack it. */
   readonly selection?: string;
   /** Set while no replica works: the time from which that is a problem. */
   readonly dueMs?: number;

@@ -6,7 +6,6 @@ import { PendingRecords } from "../../../lib/router/pending_records.ts";
 import { codecOf } from "../../../proto/codec.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import { schema } from "../../../proto/schema.ts";
-import { adminService } from "../../../proto/services.ts";
 import { pipelineConfig } from "../../fixtures/flow/pipelines.ts";
 import { type Served, served } from "../../fixtures/net/served.ts";
 
@@ -79,30 +78,20 @@ Deno.test("a search asks every router, and each sidecar that may have records of
       records: pipelineId === "orders" ? 7n : 0n,
     }),
   });
-  // A router of version 0.1.0, which reports records by stage.
-  await using older = await served(adminService, {
-    getPipeline: () => ({
-      found: true,
-      status: {
-        enabled: true,
-        stageStatuses: {
-          in: { recordsBuffered: 2n },
-          out: { recordsBuffered: 3n },
-        },
-      },
-    }),
+  await using taking = await served(dataPlaneService, {
+    getPendingRecords: () => ({ records: 5n, takesRecords: true }),
   });
-  await using olderSidecar = await served(dataPlaneService, {
-    getPendingRecords: refuses(Code.Unimplemented),
+  await using denying = await served(dataPlaneService, {
+    getPendingRecords: refuses(Code.PermissionDenied),
   });
   await using stopping = await served(dataPlaneService, {
     getPendingRecords: refuses(Code.Unavailable),
   });
-  const answers = await found([present, older, undefined, stopping], {
+  const answers = await found([present, taking, undefined, stopping], {
     a: { service: "out", url: present.url },
-    b: { service: "out", url: olderSidecar.url },
+    b: { service: "out", url: denying.url },
     other: { service: "another", url: stopping.url },
-  }, older.url);
+  }, stopping.url);
   assertEquals(answers, [
     "router 1: 0: takes more",
     "router 2: 7",
@@ -110,7 +99,7 @@ Deno.test("a search asks every router, and each sidecar that may have records of
     "router 4: 0: no contact with it: silent",
     "router 5: 0: Cannot answer: Unavailable: silent",
     "sidecar a: 7",
-    "sidecar b: 0: its version is too old to report records in flight",
+    "sidecar b: 0: Cannot answer: PermissionDenied",
   ]);
 });
 

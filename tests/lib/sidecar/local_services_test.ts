@@ -102,8 +102,7 @@ async function lookTwice(): Promise<void> {
   await first.close();
   await using _second = await serve();
   await services.look(signal);
-  // The second name is the one that earlier versions gave it.
-  assertEquals(names(), [`127.0.0.1:${port}`, "connector"]);
+  assertEquals(names(), [`127.0.0.1:${port}`]);
 }
 
 Deno.test("LocalServices keeps a service healthy that is too busy to answer its checks", async () => {

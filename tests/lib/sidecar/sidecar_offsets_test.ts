@@ -33,17 +33,11 @@ class Cluster implements OffsetsClient {
       : Promise.resolve(this.positions);
   }
 
-  /** True if it stores no hold without an offset. */
-  isOlder = false;
-
   async commitPosition(
     sourceId: string,
     partition: number,
     { offset, epoch }: PartitionPosition,
   ): Promise<boolean> {
-    if (offset === undefined && this.isOlder) {
-      throw new ConveyorError(Code.Unimplemented, "older");
-    }
     this.atOnceMost = Math.max(this.atOnceMost, ++this.atOnce);
     await Promise.resolve();
     this.atOnce--;
@@ -130,9 +124,6 @@ Deno.test("SidecarOffsets commits the hold of refused first records until they a
   assertEquals(holds(), [undefined, hold]);
   offsets.skipRefused("a", undefined);
   assertEquals(holds(), [undefined, undefined]);
-  cluster.isOlder = true;
-  await offsets.commit([{ sourceId: "a", partition: 4, ...held }]);
-  assertEquals(offsets.committed("a", 4), undefined);
 });
 
 Deno.test("SidecarOffsets lets a source start without the cluster", async () => {

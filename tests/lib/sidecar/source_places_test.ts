@@ -61,10 +61,10 @@ Deno.test("SourcePlaces passes a source with a pipeline that is not assigned her
   assertEquals(await places.find("shop", ""), "router");
 });
 
-Deno.test("SourcePlaces passes nothing to an older router", async () => {
+Deno.test("SourcePlaces passes a source with a function, also if no router has answered yet", async () => {
   const { places, facts } = setUp();
-  Object.assign(facts, { hasFunction: true, error: Code.Unimplemented });
-  assertEquals(await places.find("shop", ""), "pod");
+  Object.assign(facts, { hasFunction: true, error: Code.Unavailable });
+  assertEquals(await places.find("shop", ""), "router");
 });
 
 Deno.test("SourcePlaces holds a source whose pipelines have changed, until a router has named them all", async () => {

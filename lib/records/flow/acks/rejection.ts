@@ -98,13 +98,13 @@ export function rejectionMessage(reason: Rejection): string {
   return sentences[reason];
 }
 
-/** True if the text of a rejection says that two producers use one partition. Clients read it from all releases. */
+/** True if the text of a rejection says that two producers use one partition. Clients read this text, so it must not change. */
 export function isOfOtherProducer(message: string): boolean {
   return message === sentences[Rejection.OtherProducer] ||
     message === sentences[Rejection.OtherRecord];
 }
 
-/** True if the text of a rejection says that a smaller batch can pass. Clients read it from all releases. */
+/** True if the text of a rejection says that a smaller batch can pass. Clients read this text, so it must not change. */
 export function isOfLargeBatch(message: string): boolean {
   return message === sentences[Rejection.TooLarge];
 }

@@ -16,7 +16,7 @@ Deno.test("splitRecords() returns the joined records in separate memory", () => 
   const split = splitRecords(stored);
   assertEquals(split, { record, sourceRecord });
   assert(split.record.buffer !== split.sourceRecord!.buffer);
-  // Earlier releases read all stored bytes as the record.
+  // All stored bytes together are a valid record too.
   assertEquals([...new RecordView().reset(stored).addRecord().payload(0)], [
     5,
     0,

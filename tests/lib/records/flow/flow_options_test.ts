@@ -46,11 +46,11 @@ Deno.test("resolveFlowOptions() follows a memory limit, unless an option is give
     const bytes = [bounds.bytesMax, bounds.sourceBytesMax, batchBytesMax];
     return [bounds.recordsMax, ...bytes.map((each) => each / mib)];
   };
-  const released = [1_000_000, 512, 128, Infinity];
-  assertEquals(within(Infinity), released);
-  assertEquals(within(4_096), released);
+  const unlimited = [1_000_000, 512, 128, Infinity];
+  assertEquals(within(Infinity), unlimited);
+  assertEquals(within(4_096), unlimited);
   assertEquals(within(512), [200_000, 64, 64, 8]);
-  assertEquals(within(512, { bufferBytesMax: 512 * mib }), released);
+  assertEquals(within(512, { bufferBytesMax: 512 * mib }), unlimited);
   assertEquals(within(512, { sourceBytesMax: 400 * mib })[2], 400);
   assertEquals(within(512, { sourceRecordsMax: 900_000 })[0], 1_000_000);
 });

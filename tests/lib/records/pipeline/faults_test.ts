@@ -23,7 +23,7 @@ Deno.test("Faults.list() counts the faults above its maximum", () => {
   assertEquals(list.at(-1)?.description.split(" ")[0], "7");
 });
 
-Deno.test("Faults applies only the rules of the first release to a stored pipeline", () => {
+Deno.test("Faults skips the rules of addIfNew() for a stored pipeline", () => {
   for (const isStored of [false, true]) {
     const faults = new Faults(isStored);
     faults.addIfNew("id", "must be short", "x");

@@ -1,6 +1,6 @@
 /**
- * Goal: new pipelines with a certain mistake are refused, but stored pipelines that an earlier version
- * accepted keep running. Method: each such mistake, compiled as a new and as a stored pipeline.
+ * Goal: new pipelines with a certain mistake are refused, but stored pipelines with that mistake
+ * keep running. Method: each such mistake, compiled as a new and as a stored pipeline.
  */
 import { assertEquals } from "@std/assert";
 import { compilePipeline } from "../../../../lib/records/pipeline/pipeline.ts";

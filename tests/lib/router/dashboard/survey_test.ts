@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { Code, ConveyorError } from "@conveyor/grpc";
 import { Survey } from "../../../../lib/router/dashboard/survey.ts";
 
-Deno.test("Survey names an older router, and spares a large cluster", async () => {
+Deno.test("Survey names a router that does not answer, and spares a large cluster", async () => {
   let nowMs = 0;
   const pipelines = {
     size: 1,
@@ -15,7 +15,8 @@ Deno.test("Survey names an older router, and spares a large cluster", async () =
     clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
     places: () => [{
       name: "router 2",
-      activity: () => Promise.reject(new ConveyorError(Code.Unimplemented, "")),
+      activity: () =>
+        Promise.reject(new ConveyorError(Code.Unavailable, "away")),
     }],
   });
   const dueAfter = async (ms: number) => {
@@ -32,6 +33,6 @@ Deno.test("Survey names an older router, and spares a large cluster", async () =
   assertEquals(await dueAfter(10_000), { watched: false, alone: false });
   assertEquals(await dueAfter(30_000), { watched: true, alone: false });
   assertEquals(survey.warnings, [
-    "The figures leave out router 2: it runs an older version",
+    "The figures leave out router 2: away",
   ]);
 });

@@ -35,10 +35,10 @@ Deno.test("drained() searches until no record is in flight and none can arrive",
   assertEquals(search.looks, 4);
 });
 
-Deno.test("drained() does not wait for routers of an older version, or for an enabled pipeline", async () => {
+Deno.test("drained() does not wait for a router that refuses to answer, or for an enabled pipeline", async () => {
   const { signal } = new AbortController();
-  const old = { ...empty, error: "an older version" };
-  assertEquals(await drained(findings(old), { signal }, never), [old]);
+  const denied = { ...empty, error: "permission denied" };
+  assertEquals(await drained(findings(denied), { signal }, never), [denied]);
   const busy = findings({ ...empty, records: 3 });
   await drained(busy, { signal }, () => true);
   assertEquals(busy.looks, 1);

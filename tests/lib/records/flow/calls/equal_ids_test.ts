@@ -1,4 +1,4 @@
-/** The services here do not know tags, like those that were built for earlier versions. */
+/** The services here do not know tags, which the wire contract allows. */
 import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import { callIds } from "../../../../../lib/records/flow/calls/equal_ids.ts";
