@@ -5,7 +5,7 @@ import { withSlashes } from "../../lib/base/systems.ts";
 import type { Job } from "./job_list.ts";
 import { type DenoRun, quoted } from "./run_job.ts";
 
-/** Types are not checked here, because every job would check them again. `deno task static` checks them once. */
+/** Tests need no types. The job `types` checks each test that expects an error of the compiler. */
 export const denoTest: readonly string[] = [
   "test",
   "-A",
