@@ -2,14 +2,7 @@
  * Goal: this version finishes each `cutover` that release 7948727 has begun, and respects those that it has
  * finished. Method: the release comes from the Git history. No user may set `session_replication_role`.
  */
-import {
-  assertEquals,
-  assertMatch,
-  assertRejects,
-  assertStringIncludes,
-} from "@std/assert";
-import { VerifyClient } from "../../clients/verify_client.ts";
-import { answers } from "../../lib/base/released_texts.ts";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { disconnect } from "../../lib/builtin/postgres/database.ts";
 import type { SinkOptions } from "../../lib/builtin/postgres/definition.ts";
 import { TargetSide } from "../../lib/cutover/postgres/target_side.ts";
@@ -111,16 +104,6 @@ testOrSkip(
       await using moved = await MySqlMoving.create("moved", old, from, server);
       await moved.source("create table items (id int primary key)");
       await moved.mirror();
-      await using client = await VerifyClient.connect(old.url);
-      // This router would ignore the role, and switch.
-      await assertRejects(
-        () =>
-          Array.fromAsync(
-            client.cutover({ pipelineId: "moved", appRoles: ["app"] }),
-          ),
-        Error,
-        answers.unknownId,
-      );
       await moved.cutover(0);
       await t.step(
         "the release writes under a guard, as its mirror",

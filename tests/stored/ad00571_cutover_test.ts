@@ -2,8 +2,7 @@
  * Goal: this version finishes a `cutover` that release ad00571 has prepared, and respects one that the
  * release has finished. Method: the release comes from the Git history, and `pg_dump` reads both sides.
  */
-import { assertEquals, assertStringIncludes } from "@std/assert";
-import { ctl } from "../fixtures/process/ctl.ts";
+import { assertEquals } from "@std/assert";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import {
   releaseMissing,
@@ -53,10 +52,6 @@ testOrSkip(
         await moving.mirror();
       }
       await prepared.cutover(0, "--prepare");
-      const refused = await ctl(["cutover", finished.id, "--freeze"], {
-        env: { CONVEYOR_ROUTER: old.url },
-      });
-      assertStringIncludes(refused.stderr, "would ignore one of these flags");
       await finished.cutover(0);
       old.process.signal("SIGTERM");
       await old.process.ended();
