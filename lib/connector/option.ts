@@ -60,11 +60,6 @@ interface Unset<T> {
   readonly readAs?: T;
 }
 
-interface Since {
-  /** The command level that added the option, if its connector is older. */
-  readonly since?: number;
-}
-
 export type Fields = { readonly [name: string]: Field };
 
 export interface Group<T> extends Option<T> {
@@ -86,20 +81,19 @@ export function optional<T>(
   option: Option<T>,
   help: string,
   details:
-    | Since & { readonly default: string | number | boolean }
-    | Since & { readonly unset?: string; readonly readAs: NoInfer<T> },
+    | { readonly default: string | number | boolean }
+    | { readonly unset?: string; readonly readAs: NoInfer<T> },
 ): Field<T>;
 export function optional<T>(
   option: Option<T>,
   help: string,
-  details?: Since & { readonly unset?: string },
+  details?: { readonly unset?: string },
 ): Field<T | undefined>;
 export function optional<T>(
-  option: Option<T>,
+  { type, read }: Option<T>,
   help: string,
-  { since: level, ...absent }: Since & Unset<T> = {},
+  absent: Unset<T> = {},
 ): Field<T | undefined> {
-  const { type, read } = level ? since(level, option) : option;
   return {
     ...absent,
     type,
@@ -111,21 +105,18 @@ export function optional<T>(
 }
 
 /**
- * Says that routers know an option only from this command level on. With `later`, that holds only for
- * these values. A cluster refuses them while it has an older router, which could not run the pipeline.
+ * Says that routers know an option only from this command level on. With `isNew`, that holds only for
+ * some values. A cluster refuses them until each member has the level. Write the level as a number, so
+ * that a test finds the mark when `oldestLevel` reaches it.
  */
 export function since<O extends Option<unknown>>(
   level: number,
   option: O,
-  later?: readonly string[] | RegExp,
+  isNew: (value: unknown) => boolean = () => true,
 ): O {
   const { type } = option;
-  const isLater = (value: unknown) =>
-    later instanceof RegExp
-      ? later.test(`${value}`)
-      : later?.includes(value as string) ?? true;
   const levelOf = (value: unknown) =>
-    Math.max(isLater(value) ? level : 0, type.levelOf?.(value) ?? 0);
+    Math.max(isNew(value) ? level : 0, type.levelOf?.(value) ?? 0);
   return { ...option, type: { ...type, levelOf } };
 }
 

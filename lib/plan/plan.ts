@@ -140,7 +140,7 @@ export class Plan {
 
   /** The command level that each router needs to run the pipeline. */
   get level(): number {
-    return pipelineLevel(this);
+    return pipelineLevel(this.running.parts);
   }
 
   /** Names what the connectors create on their servers: `replication slot "orders"`. */

@@ -8,14 +8,18 @@ import {
 import {
   columnFacts,
   columnsConflict,
-  formatChoice,
   needsJson,
   writeFields,
 } from "../../connector/files/format_options.ts";
-import { group, optional, type ValueOf } from "../../connector/option.ts";
+import {
+  choice,
+  group,
+  optional,
+  type ValueOf,
+} from "../../connector/option.ts";
 
 const options = group({
-  format: optional(formatChoice(...formats), "The format of the lines.", {
+  format: optional(choice(...formats), "The format of the lines.", {
     default: "text",
   }),
   ...writeFields,

@@ -10,15 +10,12 @@ import {
   group,
   hostOf,
   required,
-  since,
   text,
   type ValueOf,
 } from "../../../lib/connector/option.ts";
 import { loopBy, serverOf } from "../../../lib/connector/place.ts";
 
-/** The `commandLevel` at which the connector was added. A cluster with an older router refuses it. */
-const level = 3;
-
+// To ship a connector, state its command level: `since(LEVEL, group(…))`.
 const options = group({
   url: required(httpUrl, "The address of the server."),
   name: required(text(), "The name of an existing journal."),
@@ -30,7 +27,7 @@ export type JournalOptions = ValueOf<typeof options>;
 export const cursorForm = /^journal (\S+) (\d+)$/;
 
 const source: Spec<JournalOptions> = {
-  options: since(level, options),
+  options,
   onGap: "continue",
   load: driverAt(new URL("./source.ts", import.meta.url)),
   facts: ({ url, name }) => ({
@@ -45,7 +42,7 @@ const source: Spec<JournalOptions> = {
 };
 
 const sink: Spec<JournalOptions> = {
-  options: since(level, options),
+  options,
   load: driverAt(new URL("./sink.ts", import.meta.url)),
   facts: ({ url, name }) => ({
     uses: { hosts: [hostOf(url)] },

@@ -9,7 +9,6 @@ import {
   group,
   optional,
   required,
-  since,
   text,
   type ValueOf,
 } from "../../../lib/connector/option.ts";
@@ -19,14 +18,12 @@ import {
   mirrorFields,
 } from "../../../lib/mirror/options.ts";
 
-/** The `commandLevel` at which the connector was added. A cluster with an older router refuses it. */
-const level = 3;
-
+// To ship a connector, state its command level: `since(LEVEL, group(…))`.
 const options = group(
   {
     folder: required(text(), "An existing folder."),
     table: optional(
-      nameOption(text(), /schema|table/),
+      nameOption(text()),
       "A template for the name of each file.",
       {
         default: "{{schema}}.{{table}}",
@@ -47,7 +44,7 @@ const load: Spec<JsonDbOptions>["load"] = driverAt(
 );
 
 const sink: Spec<JsonDbOptions> = {
-  options: since(level, options),
+  options,
   load,
   loadMirror: load,
   facts: ({ folder }) => ({

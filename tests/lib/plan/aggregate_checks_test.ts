@@ -111,5 +111,4 @@ Deno.test("the origins of keys keep their stored form", () => {
     sources: ["p/read"],
     edges: ["p/read -> other with a buffer"],
   });
-  assertEquals(planFrom(stages, edges).level, 9);
 });

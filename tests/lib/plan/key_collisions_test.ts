@@ -95,8 +95,3 @@ Deno.test("withOwnKeys() keeps the keys of a stage that has written to its targe
   assertEquals(marked(both, fork(index("x"), index("y"))), "b");
   assertEquals(marked(one, withOwnKeys(both, undefined, [])), "a");
 });
-
-Deno.test("withOwnKeys() raises the level of a pipeline if it marks a stage", () => {
-  const both = fork(index("x"), index("x"));
-  assertEquals([both.level, withOwnKeys(both, undefined, []).level], [2, 3]);
-});

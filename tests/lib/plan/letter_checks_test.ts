@@ -31,9 +31,9 @@ Deno.test("letterSinkFaults() refuses a connector that cannot keep dead letters"
   }
 });
 
-Deno.test("a connector for dead letters is checked and hosted like a stage, and needs level 4", () => {
+Deno.test("a connector for dead letters is checked and hosted like a stage", () => {
   const plan = planWith(postgres("table: letters"));
-  assertEquals([plan.faults, plan.level], [[], 4]);
+  assertEquals(plan.faults, []);
   assertEquals(hostedStages(plan).map(({ stageId }) => stageId), [
     "in",
     "out",

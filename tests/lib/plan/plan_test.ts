@@ -12,7 +12,7 @@ import {
 Deno.test("a plan reads and compiles its pipeline once", () => {
   const plan = planFrom({ in: generated, out: logged });
   const { stages, pipeline } = plan;
-  assertEquals([plan.faults, plan.warnings, plan.level], [[], [], 2]);
+  assertEquals([plan.faults, plan.warnings], [[], []]);
   assertStrictEquals(plan.running.stages, stages);
   assertStrictEquals(
     plan.named("p").withStages([...plan.config.stages]).pipeline,

@@ -100,10 +100,10 @@ Deno.test("a function has a key only if it has hosts, and a buffer only before a
   ]);
 });
 
-Deno.test("replaces_by needs level 5, a stage that writes, and parts of a record", () => {
+Deno.test("replaces_by needs a stage that writes, and parts of a record", () => {
   const planOf = (source: string, sink: string) =>
     planFrom({ in: `${generated}, ${source}`, out: `sink: store, ${sink}` });
-  assertEquals(planOf("", "replaces_by: key").level, 5);
+  assertEquals(planOf("", "replaces_by: key").faults, []);
   for (
     const [plan, expected] of [
       [

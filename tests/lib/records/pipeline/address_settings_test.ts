@@ -12,41 +12,36 @@ Deno.test("an address follows its replicas by default, and a name only with para
         "p/work",
         true,
         "least_connections",
-        6,
       ],
       [
         'transform: { url: "http://a", name: b, load_balance: round_robin }, parallelism: 1',
         "b",
         undefined,
         "round_robin",
-        6,
       ],
       [
         'lookup: { url: "http://a", key_fields: [id] }',
         "p/work",
         true,
         "least_connections",
-        6,
       ],
       [
         'lookup_service: { url: "${env:A}" }, lookup: { key_fields: [id] }',
         "p/work",
         true,
         "least_connections",
-        6,
       ],
-      ["transform: a, parallelism: auto", "a", true, "least_connections", 6],
-      ["transform: a", "a", undefined, "round_robin", 2],
+      ["transform: a, parallelism: auto", "a", true, "least_connections"],
+      ["transform: a", "a", undefined, "round_robin"],
     ] as const
   ) {
-    const { faults, pipeline, level } = planWith(stage);
+    const { faults, pipeline } = planWith(stage);
     assertEquals(faults, []);
     const { selector, followsReplicas } = pipeline!.stages[1]!;
     assertEquals([
       selector.serviceName,
       followsReplicas,
       selector.loadBalance,
-      level,
     ], expected);
   }
 });

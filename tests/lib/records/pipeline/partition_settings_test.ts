@@ -22,9 +22,9 @@ function planWith(
   return planOf(codec.decode(codec.encode({ ...config, stages, ...more })));
 }
 
-Deno.test("routing by partition needs level 7, and has a lane for each partition", () => {
-  const { level, pipeline, faults, warnings } = planWith({});
-  assertEquals([level, pipeline?.stages[1]?.parallelism], [7, 16]);
+Deno.test("routing by partition has a lane for each partition", () => {
+  const { pipeline, faults, warnings } = planWith({});
+  assertEquals(pipeline?.stages[1]?.parallelism, 16);
   assertEquals([...faults, ...warnings], []);
 });
 
