@@ -17,7 +17,7 @@ export interface Address {
   readonly sinkOfTables?: (table: string, format: string) => object;
   /** The name of its file, folder or topic. */
   readonly name?: string | undefined;
-  /** The name as release 5 has read it, which earlier runs may have given to a table. */
+  /** The name with the escapes of its URL. An existing table can be named after it. */
   readonly formerName?: string;
   readonly isDownload?: boolean;
   /** True for a path at which the disk has nothing yet. */

@@ -90,7 +90,7 @@ export interface StageRun {
 export interface PipelineTypes {
   /** A source with a schema awaits this before it sends the first record of this type. */
   announce(type: DataType): Promise<void>;
-  /** `atSource` joins what all sources have announced. `earlier` joins what this sink, on routers of d4ace07, has kept for `target`. */
+  /** `atSource` joins what all sources have announced. `earlier` joins the types that are stored for this sink and `target`. Nothing adds to those. */
   load(target?: string): Promise<{ atSource: DataType; earlier: DataType }>;
 }
 

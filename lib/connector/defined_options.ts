@@ -35,7 +35,7 @@ export function readDefined(
   }
   const { read, type } = definition[role]!.options;
   const before = faults.count;
-  // Earlier releases took such texts as they are, and their pipelines must go on.
+  // A stored pipeline can have an unknown placeholder as plain text, and must go on.
   if (!faults.isStored) checkPlaceholders(value, type, at, faults);
   if (faults.count > before) return undefined;
   const found = read(withAssumedNumbers(value, type), at, faults);

@@ -1,6 +1,6 @@
 /**
- * Earlier versions gave three logical types of Avro as Base64. A pipeline that has had them so keeps
- * that form, because its tables and functions expect it. The types that its source has announced show that.
+ * A stored pipeline can have had three logical types of Avro as Base64, without an option. It keeps that
+ * form, because its tables and functions expect it. The types that its source has announced show that.
  */
 import { type DataType, isSameType, typeAt } from "../table/data_type.ts";
 import type { Schema } from "./message_codec.ts";

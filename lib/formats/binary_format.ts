@@ -114,7 +114,7 @@ export async function binaryReader(name: ReaderName): Promise<BinaryReader> {
 
 /**
  * The binary format of a file that begins with these bytes, if it has one. The name counts only for a
- * file that is shorter than the magic bytes, because earlier versions wrote text under any name. In a zip,
+ * file that is shorter than the magic bytes, because a file can have text under any name. In a zip,
  * `format` is that of the members.
  */
 export function binaryNameOf(

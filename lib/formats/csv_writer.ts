@@ -53,7 +53,7 @@ export class CsvWriter {
   readonly #delimiterByte: number;
   readonly #options: WriteOptions;
   readonly #special: RegExp;
-  /** True if an empty text is `""`, and so differs from NULL. Released pipelines have `columns`, and write both alike. */
+  /** True if an empty text is `""`, and so differs from NULL. A sink with `columns` writes both alike. */
   readonly #quotesEmpty: boolean;
   readonly #byName: ReadonlyMap<string, Column>;
   readonly #columns: readonly Column[];

@@ -27,7 +27,7 @@ export function hasJsonLines(start: Uint8Array, options: ReadOptions): boolean {
   return !isStream && lines > (isArray ? 1 : 0);
 }
 
-/** True if the first line has the delimiters of CSV. Earlier versions wrote such `.tsv` files. */
+/** True if the first line has the delimiters of CSV. A file named `.tsv` can have them. */
 export function hasCsv(start: Uint8Array, options: ReadOptions): boolean {
   let first = "";
   new LineSplitter(options.encoding, (line) => {

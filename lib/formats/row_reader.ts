@@ -167,7 +167,7 @@ function readerOf(
       );
     case "text or tsv":
       if (!hasUnicodeTable(start, options)) return lines("text");
-      // Releases differ in this guess, so a pipeline may expect either form.
+      // This is a guess, and a pipeline may expect either form.
       out.warn?.(
         "Text file read as a table, so its records are JSON objects",
         {},

@@ -77,7 +77,7 @@ export async function membersFor(path: string): Promise<Members | undefined> {
     new (await import("./compressed_members.ts")).Members(compression);
 }
 
-/** Earlier versions did not compress a file named `.gz` or `.zst`. Such a file goes on as it is. */
+/** An existing file named `.gz` or `.zst` can have plain text. Such a file goes on as it is. */
 export function isPlain(file: Deno.FsFile, compression: Compression): boolean {
   const start = readAt(file, 0, magicBytes);
   return start.length > 0 && compressionOf(start) !== compression;

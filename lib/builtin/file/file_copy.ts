@@ -78,7 +78,7 @@ export function compressionOfFile(file: Deno.FsFile): Compression | undefined {
   return compressionOf(readAt(file, 0, magicBytes));
 }
 
-/** A zstd file that an earlier version has refused as binary stays refused, so no old rows arrive late. */
+/** A stored bookmark can say that a zstd file was refused as binary. It stays refused, so no old rows arrive late. */
 export function isUnpacked(
   file: Deno.FsFile,
   { byte, line }: Bookmark,

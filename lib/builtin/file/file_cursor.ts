@@ -1,8 +1,8 @@
 /**
  * The cursor of a `file` source: a digest of `path` and `exclude`, the spans of its closed files, and a
  * bookmark for each other file. The cluster stores cursors, so later versions must read this form.
- * Earlier versions have no spans, and their bookmarks end after `checked`. A number that was added
- * later follows another one after a dot, where earlier versions do not see it.
+ * A stored cursor can lack the spans, and its bookmarks can end after `checked`. A number after a dot
+ * can be missing too.
  */
 import type { Position } from "../../formats/row.ts";
 import { digest } from "../../connector/digest.ts";

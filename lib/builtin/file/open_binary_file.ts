@@ -134,7 +134,7 @@ class OpenBinaryFile implements SourceFile {
   }
 
   /**
-   * The cursor of d4ace07 has no sum, and its checksum misses the middle of a large file. A correction
+   * A stored bookmark can lack the sum, and its checksum misses the middle of a large file. A correction
    * seldom keeps both the size and that checksum, so the file counts as touched. It is never deleted.
    */
   #doubtTouch(info: Deno.FileInfo): void {
@@ -144,7 +144,7 @@ class OpenBinaryFile implements SourceFile {
     if (hasGrown || timesOf(info).modifiedMs === modifiedMs) return;
     this.bookmark = { ...this.bookmark, checked: 1 };
     this.#settings.stage.log.warn(
-      "File with a new time not read again: it looks unchanged, but an earlier release stored no checksum of its middle. " +
+      "File with a new time not read again: it looks unchanged, but the cursor has no checksum of its middle. " +
         "If you have corrected the file, load a copy under another name",
       { file: this.found.path },
     );

@@ -282,7 +282,7 @@ const binaryName =
   /\.(7z|arrow|avro|bz2|duckdb|feather|lz4|ods|orc|parquet|pq|sqlite3?|tar|xls[bmx]?|xz|zip)(\.gz|\.zstd?)?$/i;
 
 /**
- * Earlier versions wrote text under any name, and commas into a file named `.tsv`. Such a file goes on as
+ * An existing file can have text under any name, or commas under the name `.tsv`. Such a file goes on as
  * it is. Throws if a new file would not be what its name says.
  */
 async function writtenFormat(

@@ -1,7 +1,4 @@
-/**
- * The cursor of a buffer's partition, and the losses that it shows. Earlier versions ignore a cursor
- * with a place. They then start at the oldest message, which is settled only if its deletion is due.
- */
+/** The cursor of a buffer's partition, and the losses that it shows. */
 import type { StreamInfo } from "@nats-io/jetstream";
 import type { ReadGap } from "../../connector/contract.ts";
 import { digest } from "../../connector/digest.ts";

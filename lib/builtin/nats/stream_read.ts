@@ -251,7 +251,6 @@ export function cursorText(
   { sequence, timeNs }: Position,
   holesUpTo: number,
 ): string {
-  // Earlier releases ignore the word. They would ask the server for message 0, which it refuses.
   const place = sequence === 0 ? "start" : `${sequence} ${timeNs}`;
   const holes = sequence < holesUpTo ? ` holes ${holesUpTo}` : "";
   return `${identity} ${place}${holes}`;

@@ -282,7 +282,7 @@ function cursorsOf(
     cursorOf(mark, ids[i]!, passed === undefined ? undefined : passed + i + 1);
 }
 
-/** A mark ends with this tag of its stream, except for those of earlier releases. */
+/** A mark ends with this tag of its stream. A stored mark can lack the tag. */
 function tagOf(stream: string): string {
   return `.${digest([stream]).slice(0, 8)}`;
 }

@@ -5,7 +5,7 @@
  *
  * The cluster stores cursors, so later versions must read this form:
  * `s3:SCOPE[SPANS] TIME VERSION,VERSION,… [VERSION BYTE LINE]`. A version that ends with `!` was
- * skipped, and is unread. Earlier versions have no spans, and count all objects up to TIME as read.
+ * skipped, and is unread. A stored cursor can lack SPANS. All objects up to TIME then count as read.
  */
 import { beginning, type Position } from "../../formats/row.ts";
 import { digest } from "../../connector/digest.ts";

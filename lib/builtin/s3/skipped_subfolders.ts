@@ -1,5 +1,5 @@
 /**
- * Names the objects that a `*` skips because they lie in subfolders. Amazon's tools read them, and so did release 5.
+ * Names the objects that a `*` skips because they lie in subfolders. Amazon's tools read them.
  *
  *   path: sales/*.csv    skips sales/2024/all.csv, and the warning names sales/2024/
  */

@@ -272,7 +272,7 @@ async function unreadObjects(
       hasMatch ||= isWanted || object.size === 0 && isEmptyFile(object.key);
       if (isWanted) lake.see(object.key);
       else subfolders.see(object);
-      // The spans of an earlier version have leftovers too, and must not miss them.
+      // Stored spans can count leftovers too, so the cursor must see them.
       return object.size > 0 && selection.fits(object.key) &&
         cursor.see(object) && isWanted;
     });

@@ -12,7 +12,7 @@ import type { KnownFile } from "./folder_survey.ts";
 import { type Partition, renamed } from "./partitions.ts";
 
 export interface FolderForm {
-  /** False for a folder that an earlier version or another program has begun. */
+  /** False for a folder whose files lack the `typeNote`, such as those of another program. */
   readonly isNew: boolean;
   /** For each partition: the files omit its field, or its folders are renamed, or neither. */
   readonly roles: readonly ("omitted" | "renamed" | "plain")[];
@@ -22,7 +22,7 @@ export function oldForm(partitions: readonly Partition[]): FolderForm {
   return { isNew: false, roles: partitions.map(() => "plain") };
 }
 
-/** There must be a file. A router of an earlier version can have added files to a new folder. */
+/** There must be a file. A folder can have files with and without the `typeNote`. */
 export function formOfFiles(
   files: readonly KnownFile[],
   partitions: readonly Partition[],

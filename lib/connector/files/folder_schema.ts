@@ -85,7 +85,7 @@ export class FolderSchema {
   #hasFiles = false;
   /** True if new files lack a part of the schema, because the user has chosen theirs. */
   #isGivenNarrower = false;
-  /** The types that a router of d4ace07 has stored for the folder. */
+  /** The `earlier` types of `PipelineTypes`, which the cluster can have for a folder without notes. */
   #stored = unknownType;
   /** With `keep_types`, the type of the files that the sink has found. */
   #kept = unknownType;

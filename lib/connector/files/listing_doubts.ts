@@ -15,7 +15,7 @@ export function* reportDoubts(
   }
   if (trusted > 0) {
     log.warn(
-      `The oldest ${things} count as read without proof: older ones are gone, or an earlier version wrote the cursor. ` +
+      `The oldest ${things} count as read without proof: older ones are gone, or the cursor has only their time. ` +
         "If one of them came while the source was stopped, it is not read: write it again",
       { count: trusted, timesUpTo: new Date(trustedToMs).toJSON() },
     );

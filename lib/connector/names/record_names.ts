@@ -32,7 +32,7 @@ export function partsIn(template: string): readonly string[] {
   return templateOf(template).names.filter(fieldNamed);
 }
 
-/** Any other text than a template of a record is the name of all records, as in earlier releases. */
+/** Any other text than a template of a record is the name of all records. */
 export function namesFor(template: string, naming: Naming): NameOf {
   if (!isRecordTemplate(template)) return () => template;
   const { texts, names: placeholders } = templateOf(template);

@@ -100,7 +100,7 @@ export class RunTimer {
     const saved = this.#last = this.#saved = lastRunIn(text);
     const cursor = this.#cursor = digest([stored ?? ""]);
     this.#trigger = Number(latest);
-    // A router of an earlier version has the time of a run only in the cursor.
+    // A stored cursor can have the time of a run that the memory lacks.
     const { endedMs = 0, subject } = this.#work.earlier ?? {};
     if (saved?.cursor !== cursor && endedMs > (saved?.startedMs ?? 0)) {
       const trigger = saved?.trigger ?? 0;

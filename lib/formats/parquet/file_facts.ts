@@ -10,7 +10,7 @@ import { damagedFooter, footerOf } from "./file_reader.ts";
 import { fileSchema, isOwnFooter } from "./file_schema.ts";
 import { Struct } from "./thrift.ts";
 
-/** The note with the type of the rows, as JSON. It also has the omitted fields. Files of d4ace07 lack it. */
+/** The note with the type of the rows, as JSON. It also has the omitted fields. A sink's existing files can lack it. */
 export const typeNote = "conveyor.type";
 /** The note of a file that is a target by itself: the names of the parts that it has got last, as JSON. */
 export const partsNote = "conveyor.parts";

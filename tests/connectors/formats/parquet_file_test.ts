@@ -141,7 +141,7 @@ Deno.test("a sink refuses a name whose format it cannot write, and a Parquet fil
     assertEquals(namesIn(folder), ["cut.parquet", "real.xlsx"]);
   }));
 
-Deno.test("a file to which an earlier version has written text gets more text, with a warning", () =>
+Deno.test("a file named .parquet that has text gets more text, with a warning", () =>
   inFolder(async (folder) => {
     for (const path of [`${folder}/a.parquet`, `${folder}/a.xlsx`]) {
       Deno.writeTextFileSync(path, "old\n");

@@ -1,4 +1,4 @@
-/** Goal: commands that were written for release 5 keep their results, or name the way to them. Method: `copy()`. */
+/** Goal: a copy keeps the form of its source and of an existing target, or names the option for that. Method: `copy()`. */
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { copy } from "../../../mod.ts";
@@ -128,7 +128,7 @@ Deno.test("a set of tables does not miss the members that describe its pages", a
   assertMatch(`${warnings}`, /parts=\W+account\W+pages\W+$/);
 });
 
-Deno.test("a column of numbers from release 6 takes a text, and keeps its numbers", async () => {
+Deno.test("an existing column with an inferred number type takes a text, and keeps its numbers", async () => {
   using folder = new CopyFolder();
   folder.rows("a.db", "create table t (id int primary key, v, p real)");
   folder.rows("a.db", "insert into t values (1, 80, 1.5), (2, 'none', '')");

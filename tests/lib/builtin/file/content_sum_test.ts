@@ -64,7 +64,7 @@ const ways = {
   },
 };
 
-/** The cursor of one file, as an earlier version writes it. */
+/** The cursor of one file, in the stored form that lacks the sum. */
 function withoutSum(cursor: string): string {
   const [start, bookmark] = cursor.replace(/\.\w+/g, "").split(" ");
   return `${start} ${bookmark!.split(":").slice(0, 9).join(":")}:0:0`;

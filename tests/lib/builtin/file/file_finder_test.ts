@@ -187,7 +187,7 @@ Deno.test("FileFinder reports a file that was cut while the source did not look"
     assertMatch(files.gaps[0]!.what, /a" was deleted, truncated/);
   }));
 
-Deno.test("FileFinder continues from a cursor of the second release", () =>
+Deno.test("FileFinder continues from a cursor whose bookmark has only seven fields", () =>
   inFolder(async (folder) => {
     append(`${folder}/a`, "1\n2\n");
     using first = new Follower(`${folder}/a`);

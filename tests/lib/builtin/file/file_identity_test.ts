@@ -52,7 +52,7 @@ Deno.test("a source repeats no line of a file that is renamed or set back in tim
     append(`${folder}/a.log`, "1\n");
     using running = new Follower(pattern);
     await running.read();
-    // Earlier releases have no path in any identity.
+    // A stored identity can lack the path.
     const cursor = running.cursor.replace(/\+\w+/, "");
     append(`${folder}/a.log`, "2\n");
     Deno.renameSync(`${folder}/a.log`, `${folder}/b.log`);

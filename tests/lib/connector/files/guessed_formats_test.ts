@@ -1,4 +1,4 @@
-/** If releases read the same file in two ways, the source warns, and each option in its warning works. */
+/** If a file can be read in two ways, the source warns, and each option in its warning works. */
 import { Buffer } from "node:buffer";
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { s3Source } from "../../../../lib/builtin/s3/definition.ts";

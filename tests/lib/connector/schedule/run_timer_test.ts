@@ -182,7 +182,7 @@ Deno.test("RunTimer stores a run later if the cluster is away", async () => {
   assertEquals(await source.restart(), 1);
 });
 
-Deno.test("RunTimer takes the time in a released cursor, and runs another query at once", async () => {
+Deno.test("RunTimer takes the time in a stored cursor, and runs another query at once", async () => {
   await using source = new Source();
   source.earlier = { endedMs: source.time.nowMs() - hourMs, subject: "a" };
   assertEquals(await source.restart(), 0);
