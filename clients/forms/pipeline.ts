@@ -318,7 +318,7 @@ export type PipelineConnector = {
     mirror?: boolean | undefined;
     /** Lets a mirror take over a table that has rows. It removes the rows that the source lacks. @default false */
     replace_rows?: boolean | undefined;
-    /** Lets a mirror create columns of text for `numeric` without a precision, and for each key that is no integer or UUID. @default false */
+    /** Lets a mirror create columns of text for `numeric` without a precision, and for each key that is no integer or UUID. They keep the spelling of the source. @default false */
     keep_text?: boolean | undefined;
     /** The value of each column: `{ total: json.order.total, at: event_time, body: text }`. Default: the fields of the payload. */
     columns?: { [name: string]: string } | undefined;
@@ -366,7 +366,7 @@ export type PipelineConnector = {
     pipeline?: string | undefined;
     /** With `delete`, a tombstone of Kafka deletes the document with its key. It needs `id`. @default "dead_letter" */
     tombstones?: "dead_letter" | "delete" | undefined;
-    /** What happens to a record that a data stream does not index, but keeps in its failure store. @default "dead_letter" */
+    /** What happens to a record that a data stream does not index, but keeps in its failure store. Set `warn` if you repair such documents there. @default "dead_letter" */
     failure_store?: "dead_letter" | "warn" | undefined;
   } | undefined;
   /** Stores documents in Elasticsearch or OpenSearch. */
@@ -406,7 +406,7 @@ export type PipelineConnector = {
     pipeline?: string | undefined;
     /** With `delete`, a tombstone of Kafka deletes the document with its key. It needs `id`. @default "dead_letter" */
     tombstones?: "dead_letter" | "delete" | undefined;
-    /** What happens to a record that a data stream does not index, but keeps in its failure store. @default "dead_letter" */
+    /** What happens to a record that a data stream does not index, but keeps in its failure store. Set `warn` if you repair such documents there. @default "dead_letter" */
     failure_store?: "dead_letter" | "warn" | undefined;
   } | undefined;
   /** Follows files or reads them once, and writes files. */
@@ -500,7 +500,7 @@ export type PipelineConnector = {
     sheet?: string | undefined;
     /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64, for a target that has them as bytes. Default: `false`. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
@@ -553,7 +553,7 @@ export type PipelineConnector = {
       } | undefined;
       /** The subject in `registry`, such as `orders-value`. */
       subject?: string | undefined;
-      /** For `parquet`: `uuid` on `fixed`, `duration` and `big-decimal` are columns of bytes. Default: false. */
+      /** For `parquet`: `uuid` on `fixed`, `duration` and `big-decimal` are columns of bytes, for a folder that has them so. Default: false. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -573,7 +573,7 @@ export type PipelineConnector = {
     keep_types?: boolean | undefined;
     /** For `parquet`: gives the sink's earlier files the new columns. Default: on, if the sink began the folder and it has at most 1 GiB. */
     rewrite?: boolean | undefined;
-    /** For `parquet`: the files of a new folder also have the fields of `partition_by`. pyarrow refuses that. @default false */
+    /** For `parquet`: the files of a new folder also have the fields of `partition_by`, for readers that ignore the names of folders. pyarrow refuses that. @default false */
     keep_partition_fields?: boolean | undefined;
     /** Replaces the files at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
@@ -631,7 +631,7 @@ export type PipelineConnector = {
     } | undefined;
     /** Requests with the same value of this header and the same path get the same idempotency keys. @default "Idempotency-Key" */
     id_header?: string | undefined;
-    /** A request with a known id is a repeat only if its body is the same too. Default: `false` for the id of a signed event, else `true`. */
+    /** A request with a known id is a repeat only if its body is the same too. Set `true` for a sender that reuses ids, and `false` for one whose retries differ. Default: `false` for the id of a signed event, else `true`. */
     id_with_body?: boolean | undefined;
     /** Headers to copy into the metadata, in lower case. */
     keep_headers?: ReadonlyArray<string> | undefined;
@@ -720,7 +720,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64, for a target that has them as bytes. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -836,7 +836,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64, for a target that has them as bytes. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -977,7 +977,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64, for a target that has them as bytes. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -998,7 +998,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64, for a target that has them as bytes. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1145,7 +1145,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64, for a target that has them as bytes. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1166,7 +1166,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64, for a target that has them as bytes. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1395,7 +1395,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64, for a target that has them as bytes. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1464,7 +1464,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64, for a target that has them as bytes. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1543,7 +1543,7 @@ export type PipelineConnector = {
     exclude_columns?: ReadonlyArray<string> | undefined;
     /** New columns that are sent although they look like excluded ones. It needs `existing_rows`. */
     include_columns?: ReadonlyArray<string> | undefined;
-    /** With `copy`, a mirror treats a renamed table or column as a new one, and copies the table again. Default: `follow`. */
+    /** With `copy`, a mirror treats a renamed table or column as a new one, and copies the table again. The old name stays at the target for its readers, but gets no changes. Default: `follow`. */
     renames?: "follow" | "copy" | undefined;
     /** With `copy`, each new column makes a mirror copy its table again. Default: `fill`. */
     new_columns?: "fill" | "copy" | undefined;
@@ -1632,7 +1632,7 @@ export type PipelineConnector = {
     bytes_as_text?: boolean | undefined;
     /** With `stop`, a mirror stops if a table cannot take a change. It does not build the table again, drop a constraint that refuses a row, or let the table wait. Default: `continue`. */
     on_misfit?: "continue" | "stop" | undefined;
-    /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Default: `drop`. */
+    /** With `keep`, a mirror leaves the constraints, indexes and defaults that the source has dropped, until they refuse a row. Queries at the target can still need them. Default: `drop`. */
     dropped_rules?: "drop" | "keep" | undefined;
     /** With `at_switch`, keys that would act on the mirror's writes are dropped until the cutover. Default: `keep`. */
     foreign_keys?: "keep" | "at_switch" | undefined;
@@ -1771,7 +1771,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64, for a target that has them as bytes. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1855,7 +1855,7 @@ export type PipelineConnector = {
       subject?: string | undefined;
       /** The version of the subject. Default: the latest. */
       version?: number | `\${${string}}` | undefined;
-      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64. Default: `false`. */
+      /** Avro's `uuid` on `fixed`, `duration` and `big-decimal` are Base64, for a target that has them as bytes. Default: `false`. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -1977,7 +1977,7 @@ export type PipelineConnector = {
     sheet?: string | undefined;
     /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
-    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64. Default: `false`. */
+    /** Gives Avro's `uuid` on `fixed`, `duration` and `big-decimal` as Base64, for a target that has them as bytes. Default: `false`. */
     avro_base64?: boolean | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
@@ -2079,7 +2079,7 @@ export type PipelineConnector = {
       } | undefined;
       /** The subject in `registry`, such as `orders-value`. */
       subject?: string | undefined;
-      /** For `parquet`: `uuid` on `fixed`, `duration` and `big-decimal` are columns of bytes. Default: false. */
+      /** For `parquet`: `uuid` on `fixed`, `duration` and `big-decimal` are columns of bytes, for a folder that has them so. Default: false. */
       base64?: boolean | undefined;
       /** A sink takes the first branch of an Avro union that fits, also if several records fit. Default: false. */
       first_branch?: boolean | undefined;
@@ -2099,7 +2099,7 @@ export type PipelineConnector = {
     keep_types?: boolean | undefined;
     /** For `parquet`: gives the sink's earlier files the new columns. Default: on, if the sink began the folder and it has at most 1 GiB. */
     rewrite?: boolean | undefined;
-    /** For `parquet`: the files of a new folder also have the fields of `partition_by`. pyarrow refuses that. @default false */
+    /** For `parquet`: the files of a new folder also have the fields of `partition_by`, for readers that ignore the names of folders. pyarrow refuses that. @default false */
     keep_partition_fields?: boolean | undefined;
     /** Replaces the files at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
