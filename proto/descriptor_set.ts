@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "518fead14ca895f7494b382760793fc0def8c962327412b38094bb2789440bb0";
+  "1a66a28ee26c461bc46f336c08f5cc649307312dad58057d8ab05cfbc445b348";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -206,8 +206,6 @@ export class PipelineTrial implements AsyncDisposable {
         const status = WriteStatus.Success;
         return Promise.resolve(writeBatch.response.encode({ status }));
       },
-      flush: () => Promise.resolve(true),
-      incarnation: 0,
     };
   }
 

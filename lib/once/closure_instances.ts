@@ -42,9 +42,7 @@ export function sinkInstance(
   const call = limited(async (bytes, context) =>
     response.encode(await writeBatch!(request.decode(bytes), context))
   );
-  // A record is written when its callback has returned, so none is ever pending.
-  const flush = () => Promise.resolve(true);
-  return { id, port: { call, flush, incarnation: 0 }, answersInOrder: true };
+  return { id, port: { call }, answersInOrder: true };
 }
 
 /** Ends a call at its timeout, and when its answer is no longer needed. */

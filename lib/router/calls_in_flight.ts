@@ -24,12 +24,6 @@ export class CallsInFlight {
     for (const resolve of waiting) resolve();
   }
 
-  /** Counts records until the returned function is called. */
-  hold(id: string, records: number): () => void {
-    this.start(id, records);
-    return () => this.end(id, records);
-  }
-
   /** Records in flight to an instance. */
   of(id: string): number {
     return this.#records.get(id) ?? 0;
@@ -41,7 +35,7 @@ export class CallsInFlight {
       const { promise, resolve } = Promise.withResolvers<void>();
       this.#waiting.set(id, [...this.#waiting.get(id) ?? [], resolve]);
       await abortable(promise, signal);
-      // The answer of a sink can make its records pending.
+      // The end of a single lookup can start the next one of its batch.
       await nextTurn();
     }
   }

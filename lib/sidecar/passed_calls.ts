@@ -50,7 +50,7 @@ export class PassedCalls {
   /** Tells the connections of this process from those before a restart. */
   readonly #run = crypto.randomUUID();
   #open = 0;
-  /** Until this time, a caller may still flush what it has written. */
+  /** Until this time, a caller of the last release may still flush what it has written. */
   #flushUntilMs = 0;
   #isDraining = false;
 

@@ -141,9 +141,8 @@ export interface DeregisterRequest {
   /** Id of its registration; refused if it was replaced. */
   registrationId: string;
   /**
-   * Whether to wait first for the answering router's records in flight,
-   * including pending ones. Other routers finish their calls afterwards, so
-   * stop the server gracefully too.
+   * Whether to wait first for the answering router's records in flight. Other
+   * routers finish their calls afterwards, so stop the server gracefully too.
    */
   graceful: boolean;
   /** Drain timeout; absent: the router's default. */

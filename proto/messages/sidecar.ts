@@ -140,8 +140,8 @@ export interface PassCallRequest {
 /** The outcome of a call at the service. */
 export interface PassCallResponse {
   /**
-   * Names the connection to the service. If it changes, a sink may have lost
-   * its pending records.
+   * Names the connection to the service. If it changes, the service may have
+   * restarted.
    */
   connection: string;
   /** Why the call has failed; absent if it has not. */

@@ -30,7 +30,7 @@ export interface SinkServiceMethods {
     response: CapacityResponse;
     kind: "unary";
   };
-  /** Makes pending records durable. */
+  /** Makes pending records durable. Optional: the router does not call it. */
   flush: {
     request: FlushRequest;
     response: FlushResponse;
@@ -52,7 +52,7 @@ export interface WriteBatchRequest {
 export interface WriteOptions {
   /**
    * Whether to answer only after the records are durable. If false, the answer
-   * may be "pending". The router always sets it, and still accepts "pending".
+   * may be "pending". The router always sets it.
    */
   requireAck: boolean;
   /** Timeout in milliseconds; 0: the deadline of the call. */
@@ -86,8 +86,8 @@ export interface WriteBatchResponse {
   batchId: string;
   /**
    * Result of the batch as a whole. If there are no results at all, the router
-   * applies SUCCESS or PENDING to every record, and takes any other status for
-   * a failed call.
+   * applies SUCCESS to every record, and takes any other status for a failed
+   * call.
    */
   status: WriteStatus;
   /**
@@ -114,10 +114,9 @@ export enum WriteStatus {
    */
   Failed = 3,
   /**
-   * Accepted, but durable only after a successful Flush. If that fails, or if
-   * the connection was lost before it, the router sends the records again.
-   * Behind a proxy or a mesh, Flush can reach another replica, and acked
-   * records can be lost. A sink there must store its records before it answers.
+   * Accepted, but durable only after a successful Flush. Allowed only without
+   * require_ack. For the router it is no ack, whatever the results say: the
+   * records wait, and are sent again.
    */
   Pending = 4,
 }

@@ -96,7 +96,10 @@ export enum RecordState {
   Waiting = 4,
   /** It was sent to the sidecar that runs the stage. */
   Relayed = 5,
-  /** A sink has it, but has not made it durable yet. */
+  /**
+   * A sink has answered PENDING. Only older routers and sidecars send this
+   * state.
+   */
   Flushing = 6,
   /** It is stored as a dead letter. */
   DeadLetter = 7,

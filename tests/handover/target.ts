@@ -20,7 +20,6 @@ export class Target {
 }
 
 export class Link implements SinkPort {
-  readonly incarnation = 0;
   isCut = false;
   /** True if the next request gets a 502, and is held. */
   failsNext = false;
@@ -59,10 +58,6 @@ export class Link implements SinkPort {
   drop(): void {
     this.failsNext = false;
     this.#held.length = 0;
-  }
-
-  flush(): Promise<boolean> {
-    return Promise.resolve(true);
   }
 
   call(request: Uint8Array, limits: CallLimits): Promise<Uint8Array> {

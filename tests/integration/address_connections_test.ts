@@ -17,17 +17,12 @@ import { healthAt } from "../../lib/hosting/addresses/service_health.ts";
 import { ChannelPool } from "../../lib/net/channel_pool.ts";
 import type { CallLimits } from "../../lib/records/flow/ports.ts";
 import { HealthCheckResponseServingStatus as Status } from "../../proto/messages/health.ts";
-import { WriteStatus } from "../../proto/messages/sink.ts";
 import { rawMethod } from "../../proto/service.ts";
 import { healthService, sinkService } from "../../proto/services.ts";
 import { NameServer } from "../fixtures/net/name_server.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
 import { RouterSetup } from "../fixtures/routers/router_setup.ts";
-import {
-  PlainServer,
-  textOf,
-  utf8,
-} from "../fixtures/services/plain_services.ts";
+import { PlainServer, utf8 } from "../fixtures/services/plain_services.ts";
 import { until } from "../fixtures/time/until.ts";
 
 const texts = Array.from({ length: 60 }, (_, at) => `${at}`).sort();
@@ -102,38 +97,6 @@ Deno.test("a pod behind the address that is not serving gets no records", async 
   assertEquals(pods.slice(0, 2).flatMap((pod) => pod.texts).sort(), texts);
 });
 
-Deno.test("pending records are flushed at their pod, or written again", async () => {
-  for (const failures of [0, 1]) {
-    await using setup = await RouterSetup.start();
-    const durable: string[] = [], writers = new Set<number>();
-    let flushes = 0;
-    // Each connection has its own pod.
-    const pods = Array.from({ length: 8 }, (_, pod) => {
-      const pending: string[] = [];
-      return new PlainServer().add(sinkService, {
-        writeBatch: async ({ batch }, { signal }) => {
-          // The first write, on the main connection, ends last.
-          if (writers.add(pod).size === 1) await until(() => writers.size > 1);
-          // If no branch opens in time, this write ends only after its timeout and its retry.
-          signal.throwIfAborted();
-          pending.push(...batch!.records.map(textOf));
-          return { status: WriteStatus.Pending };
-        },
-        flush: ({ sinkId }) => {
-          const taken = pending.splice(0);
-          const success = flushes++ >= failures && sinkId === "p/out";
-          if (success) durable.push(...taken);
-          return { success };
-        },
-      });
-    });
-    const { url } = await balancer(setup, pods);
-    const push = await pipelineTo(setup, { url });
-    await push();
-    assertEquals(durable.sort(), texts);
-  }
-});
-
 function linkTo({ url }: TcpProxy): Link & AsyncDisposable {
   const link = new Link({
     url,
@@ -179,11 +142,11 @@ Deno.test("a Link bounds its connections, and closes idle and old ones after the
   assertEquals(link.incarnation(), incarnation);
 });
 
-Deno.test("a Link keeps to one connection once pending records are held", async () => {
+Deno.test("a Link keeps to one connection once it is pinned", async () => {
   await using pod = await slowStore().listen();
   await using proxy = new TcpProxy(pod.port);
   await using link = linkTo(proxy);
-  link.hold();
+  link.pin();
   await write(link, 3);
   assertEquals(proxy.accepted, 1);
 });

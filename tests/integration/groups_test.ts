@@ -11,15 +11,11 @@ import {
   SourceClient,
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
-import { serveHandlers } from "../../lib/kit/serve.ts";
 import { onlyItem } from "../../lib/net/only_item.ts";
 import { checkout } from "../../lib/pack/package_files.ts";
-import { WriteStatus } from "../../proto/messages/sink.ts";
-import { sinkService } from "../../proto/services.ts";
 import { blocksOf } from "../fixtures/manual/page_blocks.ts";
 import { RouterSetup } from "../fixtures/routers/router_setup.ts";
 import { RoutersInProcess } from "../fixtures/routers/routers_in_process.ts";
-import { registered } from "../fixtures/services/registered.ts";
 import { until } from "../fixtures/time/until.ts";
 
 const page = "docs/reference/groups.md";
@@ -157,36 +153,4 @@ Deno.test("the member of the manual gets its partitions, and loses them when it 
   await Promise.all([push(0, [1], 2), push(0, [1], 3), push(0, [2], 2)]);
   assertEquals(written, ["b 2/1", "b 2/2", "b 1/2", "b 1/3"]);
   assertEquals(await trouble(), "");
-});
-
-Deno.test("a partition waits for the flush of its pending records, at its member and at the next", async () => {
-  await using stack = new AsyncDisposableStack();
-  const { urls, join, push, written, registry } = await ledger(stack);
-  const gate = Promise.withResolvers<void>();
-  stack.use(
-    await serveHandlers(sinkService, {
-      writeBatch: () => {
-        written.push("pending");
-        return { status: WriteStatus.Pending };
-      },
-      flush: () => gate.promise.then(() => ({ success: true })),
-    }, registered(urls[0]!, "book")),
-  );
-  await registry.joinGroup({
-    serviceId: "book-1",
-    groupId: "books",
-    stageId: "book",
-  });
-  const pushes = [push(1, [1], 1)];
-  await until(() => written.length > 0);
-  pushes.push(push(1, [1], 2));
-  await join("b");
-  stack.defer(gate.resolve);
-  await registry.leaveGroup("book-1", "books");
-  pushes.push(push(0, [5], 1));
-  for (const number of [1, 2]) await push(0, [0], number);
-  gate.resolve();
-  await Promise.all(pushes);
-  assertEquals(written.splice(0, 3), ["pending", "b 0/1", "b 0/2"]);
-  assertEquals(written.sort(), ["b 1/2", "b 5/1"]);
 });

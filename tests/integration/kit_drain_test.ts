@@ -16,9 +16,6 @@ import {
   serveSource,
   serveTransform,
 } from "../../lib/connector/connector.ts";
-import { serveHandlers } from "../../lib/kit/serve.ts";
-import { WriteStatus } from "../../proto/messages/sink.ts";
-import { sinkService } from "../../proto/services.ts";
 import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { recordOf } from "../fixtures/services/transform_server.ts";
@@ -116,29 +113,6 @@ Deno.test("a router finishes its call to a service that has deregistered elsewhe
   await router.stage("p", "sink");
   work.end();
   assertEquals(work.events.includes("aborted"), false);
-  assertEquals((await pushed)[0]!.error, "");
-});
-
-Deno.test("a sink that drains gets the flush for its pending records", async () => {
-  await using router = await EmbeddedRouter.start();
-  await using registry = await RegistryClient.connect(router.url);
-  const work = new SlowWork();
-  await using sink = await serveHandlers(sinkService, {
-    writeBatch: (_, { signal }) =>
-      work.run(signal).then(() => ({ status: WriteStatus.Pending })),
-    flush: () => ({ success: work.events.push("flushed") > 0 }),
-  }, registered(router.url, "sink"));
-  await router.apply(pipeline("sink"));
-  await using source = await SourceClient.connect(router.url, "shop");
-  const pushed = source.push([{ id: { sequenceNumber: 1n } }]);
-  await work.has("begins");
-  void sink.close();
-  await until(async () =>
-    (await registry.endpoints({ serviceName: "sink" })).length === 0
-  );
-  work.end();
-  await sink.finished;
-  assertEquals(work.events, ["begins", "ends", "flushed"]);
   assertEquals((await pushed)[0]!.error, "");
 });
 

@@ -21,13 +21,4 @@ export const groupMutants: readonly Mutant[] = [{
     from: "step % partitions !== 0",
     to: "false",
   }],
-}, {
-  name: "a group's partition overtakes its pending records",
-  job,
-  filter: "waits for the flush",
-  edits: [{
-    file: "lib/records/flow/stages/dispatcher.ts",
-    from: " && lane.holder",
-    to: " && false",
-  }],
 }];

@@ -219,12 +219,6 @@ const unitBugs: typeof bugs = [
     "false",
   ],
   [
-    "repairs from memory after a flush that has failed",
-    "lib/records/flow/acks/fence.ts",
-    "if (call.isOvertaken) watch.giveUp();",
-    "",
-  ],
-  [
     "trusts a fresh doubt of a stored record without tracksFresh",
     "lib/records/pull/share_record.ts",
     "tracksFresh ? doubt : { ...doubt, isFresh: false }",

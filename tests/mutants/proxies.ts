@@ -27,12 +27,20 @@ export const proxyMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
-  name: "behind a proxy: nothing warns that Flush can miss pending records",
-  job: "lib/hosting/addresses/addressed_service",
+  name: "PENDING counts as an ack",
+  job: "lib/records/flow/pending",
   edits: [{
-    file: "lib/hosting/addresses/addressed_service.ts",
-    from: "isFit, onPending }",
-    to: "isFit }",
+    file: "lib/records/flow/calls/sink_call.ts",
+    from: "view.status === WriteStatus.Pending",
+    to: "false",
+  }],
+}, {
+  name: "on_unavailable ends the records of a sink that answers PENDING",
+  job: "lib/records/flow/pending",
+  edits: [{
+    file: "lib/records/flow/failure.ts",
+    from: "  isSetupFault: true,\n",
+    to: "",
   }],
 }, {
   name: "behind a proxy: a missing route makes dead letters",

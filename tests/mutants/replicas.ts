@@ -133,30 +133,6 @@ export const replicaMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
-  name: "a lane leaves the replica that has its pending records",
-  job: lanes,
-  edits: [{
-    file: "lib/records/flow/stages/next_call.ts",
-    from: ", only: holder",
-    to: "",
-  }],
-}, {
-  name: "a batch overtakes the records that its sink has lost",
-  job: "lib/records/flow/pending",
-  edits: [{
-    file: "lib/records/flow/stages/lane.ts",
-    from: "run.giveBack()",
-    to: "{}",
-  }],
-}, {
-  name: "a lane hands over keys that have pending records",
-  job: lanes,
-  edits: [{
-    file: `${lanes}.ts`,
-    from: " && !lane.holder",
-    to: "",
-  }],
-}, {
   name: "once takes a reset of a proxy for the end of a source",
   job: "integration/addresses",
   filter: "is no end",
@@ -218,33 +194,6 @@ export const replicaMutants: readonly Mutant[] = [{
     file: "lib/hosting/addresses/source_channel.ts",
     from: "if (sourceIds[i] === (this.#own ??= sourceIds[i]!)) continue;",
     to: "if (this.#own ??= sourceIds[i]!) continue;",
-  }],
-}, {
-  name: "a write that is pending at a further connection is not flushed there",
-  job: "integration/address_connections",
-  filter: "pending",
-  edits: [{
-    file: "lib/hosting/addresses/link.ts",
-    from: "if (!isPending(method, answer)) return answer;",
-    to: "if (answer) return answer;",
-  }],
-}, {
-  name: "a failed flush at a further connection counts as durable",
-  job: "integration/address_connections",
-  filter: "pending",
-  edits: [{
-    file: "lib/hosting/addresses/link.ts",
-    from: "isFlushed && pool",
-    to: "pool",
-  }],
-}, {
-  name: "a flush takes another connection than its pending records",
-  job: "integration/address_connections",
-  filter: "held",
-  edits: [{
-    file: "lib/hosting/addresses/link.ts",
-    from: "this.pin();\n    this.uses++;",
-    to: "this.uses++;",
   }],
 }, {
   name: "a proxy that refuses health checks stops all calls",

@@ -97,7 +97,7 @@ export const serviceNameMutants: readonly Mutant[] = [
   }),
   mutant("a stage gives a second name up", taken, "older second name loses", {
     file: "lib/records/flow/stages/stage_service.ts",
-    from: "if (failure.isAddressTaken) this.#awaitVerdict();",
+    from: "if (failure.isSetupFault) this.#awaitRepair();",
     to: "",
   }),
   mutant(

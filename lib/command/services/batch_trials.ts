@@ -25,7 +25,6 @@ import {
 } from "./answer_verdicts.ts";
 import {
   failedCall,
-  failureText,
   type Finding,
   isWrong,
   ok,
@@ -116,12 +115,12 @@ export async function tryLookup(trial: Trial): Promise<Finding[]> {
 }
 
 export async function trySink(trial: Trial): Promise<Finding[]> {
-  const { flush, getCapacity, writeBatch } = sinkService.methods;
+  const { getCapacity, writeBatch } = sinkService.methods;
   if (!trial.flags.isSet("allow-writes")) {
     const answer = await knock(trial, writeBatch);
     if (isMissing(answer)) return [];
     const advice =
-      "Nothing was written, so its results, ids and Flush are not checked. --allow-writes writes samples.";
+      "Nothing was written, so its results and ids are not checked. --allow-writes writes samples.";
     const found = answer instanceof ConveyorError &&
       failedCall("results", answer, advice);
     return [found && isWrong(found) ? found : unchecked("results", advice)];
@@ -136,8 +135,7 @@ export async function trySink(trial: Trial): Promise<Finding[]> {
       const answer = await ask(trial, writeBatch, {
         sinkId,
         batch: { batchId: `${checkerName}-${++calls}`, records },
-        // Some sinks answer PENDING only if they may.
-        options: { requireAck: calls === 1, acceptsNotTried: true },
+        options: { requireAck: true, acceptsNotTried: true },
       });
       if (answer instanceof ConveyorError) return answer;
       isPending ||= answer.status === WriteStatus.Pending;
@@ -145,16 +143,9 @@ export async function trySink(trial: Trial): Promise<Finding[]> {
     },
   });
   if (!isPending) return found;
-  const flushed = await ask(trial, flush, { sinkId, waitForCompletion: true });
-  const never =
-    "It answers PENDING, so its records are never acked without Flush.";
-  return found.concat(
-    flushed instanceof ConveyorError
-      ? wrong("flush", `${never} ${failureText(flushed)}`)
-      : flushed.success
-      ? ok("flush", "It answers PENDING, and Flush succeeds.")
-      : wrong("flush", `${never} Flush does not set success.`),
-  );
+  const fault =
+    "It answers PENDING although require_ack is set, so its records are never acked. Store them before the answer.";
+  return [...found, wrong("status", fault)];
 }
 
 async function tryBatches(

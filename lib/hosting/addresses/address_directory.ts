@@ -102,9 +102,9 @@ export class AddressDirectory {
   }
 
   #replica(role: Role, link: Link, hide: Replica["hide"]): Replica {
-    const { url: id, incarnation, hold, call } = link;
+    const { url: id, incarnation, call } = link;
     const replica = this.#replicas.get(link) ??
-      new Replica({ id, role, incarnation, hold, call, hide });
+      new Replica({ id, role, incarnation, call, hide });
     this.#replicas.set(link, replica);
     return replica;
   }

@@ -12,7 +12,6 @@ import {
 import { abortable } from "../../base/abortable.ts";
 import { systemClock } from "../../base/clock.ts";
 import { asConveyorError, ConveyorError } from "../../base/errors.ts";
-import { log, warningOnce } from "../../base/log.ts";
 import { pause } from "../../base/pause.ts";
 import { onBeat, systemScheduler } from "../../base/scheduler.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
@@ -60,11 +59,6 @@ const serviceNames = {
   sink: sinkService.name,
 } as const;
 
-/** The router cannot see whether a proxy chooses a replica for each call. */
-const pendingRisk =
-  "Sink answers PENDING, so Flush must reach the same process. Behind a proxy or a mesh, " +
-  "acked records can be lost: let the sink store them before it answers";
-
 export class AddressedService {
   /** Undefined during the first look. A change makes a new array. */
   healthy: readonly Link[] | undefined;
@@ -80,7 +74,6 @@ export class AddressedService {
   readonly #host: AddressHost;
   readonly #changed: () => void;
   readonly #closing = new AbortController();
-  readonly #warnOnce = warningOnce(log);
   #target: ServiceTarget | undefined;
   #lookup: Lookup | undefined;
   #changedMs = -Infinity;
@@ -237,9 +230,7 @@ export class AddressedService {
       const check = await healthAt(pool, url, serviceNames[this.#role], signal);
       return check === "busy" || mayGetCalls(check, this.#members.some(passes));
     };
-    const onPending = () =>
-      this.#warnOnce(pendingRisk, { url: this.#address.url });
-    return new Link({ url, newPool, isFit, onPending });
+    return new Link({ url, newPool, isFit });
   }
 
   #publish(failure?: ConveyorError): void {

@@ -5,15 +5,14 @@
  * For example, three calls of 200 ms overlap. The first takes the main connection, and the others open a branch each.
  * Later calls take the first connection that is free. If calls stop overlapping, the branches are idle, and close.
  *
- * Streams, questions and flushes use the main connection. No pending records stay at a branch, so the main connection
- * alone stands for the replica, and a branch can close whenever it has no call.
+ * Streams and questions use the main connection. So it alone stands for the replica, and a branch can close whenever
+ * it has no call.
  */
 import { systemClock } from "../../base/clock.ts";
 import {
   Code,
   ConveyorError,
   hasCode,
-  quote,
   UnansweredError,
 } from "../../base/errors.ts";
 import { inTime } from "../../base/pause.ts";
@@ -28,7 +27,6 @@ import {
   connectTimerMs,
   slowCallMs,
 } from "./limits.ts";
-import { flushAfter, isPending } from "./pending_write.ts";
 
 export interface LinkParts {
   readonly url: string;
@@ -36,8 +34,6 @@ export interface LinkParts {
   readonly newPool: () => ChannelPool;
   /** True if the server at the end of a branch may get calls. */
   readonly isFit: (pool: ChannelPool) => Promise<boolean>;
-  /** Called whenever the sink has answered PENDING. */
-  readonly onPending?: () => void;
 }
 
 interface Connection {
@@ -58,7 +54,7 @@ export class Link {
   readonly url: string;
   /** It has only the main connection. */
   readonly pool: ChannelPool;
-  /** Open calls, streams and pending writes. A replica that has left its name finishes them. */
+  /** Open calls and streams. A replica that has left its name finishes them. */
   uses = 0;
   /** When the last call ended. */
   calledMs = -Infinity;
@@ -79,16 +75,8 @@ export class Link {
     this.#main = { pool: this.pool, calls: 0 };
   }
 
-  /** Changes whenever the replica may have lost pending records. */
+  /** Changes with each new main connection. */
   readonly incarnation = (): number => this.pool.incarnation(this.url);
-
-  /** Notes pending records. Their flush and the next writes of their keys must reach the same pod. */
-  readonly hold = (): () => void => {
-    this.#parts.onPending?.();
-    this.pin();
-    this.uses++;
-    return () => this.uses--;
-  };
 
   readonly call: CallBytes = async (method, request, limits) => {
     const hasRecords = limits.records > 0;
@@ -203,19 +191,8 @@ export class Link {
     ...[method, request, limits]: Parameters<CallBytes>
   ): Promise<Uint8Array> {
     const { pool } = branch, { url } = this;
-    const incarnation = pool.incarnation(url);
     try {
-      const answer = await pool.call(url, method, request, limits);
-      if (!isPending(method, answer)) return answer;
-      this.#parts.onPending?.();
-      this.pin();
-      const isFlushed = await flushAfter(request, pool, url, limits);
-      if (isFlushed && pool.incarnation(url) === incarnation) return answer;
-      throw new UnansweredError(
-        "lost",
-        Code.Unavailable,
-        `The sink at ${quote(url)} did not flush its pending records`,
-      );
+      return await pool.call(url, method, request, limits);
     } catch (error) {
       // The next branch may lead to a better pod.
       if (hasCode(error, Code.Unavailable, Code.DeadlineExceeded)) {

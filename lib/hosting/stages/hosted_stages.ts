@@ -178,9 +178,6 @@ export class HostedStages {
           const here = () => this.#call(key, stage, request, limits);
           return this.#placement?.call(stage, request, limits, here) ?? here();
         },
-        // A connector answers when its records are durable, so none is ever pending.
-        flush: () => Promise.resolve(true),
-        incarnation: 0,
       },
     };
     this.#instances.set(selector, instance);

@@ -20,6 +20,7 @@ import {
 } from "../../base/errors.ts";
 import { log } from "../../base/log.ts";
 import { blamesRecord } from "../../base/thrown_errors.ts";
+import { answeredPending } from "../flow/failure.ts";
 import type {
   FailedRecord,
   ServiceDirectory,
@@ -135,15 +136,14 @@ export class SinkLetters implements LetterSinkPort {
         throw typeof sink === "string" ? error : refusal(sink, message, code);
       }),
     );
+    if (answer.status === WriteStatus.Pending) {
+      throw refusal(sink, answeredPending.message);
+    }
     const { taken, refused, unclear, reason } = outcomesOf(
       letters,
       records,
       answer,
     );
-    if (
-      answer.status === WriteStatus.Pending && taken.length > 0 &&
-      !await port.flush(nameOf(sink), { ...limits, records: 0 })
-    ) throw refusal(sink, "it did not flush the dead letters");
     for (const letter of taken) this.#taken.add(letter);
     if (taken.length + refused.length + unclear.length === letters.length) {
       const all = [...refused];
@@ -217,8 +217,7 @@ function outcomesOf(
   readonly reason: string;
 } {
   if (results.length === 0) {
-    const all = status === WriteStatus.Success ||
-      status === WriteStatus.Pending;
+    const all = status === WriteStatus.Success;
     return { taken: all ? letters : [], refused: [], unclear: [], reason: "" };
   }
   const { recordOf, unclear } = pairResults(

@@ -22,8 +22,8 @@ export interface Failure {
   readonly wayOut?: string;
   /** The next step of its problem, if the message has none. */
   readonly nextStep?: string;
-  /** True if a service of another name has turned the call away. */
-  readonly isAddressTaken?: boolean;
+  /** True if the service breaks the contract, or another one has its address. The records wait under every policy. */
+  readonly isSetupFault?: boolean;
 }
 
 const codeNames: Readonly<Record<Code, string>> = {
@@ -56,7 +56,7 @@ export function failureOf(error: ConveyorError): Failure {
     code: codeNames[error.code],
     message: error.message,
     ...isRefusedConnection(error) && { nextStep: advice.refused.text },
-    ...holderIn(error) && { isAddressTaken: true },
+    ...holderIn(error) && { isSetupFault: true },
   };
   const problem = [error, error.cause].map((each) => Object(each).problem)
     .find((each) => each?.kind);
@@ -114,6 +114,14 @@ export const noRoute: Failure = { code: "NOT_FOUND", message: letters.noRoute };
 export function mismatchFailure(reason: string): Failure {
   return { code: "INVALID_ARGUMENT", message: letters.undecided + reason };
 }
+
+/** The failure of a sink that answers PENDING. The router always sends `require_ack`, and never calls Flush. */
+export const answeredPending: Failure = {
+  code: "FAILED_PRECONDITION",
+  message:
+    "the sink answered PENDING, which is no ack. Let it store the records before it answers SUCCESS",
+  isSetupFault: true,
+};
 
 /** The failure of a miss with `on_miss: error`. A miss is an answer, so it proves that the lookup works. */
 export const nothingFound: Failure = {

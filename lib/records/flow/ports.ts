@@ -79,15 +79,6 @@ export interface LookupPort {
 export interface SinkPort {
   /** Sends a serialized WriteBatchRequest. Resolves with a serialized WriteBatchResponse. */
   call(request: Uint8Array, limits: CallLimits): PromiseLike<Uint8Array>;
-  /** Makes pending records of the sink durable. Resolves with false if the sink could not. */
-  flush(sinkId: string, limits: CallLimits): PromiseLike<boolean>;
-  /**
-   * Changes when the instance may have lost pending records, for instance after a new connection. These records are
-   * then written again instead of flushed.
-   */
-  readonly incarnation: number;
-  /** Counts pending records as in flight, so that a sink that drains gets its flush. Returns the end of that. */
-  readonly hold?: ((records: number) => () => void) | undefined;
 }
 
 /** Relays records to a router, from which consumers pull them. Errors are those of TransformPort. */

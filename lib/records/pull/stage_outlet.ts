@@ -38,8 +38,6 @@ export interface NumberPort {
 }
 
 export class StageOutlet implements SinkPort {
-  /** Records are written to this process, so they cannot get lost on the way. */
-  readonly incarnation: number = 0;
   readonly #identity: PulledIdentity;
   readonly #scheduler: Scheduler;
   readonly #numbers: NumberPort | undefined;
@@ -97,10 +95,6 @@ export class StageOutlet implements SinkPort {
       }
       this.#wake();
     }
-  }
-
-  flush(): Promise<boolean> {
-    return Promise.resolve(true);
   }
 
   /** Yields serialized batches for a consumer, until the consumer leaves or the stage has ended. */

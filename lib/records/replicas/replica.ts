@@ -13,11 +13,7 @@ import {
   UnansweredError,
 } from "../../base/errors.ts";
 import type { Instance } from "../../metadata/registry/balancer.ts";
-import {
-  type CallBytes,
-  type InstanceConnection,
-  portOf,
-} from "../flow/calls/stage_ports.ts";
+import { type CallBytes, portOf } from "../flow/calls/stage_ports.ts";
 import type { CallLimits, ServiceInstance, StagePorts } from "../flow/ports.ts";
 import {
   capacityMs,
@@ -34,7 +30,13 @@ import {
   type Statement,
 } from "./statement.ts";
 
-export interface ReplicaParts extends InstanceConnection {
+export interface ReplicaConnection {
+  readonly call: CallBytes;
+  /** Changes with each new connection, which can lead to another version of the service. */
+  readonly incarnation: () => number;
+}
+
+export interface ReplicaParts extends ReplicaConnection {
   readonly id: string;
   readonly role: Role;
   /** What its registration states. */
@@ -81,8 +83,7 @@ export class Replica implements ServiceInstance, Instance {
     this.hide = parts.hide;
     this.weight = parts.weight ?? 1;
     this.#registered = parts.registered ?? {};
-    const connection = { ...parts, call: this.#call };
-    this.port = portOf(parts.role, connection) as StagePorts[Role];
+    this.port = portOf(parts.role, { call: this.#call }) as StagePorts[Role];
   }
 
   /** Undefined while it has said nothing, and so has got no write. */
@@ -194,7 +195,7 @@ export class Replica implements ServiceInstance, Instance {
     }
   };
 
-  /** A lane calls only if there is room. A flush and single lookups wait for it here. */
+  /** A lane calls only if there is room. Single lookups wait for it here. */
   readonly #send: CallBytes = async (method, request, limits) => {
     if (this.hasRoom) this.calls++;
     else await new Promise((room) => this.whenFree(() => room(this.calls++)));

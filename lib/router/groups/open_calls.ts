@@ -1,7 +1,6 @@
-/** The calls of this router to members of groups. Records that a sink has not flushed count as a call. */
+/** The calls of this router to members of groups. */
 import type { GroupCall } from "../../../proto/messages/placement.ts";
-import { nextTurn } from "../../base/pause.ts";
-import type { ServiceInstance, SinkPort } from "../../records/flow/ports.ts";
+import type { ServiceInstance } from "../../records/flow/ports.ts";
 
 export class OpenCalls {
   readonly #open: Set<{ groupId: string; call: GroupCall }> = new Set();
@@ -17,25 +16,15 @@ export class OpenCalls {
     groupId: string,
     call: GroupCall,
   ): ServiceInstance {
-    const port: Pick<SinkPort, "call" | "hold"> = instance.port;
-    const begin = (): () => void => {
-      const entry = { groupId, call };
-      this.#open.add(entry);
-      // The answer of a sink can make its records pending, and no gap may lie between the two.
-      return () => void nextTurn().then(() => this.#open.delete(entry));
-    };
+    const { port } = instance;
     const listed = overlaid(port, {
       call: (request, limits) => {
-        const answer = port.call(request, limits), end = begin();
+        const answer = port.call(request, limits);
+        const entry = { groupId, call };
+        const end = () => this.#open.delete(entry);
+        this.#open.add(entry);
         answer.then(end, end);
         return answer;
-      },
-      hold: (records) => {
-        const release = port.hold?.(records), end = begin();
-        return () => {
-          release?.();
-          end();
-        };
       },
     });
     return overlaid(instance, { port: listed });

@@ -18,20 +18,18 @@ import {
 import type { ListedPod } from "../../metadata/state/listings.ts";
 import { noAnswerOfHop } from "../../net/hop_failure.ts";
 import { releaseBytes } from "../../net/runtime/release_bytes.ts";
-import type {
-  CallBytes,
-  InstanceConnection,
-} from "../../records/flow/calls/stage_ports.ts";
+import type { CallBytes } from "../../records/flow/calls/stage_ports.ts";
+import type { ReplicaConnection } from "../../records/replicas/replica.ts";
 
 const passCall = podService.methods.passCall;
 const passBytes = rawMethod(passCall);
 
-/** The incarnation follows the connection between the sidecar and the service, on which pending records depend. */
+/** The incarnation follows the connection between the sidecar and the service. */
 export function throughSidecar(
   callSidecar: CallBytes,
   serviceName: string,
   { sidecarId, localEndpoint }: ListedPod,
-): InstanceConnection {
+): ReplicaConnection {
   let lastConnection = "";
   let incarnation = 0;
   return {

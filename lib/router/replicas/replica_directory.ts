@@ -20,7 +20,6 @@ import {
   takesCalls,
 } from "../../metadata/state/listings.ts";
 import type { ChannelPool } from "../../net/channel_pool.ts";
-import type { InstanceConnection } from "../../records/flow/calls/stage_ports.ts";
 import type {
   InstanceRequest,
   Picked,
@@ -35,7 +34,10 @@ import {
   CalledName,
   type ListRegistrations,
 } from "../../records/replicas/called_name.ts";
-import { Replica } from "../../records/replicas/replica.ts";
+import {
+  Replica,
+  type ReplicaConnection,
+} from "../../records/replicas/replica.ts";
 import { ReplicaSet } from "../../records/replicas/replica_set.ts";
 import type { Role } from "../../records/replicas/statement.ts";
 import { CallsInFlight } from "../calls_in_flight.ts";
@@ -260,7 +262,6 @@ export class ReplicaDirectory {
       weight,
       registered: stated,
       incarnation,
-      hold: (records) => this.calls.hold(id, records),
       call: async (method, request, limits) => {
         this.calls.start(id, limits.records);
         try {
@@ -286,13 +287,13 @@ export class ReplicaDirectory {
     }
   }
 
-  #connection({ url, name, pod }: Listing): InstanceConnection {
+  #connection({ url, name, pod }: Listing): ReplicaConnection {
     const registered = pod
       ? undefined
       : new CalledName({ name, url }, this.#registrations);
     const secret = pod?.reach === "sidecar" ? pod.token : undefined;
     const callee = secret === undefined ? url : { endpoint: url, secret };
-    const direct: InstanceConnection = {
+    const direct: ReplicaConnection = {
       call: (method, request, limits) =>
         this.#channels.call(
           callee,

@@ -104,8 +104,6 @@ export async function doOwnWork(): Promise<void> {
     id: "s",
     port: {
       call: () => Promise.resolve(written[writes++]!),
-      flush: () => Promise.resolve(true),
-      incarnation: 1,
     },
   };
   flow.setPipeline(pipeline);

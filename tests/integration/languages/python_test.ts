@@ -221,7 +221,7 @@ const mistakes = [
     '    record.ClearField("cells")\n$&',
   ],
   ["lookup", "is unspecified", ", status=pb.LOOKUP_STATUS_NOT_FOUND", ""],
-  ["sink", "without Flush", "WRITE_STATUS_SUCCESS", "WRITE_STATUS_PENDING"],
+  ["sink", "answers PENDING", "WRITE_STATUS_SUCCESS", "WRITE_STATUS_PENDING"],
   ["source", "ignores the start positions", "number < start", "False"],
 ] as const;
 

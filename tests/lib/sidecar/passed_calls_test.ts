@@ -81,7 +81,7 @@ Deno.test("a sidecar passes only the methods of stages, and only to its own serv
   await assertUnsent(() => podWith().send("/shop.Admin/Reset"));
 });
 
-Deno.test("the caller learns that a sink may have lost its pending records", async () => {
+Deno.test("the caller learns that a service has a new connection", async () => {
   const { service, send, incarnation } = podWith();
   const before = incarnation();
   await send();

@@ -19,8 +19,6 @@ export interface FencedCall {
   readonly writesOf: (fence: Fence) => Writes | undefined;
   /** Ends a call that could wait forever. */
   readonly cancel?: (() => void) | undefined;
-  /** True if the stage writes newer records while this call is open. No watch has seen them. */
-  readonly isOvertaken?: boolean;
 }
 
 /** After `unanswered`, such as a timeout, the target can still apply the call. */
@@ -79,7 +77,6 @@ export class Fence {
     const { writer, records } = writes;
     const watch = this.#owner.watchFor(how === "answered" ? 0 : writer.waitMs);
     watch.suspect(writer, records);
-    if (call.isOvertaken) watch.giveUp();
   }
 
   /** For a router that stops, and will get no answer. */

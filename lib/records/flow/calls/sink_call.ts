@@ -1,12 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
-/**
- * Calls a sink. A written record is settled, unless the sink answers that it is pending. Then it is settled after a
- * flush. A sink that drops repeated records gets an idempotency key with each record.
- */
+/** Calls a sink. A sink that drops repeated records gets an idempotency key with each record. */
 import { blockRequest, cutAtBlocks, hasBlockRows } from "./block_call.ts";
 import { callIds, joinTagged } from "./equal_ids.ts";
 import { newIdempotencyKey } from "./idempotency_key.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
+import { answeredPending } from "../failure.ts";
 import { childLineage, sharesKey } from "../lineage.ts";
 import type { ServiceInstance } from "../ports.ts";
 import { areIdsOf, ResultMatch } from "./result_match.ts";
@@ -19,7 +17,7 @@ import { RecordJoin } from "../../../../proto/record_join.ts";
 import { RecordRewriter } from "../../../data/record_rewriter.ts";
 import type { WriteResultView } from "../../../../proto/write_result_view.ts";
 import type { SinkStage } from "../../pipeline/types.ts";
-import type { PendingSink, StageCall, WrittenRecords } from "./stage_call.ts";
+import type { StageCall, WrittenRecords } from "./stage_call.ts";
 import type { Views } from "../views.ts";
 
 const unanswered = {
@@ -43,7 +41,7 @@ export class SinkCall implements StageCall {
   readonly #stageHash: number;
   readonly #views: Views["writes"];
   readonly #batch: LaneBatch;
-  readonly #sink: PendingSink;
+  readonly #instance: ServiceInstance<"sink">;
   readonly #isTagged: boolean;
   readonly #hasBlocks: boolean;
 
@@ -71,12 +69,12 @@ export class SinkCall implements StageCall {
       ? cutAtBlocks(batch, ids.positions)
       : ids.positions;
     this.#isTagged = ids.isTagged;
-    this.#sink = { instance, incarnation: instance.port.incarnation };
+    this.#instance = instance;
   }
 
   encode(batchId: string): Uint8Array {
     const { retry, selector: { serviceName } } = this.#settings;
-    const { exactlyOnce = false, mayNeedKeys = false } = this.#sink.instance;
+    const { exactlyOnce = false, mayNeedKeys = false } = this.#instance;
     const needsKeys = (exactlyOnce || mayNeedKeys) && !this.#hasRightKeys();
     const blocks = this.#hasBlocks && !needsKeys &&
       blockRequest(this.#batch, this.positions);
@@ -100,24 +98,27 @@ export class SinkCall implements StageCall {
     const view = this.#views.take().reset(answer);
     const written = view.idsIfAllWritten();
     // Tags do not matter if all records are written.
-    if (
-      !areIdsOf(written, batch, positions) || view.status === WriteStatus.Failed
-    ) {
-      view.addResponse();
+    const needsResults = !areIdsOf(written, batch, positions) ||
+      view.status === WriteStatus.Failed;
+    if (needsResults) view.addResponse();
+    if (view.status === WriteStatus.Pending) {
+      batch.setAll(positions, RecordStatus.Open);
+      this.#views.give(view, written?.count);
+      return { kind: "written", left: answeredPending, spent: answer };
+    }
+    if (needsResults) {
       if (view.count > 0) this.#readResults(view);
       else throwUnlessWritten(view.status);
     }
-    const { status } = view;
     if (batch.refused === 0) batch.setAll(positions, RecordStatus.Done);
     this.#views.give(view, written?.count);
-    const pendingIn = status === WriteStatus.Pending ? this.#sink : undefined;
-    return { kind: "written", pendingIn, spent: answer };
+    return { kind: "written", spent: answer };
   }
 
   /** Sets the status of each record. */
   #readResults(view: WriteResultView): void {
     const batch = this.#batch;
-    const { hide = String } = this.#sink.instance;
+    const { hide = String } = this.#instance;
     match.match(view, batch, this.positions, this.#isTagged);
     for (let result = 0; result < view.count; result++) {
       const position = match.positions[result]!;
@@ -203,7 +204,7 @@ export class SinkCall implements StageCall {
  * single record.
  */
 function throwUnlessWritten(status: WriteStatus): void {
-  if (status === WriteStatus.Success || status === WriteStatus.Pending) return;
+  if (status === WriteStatus.Success) return;
   throw new ConveyorError(
     Code.Unknown,
     status === WriteStatus.Failed

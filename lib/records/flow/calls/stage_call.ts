@@ -1,6 +1,6 @@
 /**
  * A call to a service, without I/O. It makes a request from records, and turns the answer into data. The lane then
- * settles, forwards or flushes the records. Each kind of stage has its own class.
+ * settles or forwards the records. Each kind of stage has its own class.
  */
 import type { Failure } from "../failure.ts";
 import type { LaneBatch } from "./lane_batch.ts";
@@ -55,8 +55,6 @@ export interface MadeRecords {
 /** Records were written, or relayed to a router. They end here. */
 export interface WrittenRecords {
   readonly kind: "written";
-  /** The sink in which the records are pending. Undefined if they are durable. */
-  readonly pendingIn?: PendingSink | undefined;
   /** Why some records were not accepted. These are still open. */
   readonly left?: Failure | undefined;
   /** The answer, if its bytes can be freed. */
@@ -76,10 +74,4 @@ export interface Outputs {
 export interface SplitRecord {
   readonly slot: number;
   readonly more: number;
-}
-
-/** A sink instance, with its incarnation when the records were sent. */
-export interface PendingSink {
-  readonly instance: ServiceInstance<"sink">;
-  readonly incarnation: number;
 }

@@ -7,7 +7,7 @@ import {
   transformService,
 } from "../../../../proto/services.ts";
 import { releaseBytes } from "../../../net/runtime/release_bytes.ts";
-import type { CallLimits, ServedKind, SinkPort, StagePorts } from "../ports.ts";
+import type { CallLimits, ServedKind, StagePorts } from "../ports.ts";
 
 /** A gRPC method whose messages stay serialized. */
 export type BytesMethod = Method<Uint8Array, Uint8Array, "unary">;
@@ -20,9 +20,6 @@ export type CallBytes = (
 
 export interface InstanceConnection {
   readonly call: CallBytes;
-  /** Changes with each new connection. */
-  readonly incarnation: () => number;
-  readonly hold?: SinkPort["hold"];
   /** Id of the sending sidecar, if the records are relayed. */
   readonly sender?: string;
 }
@@ -36,9 +33,6 @@ const processBatch = rawMethod(transform.processBatch);
 const batchLookup = rawMethod(lookup.batchLookup);
 const writeBatch = rawMethod(sink.writeBatch);
 const receiveRecords = rawMethod(dataPlane.receiveRecords);
-const flush = rawMethod(sink.flush);
-const flushRequest = sinkService.methods.flush.request;
-const flushResponse = sinkService.methods.flush.response;
 
 /** Creates the port to an instance. */
 export function portOf(
@@ -55,7 +49,7 @@ export function portOf(
     case "lookup":
       return unary(batchLookup);
     case "sink":
-      return sinkPort(connection);
+      return unary(writeBatch);
     case "relay":
       return { ...unary(receiveRecords), sender: connection.sender ?? "" };
     default:
@@ -73,18 +67,4 @@ async function callOnce(
   const answer = await call(method, request, limits);
   releaseBytes(request);
   return answer;
-}
-
-function sinkPort({ call, incarnation, hold }: InstanceConnection): SinkPort {
-  return {
-    hold,
-    call: (request, limits) => callOnce(call, writeBatch, request, limits),
-    flush: async (sinkId, limits) => {
-      const request = flushRequest.encode({ sinkId, waitForCompletion: true });
-      return flushResponse.decode(await call(flush, request, limits)).success;
-    },
-    get incarnation() {
-      return incarnation();
-    },
-  };
 }

@@ -53,19 +53,13 @@ export class BatchOutcomes {
     this.#end(dropped, "dropped");
   }
 
-  /** Settles written records, or passes them to the flusher. */
-  settleWritten(
-    { pendingIn, left }: WrittenRecords,
-    positions: Uint32Array,
-  ): void {
+  /** Settles the records that are written. */
+  settleWritten({ left }: WrittenRecords, positions: Uint32Array): void {
     const batch = this.#batch;
-    const { run, flusher } = this.#stage;
     const done = batch.refused === 0 && left === undefined
       ? positions
       : batch.positionsWith(positions, RecordStatus.Done);
-    if (pendingIn) return flusher!.add(pendingIn, batch, done);
-    flusher?.wroteDurably();
-    run.settle(batch.slotsOf(done));
+    this.#stage.run.settle(batch.slotsOf(done));
   }
 
   /** Makes dead letters and drops records after a failure. Returns the number of dead letters. */

@@ -47,8 +47,6 @@ export interface Callee {
 
 /** A lane, as its batches see it. */
 export interface BatchLane {
-  /** The instance at which the lane has records that are not flushed yet. */
-  readonly holder: string | undefined;
   readonly isShared: boolean;
   /** The records that no batch has taken yet. */
   readonly queue: { readonly count: number };
@@ -84,7 +82,6 @@ export class BatchRun {
   /** True if `#retries` is from before an edit of the failure policies. */
   #areRetriesOld = false;
   #done = 0;
-  #hasGivenBack = false;
   #state: "ready" | "calling" | "finished" | "closed" = "finished";
   #pause: (Pause & { readonly endMs: number }) | undefined;
 
@@ -146,7 +143,6 @@ export class BatchRun {
       if (endMs > nowMs) return endMs - nowMs;
       this.#pause = undefined;
       if (this.#stage.run.isPaused || !this.#mayContinue) break;
-      if (this.#awaitsFlush) return this.#awaitOthers();
       const waitMs = this.#step(nowMs, chosen);
       if (waitMs !== undefined) return waitMs;
     }
@@ -174,20 +170,6 @@ export class BatchRun {
     this.#advance(skipped.length);
   }
 
-  /** Returns its unfinished records to the front of the queue. No call may be running. */
-  giveBack(): void {
-    if (this.#state !== "ready") return;
-    const { batch } = this;
-    this.#hasGivenBack = true;
-    this.#retries?.inquiry?.end();
-    const left = Uint32Array.from(this.#calls.takeOut(() => true)).sort();
-    for (const at of left.toReversed()) {
-      this.#stage.putBack(batch.buffer(at), batch.indexes.slice(at, at + 1));
-    }
-    batch.setAll(left, RecordStatus.Done);
-    this.#advance(left.length);
-  }
-
   clear(): void {
     this.batch.clear();
     this.#done = 0;
@@ -211,16 +193,6 @@ export class BatchRun {
     return this.#stage.mayContinue(nextAccount(this.#calling));
   }
 
-  get #awaitsFlush(): boolean {
-    const { flusher } = this.#stage;
-    if (!flusher) return false;
-    // A record can crash its sink. Without a flush before it, the lane would go back for ever.
-    const isRisky = this.#hasGivenBack && (flusher.isInDoubt || this.#retries);
-    return isRisky
-      ? this.#lane.holder !== undefined
-      : flusher.halts(this.batch);
-  }
-
   /** Makes a call, or changes the plan. Returns the time to wait if it can do neither. */
   #step(nowMs: number, chosen: ChosenCall | undefined): number | undefined {
     const { tracker } = this.#stage.run.context, lane = this.#lane;
@@ -228,9 +200,9 @@ export class BatchRun {
     const fences = tracker.fencesOf(this.batch.slots, planned);
     if (fences.some(isClosed)) return void this.#stage.withdraw();
     const inquiry = this.#retries?.inquiry;
-    const only = inquiry?.instanceId, { holder } = lane;
+    const only = inquiry?.instanceId;
     this.batch.isTest = inquiry?.isTesting === true;
-    const choice = nextCall(this.#calling, { chosen, only, holder }, nowMs);
+    const choice = nextCall(this.#calling, { chosen, only }, nowMs);
     if (choice?.kind !== "call") return choice && this.#withoutCall(choice);
     const { instance } = choice, { positions } = this.#calls.next;
     if ((instance.batchesMax ?? 1) === 1 && lane.isAhead(this)) {
@@ -394,9 +366,22 @@ export class BatchRun {
   /** With `isLast`, the unfinished records return to the queue, where a stop can leave them. */
   #ended(step: NextStep | undefined, isLast = false): void {
     this.#follow(step);
-    if (isLast) this.giveBack();
+    if (isLast) this.#giveBack();
     this.#stage.wake();
     this.#stage.run.callEnded();
+  }
+
+  /** Returns its unfinished records to the front of the queue. No call may be running. */
+  #giveBack(): void {
+    if (this.#state !== "ready") return;
+    const { batch } = this;
+    this.#retries?.inquiry?.end();
+    const left = Uint32Array.from(this.#calls.takeOut(() => true)).sort();
+    for (const at of left.toReversed()) {
+      this.#stage.putBack(batch.buffer(at), batch.indexes.slice(at, at + 1));
+    }
+    batch.setAll(left, RecordStatus.Done);
+    this.#advance(left.length);
   }
 
   /** Makes dead letters, drops records, and begins the pause that a failure asks for. */

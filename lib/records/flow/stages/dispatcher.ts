@@ -9,12 +9,7 @@ import type { ChosenCall } from "../scheduling/scheduler.ts";
 import type { BatchRun, Callee } from "./batch_run.ts";
 import { Gathering } from "./gathering.ts";
 import { Lane } from "./lane.ts";
-import {
-  isAutomatic,
-  isByKey,
-  isByPartition,
-  mayOverflow,
-} from "./lane_rules.ts";
+import { isAutomatic, isByKey, mayOverflow } from "./lane_rules.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { Lanes } from "./lanes.ts";
 import { chooseFor } from "./next_call.ts";
@@ -68,9 +63,6 @@ export class Dispatcher {
       const nowMs = this.#stage.run.context.ports.clock.monotonicMs();
       this.#isDue = false;
       this.#waitMs = Infinity;
-      if (this.#stage.flusher?.hasLost) {
-        for (const lane of this.lanes.all) lane.rewind();
-      }
       this.#continueBatches(nowMs);
       this.#beginBatches(nowMs);
       this.#setTimer(nowMs);
@@ -152,8 +144,6 @@ export class Dispatcher {
   #isReady(lane: Lane, nowMs: number): boolean {
     const { queue } = lane;
     if (queue.count === 0 || this.lanes.mustDeal(lane)) return false;
-    // If the member dies, this batch would reach the next one before the pending records.
-    if (isByPartition(this.#stage.settings) && lane.holder) return false;
     const hasPlace = lane.isShared
       ? lane.working < this.lanes.calls && lane.hasRoom
       : lane.open === 0 || this.#mayOverlap(lane);
@@ -173,7 +163,7 @@ export class Dispatcher {
 
   /** Returns false if the records stay in their queue. */
   #begin(lane: Lane, nowMs: number): boolean {
-    const stage = this.#stage, { queue, holder, account } = lane;
+    const stage = this.#stage, { queue, account } = lane;
     const { records, share } = this.#offerOf(lane);
     // A choice without a call would move the turn of the replicas on.
     if (stage.takeable(Math.min(records, this.#lacking || 1), account) === 0) {
@@ -184,7 +174,7 @@ export class Dispatcher {
       return this.#keep(lane, stage.rate!.waitMs(nowMs, stage.unfinished));
     }
     const [buffer, index] = queue.first;
-    const wish = { buffer, index, records, share, holder };
+    const wish = { buffer, index, records, share };
     const choice = chooseFor(stage, this.#service, wish, nowMs);
     const chosen = choice.kind === "call" ? choice : undefined;
     if (choice.kind !== "call" && choice.kind !== "unaccepted") {

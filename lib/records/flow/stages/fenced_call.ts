@@ -45,7 +45,7 @@ export function fencedCall(
   const cancel = untimed && (() => untimed.abort());
   if (signal.aborted) cancel?.();
   if (cancel) signal.addEventListener("abort", cancel);
-  const end = beginCall(stage, { fences, held }, { cancel });
+  const end = beginCall(stage, { fences, held }, cancel);
   const startMs = clock.monotonicMs();
   const endRated = beginRated(stage, startMs);
   let isLost = false, hasProgressed = false;
@@ -118,14 +118,14 @@ function mayStillRun({ settings }: StageScope, thrown: unknown): boolean {
 }
 
 /** Returns the function that ends the call. */
-export function beginCall(
+function beginCall(
   stage: StageScope,
   { fences, held }: CallRecords,
-  more: Omit<FencedCall, "writesOf">,
+  cancel: FencedCall["cancel"],
 ): (how: CallEnd) => void {
   const call: FencedCall = {
     writesOf: (fence) => writesOf(stage, held(), fence),
-    ...more,
+    cancel,
   };
   for (const fence of fences) fence.callBegan(call);
   const writes = stage.hasTimeout && stage.settings.targetKey !== undefined;

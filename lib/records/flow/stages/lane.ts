@@ -39,7 +39,7 @@ export class Lane implements BatchLane {
   #records = 0;
   /** The bytes of the results of finished batches. */
   #heldBytes = 0;
-  /** A batch without records, whose arrays are used again. So a sink's lane always has the same one. */
+  /** A batch without records, whose arrays are used again. */
   #spare: BatchRun | undefined;
   #isForwarding = false;
 
@@ -77,11 +77,6 @@ export class Lane implements BatchLane {
       this.#records < this.#stage.windowRecords;
   }
 
-  get holder(): string | undefined {
-    const run = this.#spare ?? this.#window[0]?.run;
-    return run && this.#stage.flusher?.holderOf(run.batch);
-  }
-
   get isUnordered(): boolean {
     return this.isShared ||
       this.#window.some(({ run }) => run !== this.#window[0]!.run);
@@ -89,13 +84,6 @@ export class Lane implements BatchLane {
 
   isAhead(run: BatchRun): boolean {
     return !this.isShared && this.#window[0]!.run !== run;
-  }
-
-  /** Goes back to the first record that its sink has lost, unless a call is running. */
-  rewind(): void {
-    const run = this.#spare ?? this.#window[0]?.run;
-    if (!run || run.busy) return;
-    this.#stage.flusher?.rewind(run.batch, () => run.giveBack());
   }
 
   /** Takes the next records as a new batch. */

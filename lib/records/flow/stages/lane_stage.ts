@@ -1,16 +1,15 @@
 /** The parts of a stage that its lanes use. */
 import type { SourceAccount } from "../acks/budget.ts";
+import type { RecordBuffer } from "../record_buffer.ts";
 import type { DeadLetterQueue } from "./dead_letter_queue.ts";
-import type { FlushedStage, SinkFlusher } from "./sink_flusher.ts";
 import type { StageOutputs } from "./stage_outputs.ts";
+import type { StageScope } from "./stage_scope.ts";
 
-export interface LaneStage extends FlushedStage {
+export interface LaneStage extends StageScope {
   readonly deadLetters: DeadLetterQueue;
   readonly outputs: StageOutputs;
   /** True for a transform or a lookup. */
   readonly makesOutputs: boolean;
-  /** Defined for a sink stage. */
-  readonly flusher: SinkFlusher | undefined;
   /** Records that no service has processed yet. */
   readonly unfinished: number;
   /** Unfinished records that failed while a later record of the same call passed. */
@@ -30,6 +29,8 @@ export interface LaneStage extends FlushedStage {
   mayContinue(account: SourceAccount): boolean;
   /** The most records of this source for whose outputs a call has room. */
   callRecordsMax(account: SourceAccount): number;
+  /** Queues records before all others. */
+  putBack(buffer: RecordBuffer, indexes: Uint32Array): void;
   /** Notes that records were taken from a queue. */
   taken(count: number): void;
   /** Ends the records of closed fences. */

@@ -112,10 +112,8 @@ export class Lanes {
     if (wanted !== this.#wanted) this.#dealt.clear();
     this.#wanted = wanted;
     for (const lane of this.#numbered) {
-      // The next lane of a key would overtake its open batches, or its pending records.
-      if (this.mustDeal(lane) && lane.open === 0 && !lane.holder) {
-        this.#handOver(lane);
-      }
+      // The next lane of a key would overtake its open batches.
+      if (this.mustDeal(lane) && lane.open === 0) this.#handOver(lane);
     }
   }
 

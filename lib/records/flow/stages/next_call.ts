@@ -1,6 +1,5 @@
 /** Asks the scheduler for the next call of a batch, and cuts the call to the records that its replica takes. */
 import { quote } from "../../../base/errors.ts";
-import { busyPauseMs } from "../../limits.ts";
 import type { SourceAccount } from "../acks/budget.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
@@ -25,8 +24,6 @@ export type NextCall = Choice | { readonly kind: "gone" };
 interface Ties {
   /** The replica that an inquiry tests. */
   readonly only?: string | undefined;
-  /** The replica with the pending records of the lane. */
-  readonly holder?: string | undefined;
 }
 
 /** A call with so many records, of which this is the first. */
@@ -40,7 +37,7 @@ interface Wish extends Ties {
 export function chooseFor(
   { settings }: LaneStage,
   { scheduler }: StageService,
-  { buffer, index, records, share, only, holder }: Wish,
+  { buffer, index, records, share, only }: Wish,
   nowMs: number,
 ): Choice {
   const keyHash = isByKey(settings)
@@ -50,18 +47,13 @@ export function chooseFor(
     : 0;
   const recordType = buffer.view.recordTypes[index]!;
   const demand = { records, share, keyHash, recordType, only };
-  const choice = scheduler.choose(demand, nowMs);
-  if (!holder || choice.kind !== "call" || isByKey(settings)) return choice;
-  if (holder === choice.instance.id) return choice;
-  // Another replica could store the newer records of a key first.
-  const held = scheduler.choose({ ...demand, only: holder }, nowMs);
-  return held.kind === "call" ? held : { kind: "busy", ms: busyPauseMs };
+  return scheduler.choose(demand, nowMs);
 }
 
 /** Undefined if the calls were grouped, so that the batch must ask again. */
 export function nextCall(
   calling: CallingBatch,
-  { chosen, only, holder }: Ties & { readonly chosen: ChosenCall | undefined },
+  { chosen, only }: Ties & { readonly chosen: ChosenCall | undefined },
   nowMs: number,
 ): NextCall | undefined {
   const { stage, service, batch, calls } = calling;
@@ -75,7 +67,7 @@ export function nextCall(
       nowMs,
     );
   };
-  const choice = chosen ?? choose(first, positions.length, { only, holder });
+  const choice = chosen ?? choose(first, positions.length, { only });
   if (choice.kind !== "call") {
     const isGone = only !== undefined && choice.kind !== "busy" &&
       (choice.kind !== "wait" || choose(first, 1).kind === "call");

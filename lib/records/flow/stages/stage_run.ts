@@ -21,7 +21,6 @@ import type { LaneQueue } from "./lane_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import { sharesKeyless } from "./lane_rules.ts";
 import { everySlot, oldestMsIn } from "./oldest_record.ts";
-import type { FlushedStage, SinkFlusher } from "./sink_flusher.ts";
 import { StageOutputs } from "./stage_outputs.ts";
 import type { PipelineScope } from "./stage_scope.ts";
 import { type Workers, workersOf } from "./stage_workers.ts";
@@ -29,15 +28,13 @@ import { adoptRate } from "./within_rate.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import type { Sighting } from "../tracing/sighting.ts";
 
-export class StageRun implements LaneStage, FlushedStage {
+export class StageRun implements LaneStage {
   readonly run: PipelineScope;
   settings: CompiledStage;
   readonly counters: StageCounters;
   readonly deadLetters: DeadLetterQueue;
   readonly outputs: StageOutputs;
   readonly makesOutputs: boolean;
-  /** Defined for a sink stage. */
-  readonly flusher: SinkFlusher | undefined;
   readonly hasTimeout: boolean;
   readonly isCached: Workers["isCached"];
   /** The first reason why a condition behind the stage failed. Undefined if none failed. */
@@ -87,12 +84,11 @@ export class StageRun implements LaneStage, FlushedStage {
     this.outputs = new StageOutputs(run.context);
     this.makesOutputs = settings.kind === "transform" ||
       settings.kind === "lookup";
-    const { service, flusher, dedupe, dispatcher, isCached } = workersOf(this);
+    const { service, dedupe, dispatcher, isCached } = workersOf(this);
     adoptRate(this);
     this.isCached = isCached;
     this.#dedupe = dedupe;
     this.#service = service;
-    this.flusher = flusher;
     this.#dispatcher = dispatcher;
   }
 
@@ -133,7 +129,7 @@ export class StageRun implements LaneStage, FlushedStage {
     return this.settings.kind === "relay" ? undefined : this.counters.rate;
   }
 
-  /** Number of records that the stage has in queues, calls, dead letters and flushes. */
+  /** Number of records that the stage has in queues, calls and dead letters. */
   get buffered(): number {
     if (this.settings.kind === "source") {
       return this.run.heldAt(this.settings.index) + this.deadLetters.count;
@@ -141,7 +137,7 @@ export class StageRun implements LaneStage, FlushedStage {
     // Relayed records are counted at their router, unless the stage has trouble.
     if (this.settings.kind === "relay" && !this.trouble) return this.#waiting;
     return this.unfinished + this.deadLetters.count +
-      (this.flusher?.count ?? this.#dedupe?.count ?? 0);
+      (this.#dedupe?.count ?? 0);
   }
 
   /** Time since the oldest of these records arrived. 0 if there is none. */
@@ -158,14 +154,13 @@ export class StageRun implements LaneStage, FlushedStage {
 
   /** True while a call is in flight or about to start. */
   get busy(): boolean {
-    return this.deadLetters.busy || this.flusher?.busy === true ||
+    return this.deadLetters.busy ||
       this.#working.some((run) => run.busy);
   }
 
   /** Why the stage waits. Undefined if it does not wait. */
   get trouble(): Failure | undefined {
     return this.deadLetters.trouble ?? this.#service?.trouble ??
-      this.flusher?.trouble ??
       this.#working.find(({ blocked }) => blocked)?.blocked;
   }
 
@@ -175,8 +170,7 @@ export class StageRun implements LaneStage, FlushedStage {
 
   /** True if the stage continues without its service, and waits for nothing else. */
   get isGivenUp(): boolean {
-    return this.#service?.isGivenUp === true && !this.deadLetters.trouble &&
-      !this.flusher?.trouble;
+    return this.#service?.isGivenUp === true && !this.deadLetters.trouble;
   }
 
   /** What shows whether the stage limits its pipeline, and why. */
@@ -220,8 +214,6 @@ export class StageRun implements LaneStage, FlushedStage {
 
   takeable(count: number, account: SourceAccount): number {
     if (!this.#mayMakeMore(account)) return 0;
-    // Pending records keep their bytes until the flush.
-    if (this.lacksOutputRoom && this.flusher?.count) return 0;
     return this.#fitting(Math.min(count, this.callRecordsMax(account)));
   }
 
@@ -230,7 +222,7 @@ export class StageRun implements LaneStage, FlushedStage {
    * there is no room, as the stage would otherwise stop forever.
    */
   takeableInDoubt(count: number, rest: number): number {
-    if (this.deadLetters.blocks || this.flusher?.blocks) return 0;
+    if (this.deadLetters.blocks) return 0;
     const few = Math.min(count, othersAskedMax);
     return this.#fitting(Math.min(count, Math.max(few, 2 * rest))) || few;
   }
@@ -343,7 +335,6 @@ export class StageRun implements LaneStage, FlushedStage {
       ...this.#runs.map(({ batch }) => batch.find(slots, RecordState.Waiting)),
       this.run.findHeld(this.settings.index, slots),
       this.deadLetters.find(slots),
-      this.flusher?.find(slots) ?? [],
     ].some(([found]) => found !== undefined);
   }
 
@@ -376,7 +367,7 @@ export class StageRun implements LaneStage, FlushedStage {
       );
     }
     yield this.deadLetters.find(slots);
-    yield (this.flusher ?? this.#dedupe)?.find(slots) ?? [];
+    yield this.#dedupe?.find(slots) ?? [];
   }
 
   /** Removes all records for good. Calls `each` with the slot of each branch. */
@@ -390,7 +381,6 @@ export class StageRun implements LaneStage, FlushedStage {
     }
     for (const { batch } of this.#runs) batch.takeUnfinished(each);
     this.deadLetters.takeUnfinished(each);
-    this.flusher?.takeUnfinished(each);
     this.#waiting = 0;
   }
 
@@ -398,7 +388,6 @@ export class StageRun implements LaneStage, FlushedStage {
   close(): void {
     this.#dispatcher?.close();
     this.deadLetters.close();
-    this.flusher?.close();
     this.#dedupe?.close();
   }
 
@@ -429,8 +418,7 @@ export class StageRun implements LaneStage, FlushedStage {
 
   /** How many of these records have room in the queues behind. */
   #fitting(count: number): number {
-    if (this.isHeld) return 0;
-    if (this.deadLetters.blocks || this.flusher?.blocks) return 0;
+    if (this.isHeld || this.deadLetters.blocks) return 0;
     // The stage waits for room for a full batch, as small batches cost more calls.
     const takeable = Math.min(
       count,

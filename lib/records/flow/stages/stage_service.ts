@@ -308,7 +308,7 @@ export class StageService {
     const model = this.scheduler.modelOf(instance);
     if (model.away(this.#nowMs, leastMs)) this.#failures++;
     if (this.#failures >= unavailableAfterFailures) this.#kept.leave();
-    if (failure.isAddressTaken) this.#awaitVerdict();
+    if (failure.isSetupFault) this.#awaitRepair();
     if (this.#awaitsFunctionQuota(failure, leastMs)) {
       this.awaitedQuota = failure;
       this.trouble = undefined;
@@ -402,8 +402,8 @@ export class StageService {
       quotaFillMs + functionQuotaPausesMax * pauseMs;
   }
 
-  /** The server may be the right one under a second name. If it is not, the lease ends, and the outage counts from then. */
-  #awaitVerdict(): void {
+  /** A wrong setup is no outage, so `on_unavailable` does not end its records. */
+  #awaitRepair(): void {
     this.#outages = this.#failures = 0;
     this.#kept.leave();
   }

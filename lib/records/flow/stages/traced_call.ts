@@ -115,7 +115,7 @@ function outcomeOf(
   if (isMade && result.dropped.includes(position)) return ["dropped"];
   switch (batch.statuses[position]) {
     case RecordStatus.Done:
-      return [!isMade && result.pendingIn ? "pending" : "done"];
+      return ["done"];
     case RecordStatus.NotTried:
     case RecordStatus.Unclear:
       return ["not_tried"];

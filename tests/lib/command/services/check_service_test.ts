@@ -178,7 +178,13 @@ const mistakes: readonly (readonly [said: string, Service])[] = [
   ],
   ["Results are missing for 3 of 3", sink({ writeBatch: () => ({}) })],
   ["neither success nor an error", sinkOf(WriteStatus.Success, {})],
-  ["never acked without Flush", sinkOf(WriteStatus.Pending, { success: true })],
+  [
+    "answers PENDING",
+    sink({
+      writeBatch: () => ({ status: WriteStatus.Pending }),
+      flush: () => ({ success: true }),
+    }),
+  ],
   ["ignores the start positions", source((_, at) => at)],
   ["a restart loses a record", source((it, at) => startOf(it) + 1n + at)],
   ["do not rise", source((it, at) => startOf(it) + at % 5n)],
@@ -294,10 +300,6 @@ const oddities: { readonly [name: string]: Service } = {
   "a status without results": sink({ writeBatch: () => ({ status: 1 }) }),
   "results without a status": sinkOf(0, { success: true }),
   "a sink that refuses": sinkOf(WriteStatus.Failed, { error: "no column" }),
-  "PENDING with Flush": sink({
-    writeBatch: () => ({ status: WriteStatus.Pending }),
-    flush: () => ({ success: true }),
-  }),
   "gaps in the numbers": source((it, at) => startOf(it) + at * 7n),
   "a name of its own": source((it, at) => startOf(it) + at, "own"),
 };

@@ -32,7 +32,6 @@ type Answer = (records: readonly Record[]) => MessageInit<WriteBatchResponse>;
 /** Runs a sink with these answers. Returns the record numbers of each call. */
 function sinkOf(
   answer: Answer,
-  flushes = true,
 ): { readonly calls: number[][]; readonly letters: SinkLetters } {
   const calls: number[][] = [];
   const instance = {
@@ -43,8 +42,6 @@ function sinkOf(
         calls.push(batch!.records.map(numberOf));
         return response.encode(answer(batch!.records));
       },
-      flush: () => Promise.resolve(flushes),
-      incarnation: 1,
     },
   };
   const services = { pick: () => instance, source: () => undefined };
@@ -135,13 +132,12 @@ Deno.test("SinkLetters.put() finds the dead letter that makes a whole call fail"
   assertEquals(calls, [[1, 2, 3, 4], [1, 2], [3, 4], [3], [4]]);
 });
 
-Deno.test("SinkLetters.put() counts pending dead letters as accepted only after a flush", async () => {
+Deno.test("SinkLetters.put() does not count pending dead letters as accepted", async () => {
   const pending: Answer = () => ({ status: WriteStatus.Pending });
-  assertEquals(await refused(sinkOf(pending).letters, lettersOf(1)), []);
   await assertRejects(
-    () => refused(sinkOf(pending, false).letters, lettersOf(1)),
+    () => refused(sinkOf(pending).letters, lettersOf(1)),
     ConveyorError,
-    "did not flush",
+    "answered PENDING",
   );
 });
 

@@ -116,8 +116,7 @@ Deno.test("Flow rejects the records of a pipeline that is given up in any stage,
     const world = new FlowWorld();
     world.serve("enrich", slow);
     world.serve("archive", (records) => ({
-      // The results are pending, refused for good, refused for now, and written.
-      status: 4,
+      // The results are written, refused for good, and refused for now.
       afterMs: 30,
       results: records.map(({ id }) => ({
         recordId: id,

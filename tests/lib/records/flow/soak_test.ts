@@ -1,6 +1,6 @@
 /**
  * Goal: no acked record is missing at a sink, whatever fails. Method: random pipelines in virtual time. Services are
- * slow, fail or return bad answers. Sinks lose pending records. The stores of dead letters and offsets refuse writes.
+ * slow, fail or return bad answers. Sinks answer PENDING. The stores of dead letters and offsets refuse writes.
  * Sources repeat records. Pipelines are updated and given up. The test checks the contents of the sinks at each ack,
  * at each commit and at the end. Then it replays all dead letters and checks that no record is missing.
  */

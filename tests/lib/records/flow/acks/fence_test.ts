@@ -190,30 +190,6 @@ Deno.test("Fence doubts a call with keys that its target can apply late", async 
   }
 });
 
-Deno.test("Fence has an open call until a sink has flushed its pending records", async () => {
-  const world = new FlowWorld();
-  world.serve(
-    "archive",
-    (records) => ({ ...writesAll(records), status: WriteStatus.Pending }),
-    { flushes: [false] },
-  );
-  world.flow.setPipeline(replacing(straight()));
-  const { fence, source, doubts, watch } = fenced(world);
-  source.push(orders(1, 1));
-  assert(world.time.runUntil(() => world.flushCalls === 1, 1_000));
-  fence.close();
-  assert(fence.hasOpenCalls);
-  world.time.pass(60_000);
-  assertEquals([fence.hasOpenCalls, fence.records, doubts], [
-    false,
-    0,
-    [30_000],
-  ]);
-  assertEquals(world.sequencesOf("archive"), [[1]]);
-  assert(watch.hasGivenUp, "The watch has missed the writes before the flush");
-  await world.flow.close();
-});
-
 Deno.test("Flow counts the repeats of a write that has timed out, and warns if no fence watches it", async () => {
   for (const isPushed of [true, false]) {
     const world = new FlowWorld();

@@ -32,7 +32,7 @@ function where({ flow }: FlowWorld, other: Partial<typeof first> = {}): string {
 Deno.test("Flow.find() knows the place of a record at every moment", () => {
   const world = new FlowWorld();
   world.serve("enrich", passesOn);
-  world.serve("archive", () => ({ status: WriteStatus.Pending }));
+  world.serve("archive", () => ({ status: WriteStatus.Success }));
   world.flow.setPipeline(through("transform", batches(10), batches(10)));
   world.source().push(orders(1, 3));
   for (
@@ -49,7 +49,6 @@ Deno.test("Flow.find() knows the place of a record at every moment", () => {
     "Processing enrich",
     "Queued archive",
     "Processing archive",
-    "Flushing archive",
     "Settled",
   ]);
 });

@@ -4,6 +4,7 @@ import {
   RecordStatus,
 } from "../../../../../lib/records/flow/calls/lane_batch.ts";
 import { SinkCall } from "../../../../../lib/records/flow/calls/sink_call.ts";
+import { answeredPending } from "../../../../../lib/records/flow/failure.ts";
 import { Views } from "../../../../../lib/records/flow/views.ts";
 import type { SinkStage } from "../../../../../lib/records/pipeline/types.ts";
 import { WriteStatus } from "../../../../../proto/messages/sink.ts";
@@ -22,8 +23,6 @@ const settings = straight().stages[1] as SinkStage;
 const records = recordsOf(1, 2, 3, 4);
 const port = {
   call: () => Promise.reject(new Error("not called")),
-  flush: () => Promise.resolve(true),
-  incarnation: 5,
 };
 
 function planned(exactlyOnce = false): { call: SinkCall; batch: LaneBatch } {
@@ -53,7 +52,6 @@ Deno.test("SinkCall distinguishes written, failed and missing records", () => {
   const answer = writeResponseMessage.encode({ results });
   assertEquals(call.decode(answer), {
     kind: "written",
-    pendingIn: undefined,
     spent: answer,
   });
   const { Done, Failed, FailedForGood } = RecordStatus;
@@ -66,14 +64,13 @@ Deno.test("SinkCall distinguishes written, failed and missing records", () => {
   assertEquals(batch.failures.get(1)!.message, "full");
 });
 
-Deno.test("SinkCall returns the sink that must flush, and throws if the sink failed", () => {
+Deno.test("SinkCall leaves pending records open, and throws if the sink failed", () => {
   const { call, batch } = planned();
   const answer = (status: WriteStatus) =>
     writeResponseMessage.encode({ status });
-  const { pendingIn } = call.decode(answer(WriteStatus.Pending));
-  assertEquals([pendingIn!.instance.id, pendingIn!.incarnation], ["s", 5]);
+  assertEquals(call.decode(answer(WriteStatus.Pending)).left, answeredPending);
   assertEquals(
-    batch.positionsWith(call.positions, RecordStatus.Done).length,
+    batch.positionsWith(call.positions, RecordStatus.Open).length,
     4,
   );
   const failed = planned();

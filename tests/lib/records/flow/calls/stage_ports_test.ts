@@ -14,7 +14,7 @@ const limits: CallLimits = {
 for (const kind of ["transform", "lookup", "sink", "relay"] as const) {
   Deno.test(`portOf() a ${kind} frees a request after its answer`, async () => {
     const { promise, resolve } = Promise.withResolvers<Uint8Array>();
-    const port = portOf(kind, { call: () => promise, incarnation: () => 1 });
+    const port = portOf(kind, { call: () => promise });
     const request = new Uint8Array(bytes);
     const answer = port.call(request, limits);
     assertEquals(request.length, bytes);
@@ -26,7 +26,6 @@ for (const kind of ["transform", "lookup", "sink", "relay"] as const) {
   Deno.test(`portOf() a ${kind} keeps the request of a failed call`, async () => {
     const port = portOf(kind, {
       call: () => Promise.reject(new ConveyorError(Code.Unavailable, "gone")),
-      incarnation: () => 1,
     });
     const request = new Uint8Array(bytes);
     await rejection(

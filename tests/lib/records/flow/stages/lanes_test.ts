@@ -136,15 +136,14 @@ Deno.test("parallelism auto keeps the order of each key, and of records without 
   }
 });
 
-Deno.test("replicas of a sink that answer pending store each key in order, also while their number grows", () => {
+Deno.test("replicas of a sink store each key in order, also while their number grows", () => {
   for (const settings of [auto, batches(10, 0)]) {
     const world = new FlowWorld(), stored: SeenRecord[] = [];
     const addReplica = () => {
-      const pending: SeenRecord[] = [];
       world.serve("archive", (records) => {
-        pending.push(...records);
-        return { status: WriteStatus.Pending, afterMs: 10 };
-      }, { onFlush: () => stored.push(...pending.splice(0)) });
+        world.time.after(10, () => stored.push(...records));
+        return { status: WriteStatus.Success, afterMs: 10 };
+      });
       world.flow.servicesChanged();
     };
     world.flow.setPipeline(straight(settings));
@@ -302,13 +301,13 @@ Deno.test("results that wait in one stage leave room for another stage before th
   assertEquals(world.sequencesOf("archive").flat().length, 200);
 });
 
-Deno.test("slow stages keep each key in order while they divide their lanes, flush, and get an update", () => {
+Deno.test("slow stages keep each key in order while they divide their lanes, and get an update", () => {
   for (let seed = testSeed, last = seed + 6; seed < last; seed++) {
     const world = new FlowWorld({}, seed), stored: SeenRecord[] = [];
     const below = (n: number) => Math.floor(world.random() * n);
     const timed = { firstRecords: 1 }, count = 300;
     for (let n = 0; n < 3; n++) {
-      const pending: SeenRecord[] = [], recordMs = 200 + below(900);
+      const recordMs = 200 + below(900);
       world.serve("enrich", (all) => {
         // With `ended`, the stage can cancel an overdue call.
         const afterMs = below(40) === 0 ? 25_000 : all.length * recordMs / 4;
@@ -318,9 +317,10 @@ Deno.test("slow stages keep each key in order while they divide their lanes, flu
         if (below(12) === 0) {
           return { error: Code.Unavailable, noAnswer: "unsent" };
         }
-        pending.push(...all);
-        return { status: WriteStatus.Pending, afterMs: all.length * recordMs };
-      }, { ...timed, onFlush: () => stored.push(...pending.splice(0)) });
+        const afterMs = all.length * recordMs;
+        world.time.after(afterMs, () => stored.push(...all));
+        return { status: WriteStatus.Success, afterMs };
+      }, timed);
     }
     const lanes = () =>
       below(2) ? { autoParallelism: true } : { parallelism: 2 + below(3) };
