@@ -41,8 +41,14 @@ export function valueName(type: Enum, value: number): string | undefined {
 }
 
 /** Names of all enum values in files, in the order of their numbers. */
-export function valueNames(type: Enum): string[] {
+function valueNames(type: Enum): string[] {
   return Object.values(type.values).map((value) => valueName(type, value)!);
+}
+
+/** The names that errors and editors suggest. A stored pipeline can have `on_error: test`, but a file cannot. */
+export function offeredNames(type: Enum): string[] {
+  const hidden = type.name === "ErrorPolicy" ? "test" : "unspecified";
+  return valueNames(type).filter((name) => name !== hidden);
 }
 
 /** Finds the enum value called `name`, with or without prefix, in any case. */

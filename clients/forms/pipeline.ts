@@ -181,8 +181,8 @@ export type PipelineStage = {
   was?: string | undefined;
   /** The most records a second that the stage sends, in the whole cluster. Retries count. Absent or 0: no limit. */
   rate?: number | `\${${string}}` | undefined;
-  /** What happens to a record whose failure says neither that it is bad, nor that the server is away or busy. Absent: ERROR_TEST. */
-  on_error?: "test" | "dead_letter" | "block" | undefined;
+  /** What happens to a record whose failure says neither that it is bad, nor that the server is away or busy. Absent: it waits, as with `block`. */
+  on_error?: "dead_letter" | "block" | undefined;
   /** A connector that the router hosts. It is a source if no edge leads to it. Otherwise it is a lookup if the stage has `lookup`, and else a sink. */
   connector?: PipelineConnector | undefined;
   /** A transform that the router hosts, or a source if it has "every" or "cron". */

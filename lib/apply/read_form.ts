@@ -20,7 +20,7 @@ import {
   fieldName,
   fieldOf,
   isRequired,
-  valueNames,
+  offeredNames,
 } from "../../clients/forms/form_names.ts";
 import { fieldsOf, isMapping } from "../../clients/forms/short_forms.ts";
 import { readBeside } from "./files.ts";
@@ -247,7 +247,7 @@ class FormReader {
       const known = enumValue(type, value);
       if (known !== undefined) return known;
     }
-    const names = valueNames(type).filter((name) => name !== "unspecified");
+    const names = offeredNames(type);
     return this.#fault(path, `must be one of ${names.join(", ")}`, value);
   }
 

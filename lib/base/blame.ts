@@ -3,13 +3,12 @@
  * Reads from a failure whose fault it is. Services, functions, closures, the kit and the `http` sink share these rules.
  *
  *   INVALID_ARGUMENT, or the status 422    record
- *   UNKNOWN "Error code: 429"              quota
- *   UNKNOWN "cannot parse 'my quota'"      either, if the record has the word "quota"
+ *   RESOURCE_EXHAUSTED, or 429             quota
  *   no connection, or a proxy's 404        server
+ *   UNKNOWN, or 500                        either
  */
 import { Code, type NoAnswer } from "./errors.ts";
 
-/** Only `record` and `server` are certain. For the others, a stage tests whether other records pass. */
 export type Blame =
   /** The server reports that the request is invalid. */
   | "record"
@@ -19,8 +18,7 @@ export type Blame =
   | "server"
   /** The server, or a proxy in front of it, reports that it is down. */
   | "unavailable"
-  /** The server reports that it cannot do this work now. */
-  | "unable"
+  /** The failure does not say who is at fault. */
   | "either";
 
 /** What is known about a failed call or request. */
@@ -29,9 +27,6 @@ export interface Seen {
   /** An HTTP status. It counts only without a code. */
   readonly status?: number | undefined;
   readonly noAnswer?: NoAnswer | undefined;
-  readonly message?: string | undefined;
-  /** The text of the records. A message can repeat their words, which then say nothing. */
-  readonly sent?: (() => string) | undefined;
 }
 
 const byCode: Partial<Record<Code, Blame>> = {
@@ -39,10 +34,7 @@ const byCode: Partial<Record<Code, Blame>> = {
   [Code.OutOfRange]: "record",
   [Code.ResourceExhausted]: "quota",
   [Code.Unavailable]: "unavailable",
-  [Code.Aborted]: "unable",
-  [Code.Canceled]: "unable",
-  [Code.Unauthenticated]: "unable",
-  [Code.Unimplemented]: "unable",
+  [Code.Unauthenticated]: "server",
 };
 
 const byStatus: readonly (readonly [Blame, readonly number[]])[] = [
@@ -63,36 +55,26 @@ const quotaWords = new RegExp(
   "g",
 );
 
-/** How the libraries of gRPC refuse a large message. Their code is that of a quota. */
-const tooLarge =
-  /larger than max|message.{0,40} (exceeds (the )?maximum|too (large|big))/i;
-
-export function blame(seen: Seen): Blame {
-  const { code, status, noAnswer, message = "" } = seen;
+export function blame({ code, status, noAnswer }: Seen): Blame {
   if (noAnswer === "unsent" || noAnswer === "refused") return "server";
   if (noAnswer === "lost") return "either";
   // The status 404 of a proxy that has no route to the server.
   if (noAnswer === "proxy" && code === Code.Unimplemented) return "server";
   const stated = (code ? byCode[code] : ofStatus(status)) ?? "either";
-  // A proxy does not know the records.
-  if (stated === "record") return noAnswer ? "either" : "record";
-  if (namesQuota(seen)) return "quota";
-  // A stream is also reset with this code if the text of its error is too long.
-  const isOfSize = stated === "quota" && (noAnswer || tooLarge.test(message));
-  return isOfSize ? "unable" : stated;
+  // A proxy does not know the records. A stream is reset with the code of a quota if the text of its error is too long.
+  const isOfService = stated === "record" || stated === "quota";
+  return isOfService && noAnswer ? "either" : stated;
 }
 
 function ofStatus(status = 0): Blame | undefined {
   return byStatus.find(([, statuses]) => statuses.includes(status))?.[0];
 }
 
-/** True if a refusal says that its request does not fit, so that no wait for a quota can help. */
-export function namesSize(message: string): boolean {
-  return /memory|\boom\b|too (large|big|long)/i.test(message) &&
-    !namesQuota({ message });
-}
-
-function namesQuota({ message = "", sent }: Seen): boolean {
+/**
+ * True if an error has the words of a quota. Words may set the pace of calls, but never the fate of a record. `sent`
+ * gives the text of the records. A message can repeat their words, which then say nothing.
+ */
+export function namesQuota(message: string, sent?: () => string): boolean {
   const words = message.toLowerCase().match(quotaWords);
   if (!words) return false;
   const text = sent?.().toLowerCase() ?? "";

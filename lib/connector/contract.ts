@@ -320,8 +320,6 @@ export interface WriteCall extends Pick<StageContext, "pulse"> {
   /** Gets the error that ends a write after some records. The write reports the others as not tried. */
   readonly cutShort?: (error: unknown) => void;
   readonly hasReplacesBy?: boolean;
-  /** True if the stage states `on_error`, and so counts each failure that a write reports for a record. */
-  readonly hasOnError?: boolean;
 }
 
 /** The records from index `from` to before `to` were not written. */

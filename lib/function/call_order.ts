@@ -4,23 +4,15 @@ import type { CallOrder, CallState } from "./network_protocol.ts";
 
 /** Only a caller with a `feed` sends unanswered records again at once, so only its requests may outlive their call. */
 export function callOrder(
-  { hasResults, hasRoom = false, hasFailed, borrows }: CallState,
+  { hasResults, hasRoom = false }: CallState,
   feed?: Feed,
   hasWaitingCalls = false,
 ): CallOrder {
-  if (hasFailed && feed) {
-    return { kind: "go on", lacksTests: feed.lacksTests() };
-  }
-  if (borrows !== undefined && feed?.goesOn()) {
-    const request = feed.lend(borrows)?.toBase64();
-    const { replacesNothing } = feed;
-    return { kind: "go on", loan: { request, replacesNothing } };
-  }
   if (!feed || feed.isRated) {
     return { kind: hasResults ? "finish soon" : "go on" };
   }
   if (!feed.goesOn()) return { kind: "finish" };
   const hasMore = hasRoom && feed.takeMore();
   const isDue = hasResults || hasMore || hasRoom && hasWaitingCalls;
-  return { kind: isDue ? "answer" : "go on", hasMore, retry: feed.retry };
+  return { kind: isDue ? "answer" : "go on", retry: feed.retry };
 }

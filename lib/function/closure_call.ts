@@ -22,7 +22,6 @@ export async function callClosure(
   closure: Closure,
   request: Uint8Array,
   signal: AbortSignal,
-  hasOnError = false,
 ): Promise<Uint8Array> {
   const batch = BatchView.ofRequest(request), codec = new RecordCodec(batch);
   const context = { config: configOf(request), signal };
@@ -45,7 +44,7 @@ export async function callClosure(
       if (reason && tried === 0) throw reason;
       // The earlier records keep their results, and the next call begins with this one.
       if (reason) break;
-      const halt = hasOnError && haltFor(error, messageOf(error));
+      const halt = haltFor(error, messageOf(error));
       if (halt) return endAnswer(out, tried, exceptions, halt);
       exceptions.push([tried, messageOf(error)]);
     }

@@ -19,14 +19,14 @@ type Running = () => Promise<FunctionProcess>;
 export interface Search {
   /** A serialized FunctionAnswer. */
   readonly answer: Uint8Array;
-  /** True if the answer ends at a record that `on_error` may send again. */
+  /** True if the answer ends at a record that the stage may send again. */
   readonly hasHalted: boolean;
 }
 
 export async function runOneByOne(
   request: Uint8Array,
   running: Running,
-  hasOnError = false,
+  haltsAtError: boolean,
 ): Promise<Search> {
   const batch = BatchView.ofRequest(request);
   const endMs = systemClock.monotonicMs() + functionSearchMsMax;
@@ -35,9 +35,11 @@ export async function runOneByOne(
   let i = 0;
   while (i < batch.count && out.length <= functionBatchBytesMax) {
     const alone = requestFor(request, batch, i);
-    const answer = await runAlone(alone, running, hasOnError).catch((error) => {
-      if (i === 0) throw error;
-    });
+    const answer = await runAlone(alone, running, haltsAtError).catch(
+      (error) => {
+        if (i === 0) throw error;
+      },
+    );
     // At an outage, the earlier records keep their results, and the next call begins with this one.
     if (!answer) break;
     const { outputs, outcomes, halt } = answer;
@@ -54,7 +56,7 @@ export async function runOneByOne(
 async function runAlone(
   request: Uint8Array,
   running: Running,
-  hasOnError: boolean,
+  haltsAtError: boolean,
 ): Promise<FunctionAnswer> {
   for (;;) {
     const process = await running();
@@ -65,7 +67,7 @@ async function runAlone(
     if (answer.isTimeout || isFresh) {
       const outputs = new Uint8Array(0);
       const { message } = answer;
-      return hasOnError
+      return haltsAtError
         ? { outputs, outcomes: [], halt: { message } }
         : { outputs, outcomes: [message] };
     }

@@ -50,9 +50,9 @@ export interface ProcessKind {
   readonly silenceMs: number;
 }
 
-function plain({ hasOnError }: WorkerSetup): ProcessKind {
+function plain({ haltsAtError }: WorkerSetup): ProcessKind {
   return {
-    frames: [workerProgram, JSON.stringify({ hasOnError })],
+    frames: [workerProgram, JSON.stringify({ haltsAtError })],
     flags: [],
     env: {},
     silenceMs: functionSilenceMsMax,

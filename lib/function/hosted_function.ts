@@ -1,7 +1,7 @@
 /**
- * The function of a stage, as a transform. It runs in child processes that can reach only its `hosts`. If it
- * throws, returns nonsense or exceeds a limit, the record is at fault, unless `on_error` decides. If no
- * process can load it, the call is unsent, so the records wait.
+ * The function of a stage, as a transform. It runs in child processes that can reach only its `hosts`. If it throws or
+ * exceeds a limit, `haltsAtError` says whether the record may run again. If no process can load it, the call is
+ * unsent, so the records wait.
  */
 import { abortable } from "../base/abortable.ts";
 import { systemClock } from "../base/clock.ts";
@@ -78,7 +78,7 @@ export class HostedFunction implements TransformPort {
   readonly #calls: Set<CallLimits> = new Set();
   /** True if such a write was seen between two calls. */
   #hasLostAnswer = false;
-  /** The longest pause before the retry of a record that `on_error` decides. */
+  /** The longest pause before the retry of a failed record. */
   #retryPauseMs = 0;
   #isClosed = false;
 
@@ -168,9 +168,7 @@ export class HostedFunction implements TransformPort {
   ): Promise<Uint8Array> {
     runner.pending++;
     runner.cancelIdle?.();
-    if (this.#settings.hasOnError && limits.feed) {
-      this.#retryPauseMs = limits.feed.retry.maxBackoffMs;
-    }
+    if (limits.feed) this.#retryPauseMs = limits.feed.retry.maxBackoffMs;
     const answer = runner.last.then(() => this.#run(runner, request, limits));
     const end = (pauseMs = 0): void => {
       if (--runner.pending > 0 || this.#isClosed) return;
@@ -238,8 +236,8 @@ export class HostedFunction implements TransformPort {
     using _watch = lease && this.#settings.network &&
       atLeaseEnd(lease, () => void runner.process?.close());
     const search = async (): Promise<Uint8Array> => {
-      const { hasOnError } = this.#settings;
-      const found = await runOneByOne(request, running, hasOnError);
+      const halts = haltsAtError(this.#settings);
+      const found = await runOneByOne(request, running, halts);
       runner.expectsCrash = found.hasHalted;
       return found.answer;
     };
@@ -288,6 +286,7 @@ export class HostedFunction implements TransformPort {
     const { secrets } = this.#settings;
     const settings = {
       ...this.#settings,
+      haltsAtError: haltsAtError(this.#settings),
       ...secrets && await this.#readSecrets?.(secrets),
     };
     if (this.#isClosed) throw unsent(`Function "${this.#name}" is stopped`);
@@ -315,7 +314,7 @@ export class HostedFunction implements TransformPort {
   }
 
   #granted(): NetworkSetup {
-    const { network, standIns, hasOnError } = this.#settings;
+    const { network, standIns } = this.#settings;
     for (const host of standIns ? [] : network!.hosts) {
       if (!this.#grants) {
         throw new ConveyorError(
@@ -325,8 +324,13 @@ export class HostedFunction implements TransformPort {
       }
       this.#grants.requireHost(host);
     }
-    return { ...network!, standIns, hasOnError, isSource: false };
+    return { ...network!, standIns, isSource: false };
   }
+}
+
+/** A function without `hosts` has no outage, so its errors blame their records, unless its stage states `block`. */
+function haltsAtError({ network, onError }: FunctionSettings): boolean {
+  return network !== undefined || onError === "block";
 }
 
 function atLeaseEnd(

@@ -1,11 +1,9 @@
 /** The process of a function with `hosts` or `every`. Deno permits it these hosts, also for each redirect. */
-import { blame } from "../base/blame.ts";
 import { Code, ConveyorError, UnansweredError } from "../base/errors.ts";
 import { permittedVariable } from "../base/permissions.ts";
 import { proxiesIn } from "../base/proxies.ts";
 import { viewOf } from "../data/byte_writer.ts";
 import { malformedAnswer } from "../data/function_answer.ts";
-import { ServerFailure } from "../records/flow/failure.ts";
 import type { FunctionSettings } from "../records/pipeline/types.ts";
 import type { FunctionConsole } from "./function_console.ts";
 import { type Crash, FunctionProcess } from "./function_process.ts";
@@ -101,18 +99,8 @@ export class NetworkProcess extends FunctionProcess {
     this.#output.raiseEffect(reply.note.effect);
     if (reply.note.isLost) this.#lostAnswer();
     if (!reply.note.failure) return reply;
-    const { message, isOutage, retryDelayMs, isStuck, servesOthers, status } =
-      reply.note.failure;
+    const { message, isOutage, retryDelayMs, isStuck } = reply.note.failure;
     if (isStuck) await this.close();
-    if (servesOthers !== undefined) {
-      const isPlainError = status !== undefined &&
-        blame({ status }) === "either";
-      throw new ServerFailure(
-        `${message}`,
-        servesOthers === true,
-        isPlainError,
-      );
-    }
     throw isOutage
       ? new UnansweredError("refused", Code.Unavailable, `${message}`, {
         retryDelayMs: Number(retryDelayMs) || undefined,

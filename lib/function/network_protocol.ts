@@ -11,9 +11,8 @@ import type {
   NetworkSettings,
 } from "../records/pipeline/types.ts";
 import type { RetryPolicy } from "../base/retry.ts";
-import type { WorkerSetup } from "./sandbox/protocol.ts";
 
-export interface NetworkSetup extends NetworkSettings, WorkerSetup {
+export interface NetworkSetup extends NetworkSettings {
   readonly isSource: boolean;
   /** For errors, because the Worker cannot read its variables. */
   readonly proxies?: Proxies;
@@ -34,10 +33,6 @@ export interface CallState {
   readonly hasResults?: boolean;
   /** True if a place is free, and the call has no record for it. */
   readonly hasRoom?: boolean;
-  /** True if a server has failed at the first record. */
-  readonly hasFailed?: boolean;
-  /** Asks for a probe: the record behind the first one, after skipping so many. */
-  readonly borrows?: number;
 }
 
 export interface CallOrder {
@@ -49,15 +44,6 @@ export interface CallOrder {
     | "finish"
     /** Finishes when the records that run now have ended. */
     | "finish soon";
-  /** True if the next call has further records. */
-  readonly hasMore?: boolean;
-  /** Answers `hasFailed`. See Feed. */
-  readonly lacksTests?: boolean;
-  /** Answers `borrows`, if the stage allows a probe. The request is Base64, and is absent if no such record waits. */
-  readonly loan?: {
-    readonly request: string | undefined;
-    readonly replacesNothing: boolean;
-  };
   /** If set, a record that meets an outage may run again within the call. */
   readonly retry?: Required<RetryPolicy>;
 }
@@ -71,13 +57,9 @@ export interface Note {
     readonly message: string;
     /** False if the function of a source is at fault. */
     readonly isOutage: boolean;
-    /** The HTTP status, if the server has answered. */
-    readonly status?: number | undefined;
     readonly retryDelayMs: number;
     /** True if only a new process can succeed. */
     readonly isStuck: boolean;
-    /** Set if the record may be at fault. See ServerFailure. */
-    readonly servesOthers?: boolean | undefined;
   } | undefined;
   readonly state?: CallState;
   /** True if records still run. They make progress only during a call, which can be empty. */

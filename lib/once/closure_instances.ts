@@ -20,8 +20,8 @@ export function transformInstance(
   id: string,
   closure: RecordFunction,
 ): ServiceInstance<"transform"> {
-  const call = limited((request, { signal }, hasOnError) =>
-    callClosure(closure, request, signal, hasOnError)
+  const call = limited((request, { signal }) =>
+    callClosure(closure, request, signal)
   );
   return { id, port: { call } };
 }
@@ -50,10 +50,9 @@ function limited(
   answer: (
     request: Uint8Array,
     call: CallContext,
-    hasOnError?: boolean,
   ) => Promise<Uint8Array>,
 ): TransformPort["call"] {
-  return async (request, { timeoutMs, signal: unwanted, hasOnError }) => {
+  return async (request, { timeoutMs, signal: unwanted }) => {
     const call = new AbortController(), { signal } = call;
     const abort = (): void => call.abort();
     const cancel = timeoutMs && systemScheduler.after(timeoutMs, () => {
@@ -65,7 +64,7 @@ function limited(
     try {
       const timeLeftMs = timeoutMs ?? Infinity;
       const context = { signal, metadata: {}, peer: "", timeLeftMs };
-      return await abortable(answer(request, context, hasOnError), signal);
+      return await abortable(answer(request, context), signal);
     } catch (error) {
       throw asConveyorError(error);
     } finally {

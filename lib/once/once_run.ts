@@ -6,7 +6,7 @@ import { inTime, pause } from "../base/pause.ts";
 import { errorWith } from "../base/problem.ts";
 import type { StoredWait } from "../mirror/copy_report.ts";
 import { drainTimeoutMs } from "../net/limits.ts";
-import { type Failure, withWayOut } from "../records/flow/failure.ts";
+import type { Failure } from "../records/flow/failure.ts";
 import type { StageReport } from "../records/flow/front/flow_report.ts";
 import {
   readerSuffix,
@@ -384,11 +384,11 @@ export function errorOf(trouble: Trouble, waitMs: number): ConveyorError {
     const waited = `waited for ${waitMs / 1000} s (${waitOption()})`;
     return new ConveyorError(
       Code.Unavailable,
-      withWayOut(`Stopped after ${stage} ${waited}: ${message}`, trouble),
+      `Stopped after ${stage} ${waited}: ${message}`,
       {
         problem: {
           stage: stageId,
-          text: withWayOut(`${message}. The run has ${waited}`, trouble),
+          text: `${message}. The run has ${waited}`,
         },
       },
     );

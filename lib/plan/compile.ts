@@ -55,9 +55,9 @@ export function compileWithFacts(
           hosted: {
             ...hosted,
             ...untyped.has(stage.index) && { lacksTypes: true },
-            ...stage.onError && { hasOnError: true },
+            ...stage.onError && { onError: stage.onError },
             // An edit must read rotated secrets again.
-            ...stage.onError && hosted.network && !hosted.secrets &&
+            ...hosted.network && !hosted.secrets &&
               stage.kind === "transform" &&
               { keptForConfig: JSON.stringify(stage.config) },
             ...hosted.network && targetKey && targetKey.from === "stage" &&
@@ -68,7 +68,6 @@ export function compileWithFacts(
       ...targetKey && { targetKey },
       ...facts.keysFrom && { keysByContent: true },
       ...facts.callsAnyApi && { callsAnyApi: true },
-      ...facts.overwrites && { overwrites: true },
       ...facts.worksBetweenWrites && { worksBetweenWrites: true },
       ...facts.requestsPer && { requestsPer: facts.requestsPer },
     };

@@ -17,7 +17,7 @@ import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 import { letterSinkFaults } from "./letter_checks.ts";
 import { lateWriteWarnings } from "./late_write_checks.ts";
 import { lookupWarnings } from "./lookup_checks.ts";
-import { pullWarnings } from "./pull_checks.ts";
+import { pullFaults } from "./pull_checks.ts";
 import { repeatWarnings } from "./repeat_checks.ts";
 import { mirrorFaults } from "./mirror_paths.ts";
 import { pipelineLevel } from "./pipeline_level.ts";
@@ -118,6 +118,7 @@ export class Plan {
       ...letterSinkFaults(this),
       ...secretFaults(this),
       ...addressFaults(this),
+      ...this.#written ? pullFaults(this.config) : [],
       ...this.#written ? wasFaults(this.config) : [],
     ];
   }
@@ -131,7 +132,6 @@ export class Plan {
       ...edgeWarnings(this),
       ...lateWriteWarnings(this),
       ...lookupWarnings(this),
-      ...pullWarnings(this),
       ...repeatWarnings(this),
       ...scheduleWarnings(this),
       ...secretWarnings(this),

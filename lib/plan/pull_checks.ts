@@ -1,27 +1,30 @@
-/** Finds the options that have no effect on a sink whose records are pulled. */
-import { type Stage, UnavailablePolicy } from "../../proto/messages/router.ts";
-import { quote } from "../base/errors.ts";
-import type { Plan } from "./plan.ts";
+/** Finds the options that a sink cannot follow if its records are pulled. */
+import {
+  ErrorPolicy,
+  type PipelineConfig,
+  type Stage,
+  UnavailablePolicy,
+} from "../../proto/messages/router.ts";
+import type { FieldViolation } from "../base/errors.ts";
 
 export function isPulled({ serviceSelector }: Stage): boolean {
   return serviceSelector?.labels["conveyor/delivery"] === "pull";
 }
 
-/** The value `block` gets no warning, because it says what the stage does. */
-export function pullWarnings({ config, pipeline }: Plan): string[] {
-  return config.stages.flatMap((stage, at) => {
+/** The value `block` is no fault, because it says what the stage does. */
+export function pullFaults({ stages }: PipelineConfig): FieldViolation[] {
+  return stages.flatMap((stage, at) => {
     if (!isPulled(stage)) return [];
-    const ignored = [
-      stage.onError !== undefined &&
-      pipeline?.stages[at]?.onError !== "block" &&
-      "on_error",
-      stage.retry?.maxAttempts && "retry.max_attempts",
-      stage.onUnavailable !== UnavailablePolicy.Block && "on_unavailable",
-    ].filter((name) => typeof name === "string");
-    if (ignored.length === 0) return [];
-    const names = ignored.map((name) => quote(name)).join(" and ");
-    return `Stage ${quote(stage.id)} is pulled, so it ignores ${names}. ` +
-      "Its records wait until a consumer accepts them, and a rejected one holds up the later batches. " +
-      `Remove ${names}, and let the consumer accept a record that it cannot use`;
+    const isSet = {
+      "on_error": stage.onError === ErrorPolicy.DeadLetter,
+      "retry.max_attempts": Boolean(stage.retry?.maxAttempts),
+      "on_unavailable": stage.onUnavailable !== UnavailablePolicy.Block,
+    };
+    return Object.entries(isSet).filter(([, is]) => is).map(([name]) => ({
+      field: `stages[${at}].${name}`,
+      description:
+        "must not be set on a pulled sink, whose records wait until a consumer accepts them: " +
+        "remove it, and let the consumer accept a record that it cannot use",
+    }));
   });
 }

@@ -7,7 +7,11 @@
  * So the cursor, the slot and the idempotency keys still come from `p/read`.
  * `status` shows `orders`, and `offsets reset p/orders` resets `p/read`.
  */
-import type { PipelineConfig } from "../../proto/messages/router.ts";
+import {
+  ErrorPolicy,
+  type PipelineConfig,
+  type Stage,
+} from "../../proto/messages/router.ts";
 import { quote } from "../base/errors.ts";
 import {
   hostedName,
@@ -34,7 +38,13 @@ export function shownConfig(stored: PipelineConfig): PipelineConfig {
     const { shownId: id = part.id, ...rest } = part;
     return { ...rest, id } as Part;
   };
-  return withStages(shown(stored), stored.stages.map(shown));
+  return withStages(shown(stored), stored.stages.map(shown).map(withoutTest));
+}
+
+/** A stored stage can have `on_error: test`. It runs with the default, and a file must not have that value. */
+function withoutTest(stage: Stage): Stage {
+  const { onError, ...rest } = stage;
+  return onError === ErrorPolicy.Test ? rest : stage;
 }
 
 /** Replaces each stage by the one at its index. Edges and rules follow the new ids. */

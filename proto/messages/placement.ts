@@ -208,11 +208,6 @@ export interface StageError {
   noAnswer: string;
   /** The pause that the server has asked for; absent: none. */
   retryDelayMs?: number | undefined;
-  /**
-   * Set if the server of a function has failed: whether it serves other
-   * records.
-   */
-  servesOthers?: boolean | undefined;
 }
 
 /** Names a dedupe stage. */

@@ -242,7 +242,7 @@ export interface Stage {
   rate?: number | undefined;
   /**
    * What happens to a record whose failure says neither that it is bad, nor
-   * that the server is away or busy. Absent: ERROR_TEST.
+   * that the server is away or busy. Absent: it waits, as with `block`.
    */
   onError?: ErrorPolicy | undefined;
   /**
@@ -615,7 +615,7 @@ export enum UnavailablePolicy {
 
 /** What happens to a record that keeps failing. */
 export enum ErrorPolicy {
-  /** It becomes a dead letter if a test shows that other records pass. */
+  /** Refused in a new pipeline. In a stored one, it counts as absent. */
   Test = 0,
   /** It becomes a dead letter after retry.max_attempts. */
   DeadLetter = 1,

@@ -159,7 +159,7 @@ export const cornerMutants: readonly Mutant[] = [{
   job: "lib/records/flow/drawn_graphs",
   edits: [{
     file: "lib/records/flow/stages/error_policy.ts",
-    from: 'onError !== "dead_letter"',
+    from: 'onError === "block"',
     to: "false",
   }],
 }, {

@@ -161,15 +161,6 @@ export const recordMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
-  name: "flow takes a cached answer as proof that a lookup works",
-  job: "lib/records/flow/lookups",
-  filter: "as proof",
-  edits: [{
-    file: "lib/records/flow/calls/lookup_call.ts",
-    from: " && !this.#batch.isTest",
-    to: "",
-  }],
-}, {
   name: "reused buffers: a lookup's next call overwrites its outputs",
   job: "lib/records/flow/reused_buffers",
   edits: [{
@@ -186,29 +177,11 @@ export const recordMutants: readonly Mutant[] = [{
     to: "answer",
   }],
 }, {
-  name: "flow waits for a second test record that never comes",
-  job: "lib/records/flow/who_is_at_fault",
-  filter: "only one record follows",
-  edits: [{
-    file: "lib/records/flow/stages/inquiry.ts",
-    from: " || outlastsQuota(last, call)",
-    to: "",
-  }],
-}, {
-  name: "flow lets a test overtake any number of records of its key",
-  job: "lib/records/flow/who_is_at_fault",
-  filter: "At no moment of an outage",
-  edits: [{
-    file: "lib/records/flow/stages/test_records.ts",
-    from: "if (depth > reach) continue;",
-    to: "",
-  }],
-}, {
   name: "flow reopens a cached record when the rest of its lookup fails",
   job: "lib/records/flow/lookups",
   filter: "from the cache once",
   edits: [{
-    file: "lib/records/flow/stages/batch_retries.ts",
+    file: "lib/records/flow/stages/record_retries.ts",
     from:
       "calls.dropFromNext((at) => batch.statuses[at] === RecordStatus.Done);",
     to: "",
@@ -534,30 +507,6 @@ export const recordMutants: readonly Mutant[] = [{
     file: "lib/hosting/placement/source_spreads.ts",
     from: "facts.listens !== undefined",
     to: "false",
-  }],
-}, {
-  name: "a probe repeats the write of a finished key",
-  job: "connectors/function/probes",
-  edits: [{
-    file: "lib/records/flow/stages/function_feed.ts",
-    from: "replacesNothing: targetKey === undefined",
-    to: "replacesNothing: true",
-  }],
-}, {
-  name: "a test repeats a finished record in an ordered lane",
-  job: "lib/records/flow/harmless_tests",
-  edits: [{
-    file: "lib/records/flow/stages/inquiry.ts",
-    from: "if (!this.#round.isUnordered) return this.#wait();",
-    to: "",
-  }],
-}, {
-  name: "a test overtakes a record after a slow UNAVAILABLE",
-  job: "lib/records/flow/harmless_tests",
-  edits: [{
-    file: "lib/records/flow/stages/inquiry.ts",
-    from: "isSlow || isConnector &&",
-    to: "isConnector &&",
   }],
 }, {
   name: "two paths bring a producer's key to one service",

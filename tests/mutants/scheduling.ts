@@ -32,13 +32,6 @@ const bugs: readonly Bug[] = [
     "",
   ],
   [
-    "waits for good records that have all passed",
-    "have passed them",
-    "stages/inquiry",
-    "if (!this.#round.isUnordered) return this.#wait();",
-    "return this.#wait();",
-  ],
-  [
     "wastes a quota of tokens on large calls",
     "wastes little",
     "scheduling/quota/quota",

@@ -151,7 +151,7 @@ function writer(
       sendEach(batch, call, concurrency, (i) => {
         requireValue(batch, i);
         return send(batch.payload(i), [batch.idempotencyKey(i)], call);
-      }, call.hasOnError);
+      });
   }
   const { head, row } = rowWriter(
     format === "json" ? "jsonl" : format,

@@ -9,7 +9,8 @@ import { schema } from "../../../proto/schema.ts";
 import {
   fieldName,
   isRequired,
-  valueNames,
+  offeredNames,
+  valueName,
 } from "../../../clients/forms/form_names.ts";
 import type { Call } from "../command.ts";
 import {
@@ -150,13 +151,13 @@ function valueSchema(
 
 /** Editors suggest the usual names. A file can also have the prefix, any case, or the number. */
 function enumSchema(type: Enum): JsonSchema {
-  const names = valueNames(type);
+  const names = Object.values(type.values).map((it) => valueName(type, it));
   const anyCase = [...names, ...Object.keys(type.values)].join("|").replace(
     /[a-z]/gi,
     (letter) => `[${letter.toLowerCase()}${letter.toUpperCase()}]`,
   );
   return {
-    anyOf: [{ enum: names.filter((name) => name !== "unspecified") }, {
+    anyOf: [{ enum: offeredNames(type) }, {
       type: ["string", "integer"],
       pattern: `^(${anyCase})$`,
       minimum: 0,

@@ -19,7 +19,6 @@ const codes: Readonly<Record<Blame, Code>> = {
   quota: Code.Unavailable,
   server: Code.FailedPrecondition,
   unavailable: Code.Unavailable,
-  unable: unknownFault,
   either: unknownFault,
 };
 

@@ -9,14 +9,13 @@ import { asRefusal, failureAt } from "../sink/write_encoded.ts";
 /**
  * `send` throws InvalidArgument to refuse record `i`. After another error, or after half of the time,
  * the remaining records are not tried. So the router does not repeat the requests that have succeeded.
- * With `reportsFaults`, a record whose request has failed for an unknown cause gets that error, and is not "not tried".
+ * A record whose request has failed for an unknown cause gets that error, and is not "not tried".
  */
 export async function sendEach(
   { count }: Pick<BatchView, "count">,
   { signal, timeoutMs, deadlineMs }: WriteCall,
   concurrency: number,
   send: (i: number) => Promise<void>,
-  reportsFaults = false,
 ): Promise<readonly Failure[]> {
   const failures: Failure[] = [];
   const outages: unknown[] = [];
@@ -33,7 +32,7 @@ export async function sendEach(
         if (refusal) failures.push(failureAt(i, refusal));
       } catch (error) {
         hasFailed = true;
-        if (reportsFaults && hasCode(error, unknownFault)) {
+        if (hasCode(error, unknownFault)) {
           failures.push(failureAt(i, error));
           return;
         }

@@ -3,10 +3,7 @@ import { Code, ConveyorError, hasCode } from "../../base/errors.ts";
 import type { Writer } from "../contract.ts";
 import { unchangedRetriesMax } from "./limits.ts";
 
-/**
- * With this code the stage halves the batch, and tests other records. A record becomes a dead letter
- * only if another record passes. So a server that fails for all records makes none.
- */
+/** With this code the stage halves the batch until one record fails alone. `on_error` decides about that record. */
 export const unknownFault = Code.Aborted;
 
 /**

@@ -1,4 +1,4 @@
-/** What an exception means if the stage of its function states `on_error`. */
+/** What an exception means for a function or a closure whose records can wait. */
 import { blamesRecord, reasonToWait } from "../../base/thrown_errors.ts";
 import type { Halt } from "../../data/function_answer.ts";
 

@@ -39,16 +39,5 @@ export const freeRefusalsMax = 4;
 export const owedRefusalsMax = 16;
 /** The part of a server's answer that explains an outage. The rest is cut. */
 export const serverReasonCharsMax = 500;
-/** After so many refusals, a record has its server to itself. */
-export const refusalsBeforeInquiry = 4;
-/** Tests that must pass between the refusals of a record before it fails, and what a failed test takes from them. */
-export const refusalProofs = 3;
-export const refusedTestWeight = 0.25;
-/** Probes that must pass between the failures of a record that is not refused. */
-export const failureProofs = 2;
-/** While no probe passes, a later record is the probe in one of so many rounds. */
-export const lentProbeRounds = 4;
-/** A finished record is repeated as a probe until it has passed so often. */
-export const witnessPassesMax = 9;
 /** A function keeps to a server's limit of open requests for so many times its `Retry-After`. Then it tries more. */
 export const openLimitPauses = 20;

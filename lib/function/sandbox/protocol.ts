@@ -8,8 +8,8 @@
  */
 
 export interface WorkerSetup {
-  /** True if the stage states `on_error`. An answer then ends with a Halt at a record that may run again. */
-  readonly hasOnError?: boolean | undefined;
+  /** True if an answer ends with a Halt at a record that may run again. A function with `hosts` always does so. */
+  readonly haltsAtError?: boolean | undefined;
 }
 
 /** What a function gets as `context.secrets`, and the values that must not leave its process in a message. */

@@ -1,6 +1,6 @@
 /**
  * The Worker of a function's process. It calls the function for each record of a batch, in order.
- * Every failure is that of its record, unless the stage states `on_error`.
+ * Every failure is that of its record, unless the stage states `on_error: block`.
  */
 import { BatchView } from "../../data/batch_view.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
@@ -43,7 +43,7 @@ startWorker(serve);
 
 async function serve(timeoutMs: number): Promise<void> {
   await prepareGlobals();
-  const { hasOnError }: WorkerSetup = JSON.parse(
+  const { haltsAtError }: WorkerSetup = JSON.parse(
     new TextDecoder().decode(readFrame()),
   );
   let transform: LoadedFunction;
@@ -55,7 +55,7 @@ async function serve(timeoutMs: number): Promise<void> {
   }
   send();
   for (let turnMs = 0;;) {
-    await runBatch(transform, timeoutMs, hasOnError);
+    await runBatch(transform, timeoutMs, haltsAtError);
     // Timers and rejections that the function left behind would pile up without the event loop.
     if (msSince(turnMs) >= functionBatchMsMax) {
       turnMs = msSince(0);
@@ -72,7 +72,7 @@ async function serve(timeoutMs: number): Promise<void> {
 async function runBatch(
   transform: LoadedFunction,
   timeoutMs: number,
-  hasOnError = false,
+  haltsAtError = false,
 ): Promise<void> {
   // In the caller, the request would still be alive during the collection.
   const request = receive(timeoutMs);
@@ -99,7 +99,7 @@ async function runBatch(
     } catch (error) {
       const message = describeError(error);
       out.length = start;
-      const halt = hasOnError && haltFor(error, message);
+      const halt = haltsAtError && haltFor(error, message);
       if (halt) return void endAnswer(out, tried, exceptions, halt);
       bytesMax -= message.length;
       exceptions.push([tried, message]);

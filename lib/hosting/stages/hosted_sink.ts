@@ -50,7 +50,6 @@ export class HostedSink {
         timeoutMs: limits.timeoutMs ?? attemptTimeoutMs,
         leaseId: limits.lease?.id,
         hasReplacesBy: limits.hasReplacesBy ?? false,
-        hasOnError: limits.hasOnError ?? false,
       };
       if (this.#isLookup) {
         return await this.#connector.call("lookUp", request, limits);
@@ -70,9 +69,9 @@ export class HostedSink {
       return answer.response ?? written;
     } catch (thrown) {
       const { code, message, retryDelayMs } = asConveyorError(thrown);
-      // The stage halves a batch that timed out. A single record waits, and is tested against others much later.
+      // The stage halves a batch that timed out. For a single record, only a real timeout is an ordinary failure.
       if (code === Code.DeadlineExceeded && limits.records === 1) {
-        if (limits.hasOnError && hasTimedOut(limits, startMs)) throw thrown;
+        if (hasTimedOut(limits, startMs)) throw thrown;
         throw new ConveyorError(Code.Unavailable, message);
       }
       if (!outages.has(code)) throw thrown;

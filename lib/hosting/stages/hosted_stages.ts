@@ -280,7 +280,7 @@ export class HostedStages {
 /** Each version of a pipeline has its own selectors. */
 const functionKeys: WeakMap<ServiceSelection, string> = new WeakMap();
 
-/** A new process would repeat the open requests of a function. An edited stage needs one to read `on_error` or its secrets. */
+/** A new process would repeat the open requests of a function. An edited stage needs one to read its secrets, and one without `hosts` to read `on_error`. */
 function keepProcesses(
   before: CompiledPipeline,
   after: CompiledPipeline,
@@ -291,7 +291,7 @@ function keepProcesses(
     const old = before.stages[index]!;
     const isKept = selector.hosted.secrets
       ? haveSamePolicies(old, stage)
-      : Boolean(old.onError) === Boolean(onError);
+      : selector.hosted.network || old.onError === onError;
     if (isKept) functionKeys.set(selector, keyOf(old.selector));
   }
 }
@@ -302,7 +302,7 @@ function keyOf(selector: ServiceSelection): string {
   if (hosted?.kind !== "function") return JSON.stringify([serviceName, hosted]);
   const key = functionKeys.get(selector) ??
     (hosted.keptForConfig
-      ? JSON.stringify([serviceName, hosted])
+      ? JSON.stringify([serviceName, { ...hosted, onError: undefined }])
       : crypto.randomUUID());
   functionKeys.set(selector, key);
   return key;

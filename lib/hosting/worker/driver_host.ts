@@ -401,8 +401,8 @@ export class DriverHost implements DriverCalls {
 function callOf(request: WriteRequest, signal: AbortSignal): WriteCall {
   const timeoutMs = Math.ceil(request.timeoutMs * writeTimeoutShare);
   const deadlineMs = systemClock.monotonicMs() + timeoutMs;
-  const { hasReplacesBy = false, hasOnError = false } = request;
-  return { signal, timeoutMs, deadlineMs, hasReplacesBy, hasOnError };
+  const { hasReplacesBy = false } = request;
+  return { signal, timeoutMs, deadlineMs, hasReplacesBy };
 }
 
 function stopped(): ConveyorError {

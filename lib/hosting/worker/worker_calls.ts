@@ -112,7 +112,6 @@ export interface WriteRequest {
   /** The lease of the router, if another router can take the records over. */
   readonly leaseId?: string | undefined;
   readonly hasReplacesBy?: boolean;
-  readonly hasOnError?: boolean;
 }
 
 export interface LagRequest {

@@ -18,8 +18,6 @@ export interface Failure {
   readonly code: string;
   readonly message: string;
   readonly problem?: Problem;
-  /** The options that end the wait of a bad record. They are no part of the message, which a dead letter keeps. */
-  readonly wayOut?: string;
   /** The next step of its problem, if the message has none. */
   readonly nextStep?: string;
   /** True if the service breaks the contract, or another one has its address. The records wait under every policy. */
@@ -67,28 +65,6 @@ export function failureOf(error: ConveyorError): Failure {
 function isRefusedConnection(error: ConveyorError): boolean {
   return error instanceof UnansweredError &&
     advice.refused.phrases.some((phrase) => phrase.test(error.message));
-}
-
-/** Appends the way out of a failure, if it has one. */
-export function withWayOut(text: string, { wayOut }: Failure): string {
-  return wayOut ? `${text}. ${wayOut}` : text;
-}
-
-/**
- * A server has failed on a request for the first record of a function's call. Another record can pass without a
- * request, so that alone does not prove that the server works.
- */
-export class ServerFailure extends ConveyorError {
-  /** True if the server has served another record since its previous failure. */
-  readonly servesOthers: boolean;
-  /** True if the server has answered with a status that names no outage, such as 500. */
-  readonly isPlainError: boolean;
-
-  constructor(message: string, servesOthers: boolean, isPlainError: boolean) {
-    super(Code.Unavailable, message);
-    this.servesOthers = servesOthers;
-    this.isPlainError = isPlainError;
-  }
 }
 
 /** The error for a pushed batch that the memory limit leaves no room for. */

@@ -30,8 +30,6 @@ export interface CallLimits {
   readonly isRated?: boolean;
   /** True if the stage says that its target replaces records. */
   readonly hasReplacesBy?: boolean;
-  /** True if the stage states `on_error`. It then needs to know which record has failed, and counts each attempt. */
-  readonly hasOnError?: boolean;
   /** A connector calls it before its call ends, if its server may still apply a request of that call. */
   readonly lostAnswer?: () => void;
   /**
@@ -52,12 +50,6 @@ export interface Feed {
   takeMore(): boolean;
   /** True if no request may outlive its call. The rate of the stage would count an open record again and again. */
   readonly isRated: boolean;
-  /** True if the stage has `replaces_by: nothing`. */
-  readonly replacesNothing: boolean;
-  /** True if the first record has used up its attempts, and the stage may never find a record to test the server. */
-  lacksTests(): boolean;
-  /** A ProcessBatchRequest with the record behind the first one, after skipping so many. The record stays unfinished. */
-  lend(skipped: number): Uint8Array | undefined;
 }
 
 /**

@@ -38,6 +38,7 @@ type WithoutRoutes<S> = S extends StageSettings ? Omit<S, "routes"> : never;
 
 const kinds = [undefined, "source", "transform", "sink", "lookup"] as const;
 const unavailablePolicies = ["block", "dead_letter", "drop"] as const;
+/** A stored pipeline can have `test`, which counts as no value. */
 const errorPolicies = ["test", "dead_letter", "block"] as const;
 
 /** Label of a sink stage whose records are pulled. */
@@ -201,7 +202,12 @@ function errorSetting(
       "must not be set on a source stage, which gets no records: set it on the stage that can fail";
     faults.add(path, rule, policy);
   }
-  return policy === "test" ? {} : { onError: policy };
+  if (policy !== "test") return { onError: policy };
+  const rule =
+    "must be block or dead_letter: remove it, so that a failing record waits. " +
+    'For a dead letter, let the code mark the record as bad, or set "dead_letter"';
+  faults.addIfNew(path, rule, policy);
+  return {};
 }
 
 function followsReplicas(

@@ -54,14 +54,12 @@ export interface StageSettings {
   readonly batch: BatchSettings;
   readonly retry: RetrySettings;
   readonly onUnavailable: "block" | "dead_letter" | "drop";
-  /** Undefined if the stage tests whether a failing record or its server is at fault. */
+  /** Undefined if the stage states none. `fateOf` has the default. */
   readonly onError?: "dead_letter" | "block";
   /** True if a failed record stops the stage until it passes. It is never overtaken, and never a dead letter. */
   readonly stopsAtFailure?: boolean;
   /** True for a sink that does not know the errors of its server. The stage then reads their words. */
   readonly callsAnyApi?: boolean;
-  /** True for a sink that replaces rows by a field. A late record could overwrite a newer one there. */
-  readonly overwrites?: boolean;
   /** Undefined if a call that arrives late can replace no newer record at the target. */
   readonly targetKey?: TargetKey | undefined;
   /** True for a sink that each router opens without waiting for a record. */
@@ -165,8 +163,8 @@ export interface FunctionSettings {
   readonly network?: NetworkSettings;
   /** True for the first function behind a source without `types`. */
   readonly lacksTypes?: boolean;
-  /** True if the stage states `on_error`, which then decides about the function's exceptions. */
-  readonly hasOnError?: boolean;
+  /** As the stage states it. */
+  readonly onError?: StageSettings["onError"];
   /**
    * The stage's `config` as JSON, if the process holds finished requests behind a failing record. It then outlives an
    * edit that changes neither the function nor this config.

@@ -15,7 +15,7 @@ import type {
 import { Growth } from "../../monitor/problems/growth.ts";
 import { problemKinds } from "../../monitor/problems/kinds.ts";
 import { explained } from "../../monitor/problems/usual_causes.ts";
-import { type Failure, withWayOut } from "../../records/flow/failure.ts";
+import type { Failure } from "../../records/flow/failure.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
 import {
   isHeldBack,
@@ -91,7 +91,7 @@ function waiting(
       ...facts,
       kind: "stage_waiting",
       text,
-      nextStep: withWayOut(repair, trouble),
+      nextStep: repair,
     });
   }
   const text = "The stage has no room for more dead letters";

@@ -14,7 +14,8 @@ Deno.test("on_error is refused where it cannot hold, and with an unknown value",
   const refused = [
     ["on_error: block", "transform: t", "a source stage"],
     ["", "dedupe: { key: key, within: 1h }, on_error: block", "dedupe"],
-    ["", "transform: t, on_error: drop", "dead_letter"],
+    ["", "transform: t, on_error: drop", "one of dead_letter, block"],
+    ["", "transform: t, on_error: test", "remove it"],
   ] as const;
   for (const [source, work, reason] of refused) {
     const { message } = assertThrows(

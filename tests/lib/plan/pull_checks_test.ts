@@ -1,4 +1,5 @@
-import { assertMatch } from "@std/assert";
+import { assertEquals } from "@std/assert";
+import { Plan, planOf } from "../../../lib/plan/plan.ts";
 import {
   assertDoes,
   book,
@@ -7,17 +8,25 @@ import {
 } from "../../fixtures/state/checked_plans.ts";
 import { linePlan } from "../../fixtures/state/stored_plans.ts";
 
-Deno.test("a pulled sink gets a warning for the options that it ignores", async () => {
+Deno.test("a pulled sink refuses the options that it cannot follow", async () => {
   const line = (sink: object) => linePlan("p", [orders, sink]);
   const options = {
     on_error: "dead_letter",
     retry: { max_attempts: 2 },
     on_unavailable: "drop",
   };
-  assertMatch(
-    line({ ...pulled, ...options }).warnings.join(),
-    /ignores "on_error" and "retry.max_attempts" and "on_unavailable"/,
+  const { stages, ...rest } = line({ ...book, ...options }).config;
+  const { serviceSelector } = line(pulled).config.stages[1];
+  const config = {
+    ...rest,
+    stages: stages.with(1, { ...stages[1], serviceSelector }),
+  };
+  assertEquals(
+    planOf(config).faults.map(({ field }) => field),
+    ["on_error", "retry.max_attempts", "on_unavailable"]
+      .map((name) => `stages[1].${name}`),
   );
+  assertEquals(new Plan(config).faults, [], "a stored pipeline still opens");
   await assertDoes("nothing", line({ ...book, ...options }));
   await assertDoes("nothing", line(pulled));
   await assertDoes(

@@ -16,8 +16,6 @@ export interface Job {
   result?: Result | undefined;
   /** A failure for `on_error` to decide. The record runs again only after an answer has reported it. */
   halt?: Halt | undefined;
-  /** The servers that have answered during its latest run with a result. Empty if the function threw. */
-  servedBy?: readonly (string | undefined)[];
   /** The latest run that met an outage, and the number of such runs. */
   failure?: {
     readonly outage: Outage;
@@ -58,15 +56,6 @@ export class KeptJobs {
     else this.#jobs.set(name, [job]);
   }
 
-  /** Makes a job run again. The later records of its key run again too, so that the newest reaches the server last. */
-  repeat(job: Job, taken: readonly Job[] = []): void {
-    job.result = undefined;
-    if (job.key === "") return;
-    for (const other of [taken, ...this.#jobs.values()].flat()) {
-      if (other.key === job.key) other.result = undefined;
-    }
-  }
-
   #take(batch: BatchView, i: number): Job | undefined {
     if (this.#jobs.size === 0) return undefined;
     const name = latin1.decode(recordAt(batch, i));
@@ -76,7 +65,7 @@ export class KeptJobs {
   }
 }
 
-export function jobAt(batch: BatchView, i: number): Job {
+function jobAt(batch: BatchView, i: number): Job {
   return { key: latin1.decode(batch.key(i)) };
 }
 

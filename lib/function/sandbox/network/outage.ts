@@ -55,7 +55,6 @@ export class Outage extends Error {
     return {
       message: this.description,
       isOutage: true,
-      status: this.status,
       retryDelayMs: ms,
       isStuck,
     };

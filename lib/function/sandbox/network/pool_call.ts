@@ -26,8 +26,6 @@ export interface Call {
   /** Runs the record with this index in the pool. */
   readonly run: (i: number) => Promise<void>;
   readonly ask: Steering;
-  /** Tests the server at which the first record fails. See Probes. */
-  readonly probe: (origin: string) => Promise<Job | undefined>;
 }
 
 export class PoolCall {

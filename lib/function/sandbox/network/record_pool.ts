@@ -29,8 +29,6 @@ export class RecordPool {
   readonly requests: Requests;
   readonly openLimit: OpenLimit = new OpenLimit();
   readonly running: Map<Job, RecordRequests> = new Map();
-  /** By origin, the number of records that have passed with an answer of that server. */
-  readonly #served: Map<string | undefined, number> = new Map();
   onEnd = (_job: Job): void => {};
   readonly #transform: LoadedFunction;
   readonly #settings: PoolSettings;
@@ -52,10 +50,6 @@ export class RecordPool {
     return this.running.size >= this.#settings.concurrency;
   }
 
-  servedBy(origin: string | undefined): number {
-    return this.#served.get(origin) ?? 0;
-  }
-
   /** True if a record has run for its timeout without a request. The watch ends it once no other record runs. */
   hasOverdue(nowMs: number): boolean {
     return this.running.values().some(({ pending, idleSinceMs }) =>
@@ -75,9 +69,7 @@ export class RecordPool {
   async run(job: Job, batch: BatchView, context: object): Promise<void> {
     const startMs = systemClock.monotonicMs();
     const before = this.requests.lastOutage;
-    const answers = new Map(this.requests.answers);
-    const sent = (): string => new TextDecoder().decode(batch.payload(0));
-    const own = { pending: 0, idleSinceMs: startMs, sent };
+    const own = { pending: 0, idleSinceMs: startMs };
     this.running.set(job, own);
     const openAtStart = this.running.size;
     if (job.key !== "") this.#runningKeys.add(job.key);
@@ -102,24 +94,11 @@ export class RecordPool {
     } else if ("message" in end) job.halt = end;
     else {
       job.result ??= end;
-      job.servedBy = typeof end.outcome === "string"
-        ? []
-        : this.#countServed(answers);
       this.#pace.passed(startMs, endMs);
       this.openLimit.passed(openAtStart, this.running.size + 1, endMs);
     }
     this.#settings.progress();
     this.onEnd(job);
-  }
-
-  /** Counts a record for each server that has answered since these counts, and returns the servers. */
-  #countServed(before: Requests["answers"]): (string | undefined)[] {
-    const { answers } = this.requests;
-    const origins = [...answers.keys()].filter((origin) =>
-      answers.get(origin) !== before.get(origin)
-    );
-    for (const each of origins) this.#served.set(each, this.servedBy(each) + 1);
-    return origins;
   }
 
   async #resultOf(
@@ -151,11 +130,10 @@ export class RecordPool {
     const outage = requests.outageOf(error, before);
     if (!outage) {
       const message = describeError(error);
-      const halt = requests.hasOnError && haltFor(error, message);
-      return halt || failedResult(message);
+      return haltFor(error, message) ?? failedResult(message);
     }
     // Without a new outage, the function has kept a rejected promise, and needs a new process.
-    const waits = !requests.hasOnError || outage.isAwayOrBusy ||
+    const waits = outage.isAwayOrBusy ||
       requests.lastOutage === before;
     return waits ? outage : { message: hide(outage.description) };
   }

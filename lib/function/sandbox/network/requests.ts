@@ -37,8 +37,6 @@ export interface RecordRequests {
   pending: number;
   /** When the latest one ended, or the record began. */
   idleSinceMs: number;
-  /** The text of the record. */
-  readonly sent?: () => string;
   /** Of the latest one that failed. */
   outage?: Outage;
 }
@@ -48,8 +46,6 @@ export class Requests {
   pending = 0;
   /** Each failed request sets a new value. */
   lastOutage: Outage | undefined;
-  /** By origin, the number of answers that were no outage. */
-  readonly answers: Map<string | undefined, number> = new Map();
   readonly writes: Writes = new Writes();
   readonly #setup: NetworkSetup;
   readonly #timeoutMs: number;
@@ -78,8 +74,6 @@ export class Requests {
       if (headers["retry-after"]) {
         this.#http = { origin: originOf(request), asksPause: true };
       }
-      if (statusCode === 401 || isTemporary(statusCode)) return;
-      this.#countAnswer(originOf(request));
     });
   }
 
@@ -142,14 +136,14 @@ export class Requests {
     if (blamesRecord(error)) return undefined;
     if (error instanceof Outage) return error;
     const reason = reasonToWait(error);
-    const own = this.hasOnError && this.#ofRecord.getStore()?.outage;
+    const own = this.#ofRecord.getStore()?.outage;
     if (own && !reason) return own;
     if (this.waitsSince(before)) return this.lastOutage;
     // Many packages use `node:http` in place of `fetch`.
     if (!reason && !isTemporary(status) && !networkCodes.has(code)) {
       return undefined;
     }
-    const isRefusal = this.#isQuota(status, messageOf(error)) ||
+    const isRefusal = blame({ status }) === "quota" ||
       this.#http.asksPause === true;
     const hasArrived = isRefusal || status >= 500 || unansweredCodes.has(code);
     return this.lastOutage = new Outage(describeError(error), {
@@ -160,26 +154,16 @@ export class Requests {
     });
   }
 
-  get hasOnError(): boolean {
-    return this.#setup.hasOnError === true;
-  }
-
-  /** True if a request has met an outage after `before`, and records wait for that outage. */
+  /** True if a request has met an outage after `before`, and records wait for that outage. A source has no record to blame. */
   waitsSince(before: Outage | undefined): boolean {
     if (this.lastOutage === before) return false;
-    return !this.hasOnError || this.lastOutage!.isAwayOrBusy;
+    return this.#setup.isSource || this.lastOutage!.isAwayOrBusy;
   }
 
   #note(outage: Outage): void {
     this.lastOutage = outage;
     const own = this.#ofRecord.getStore();
     if (own) own.outage = outage;
-  }
-
-  #isQuota(status: number | undefined, message: string): boolean {
-    if (this.hasOnError) return blame({ status }) === "quota";
-    const sent = this.#ofRecord.getStore()?.sent;
-    return blame({ status, message, sent }) === "quota";
   }
 
   /** The start of the body, as one line. Empty at a source, where a body may never end. */
@@ -195,10 +179,6 @@ export class Requests {
   #route(origin: string, status?: number): string {
     const { proxies } = this.#setup;
     return proxies ? throughProxy(proxies, origin, status) : "";
-  }
-
-  #countAnswer(origin: string): void {
-    this.answers.set(origin, (this.answers.get(origin) ?? 0) + 1);
   }
 
   /** Timers have a coarse step, so each turn is counted from the time that the previous one was due. */
@@ -286,7 +266,7 @@ export class Requests {
       const untilMs = systemClock.monotonicMs() +
         retryAfterMs(asked, systemClock.nowMs());
       const reason = await this.#reasonIn(response);
-      const isRefusal = this.#isQuota(status, reason) || Boolean(asked);
+      const isRefusal = blame({ status }) === "quota" || Boolean(asked);
       const outage = new Outage(message, {
         status,
         untilMs,
@@ -300,13 +280,8 @@ export class Requests {
       response.body?.cancel().catch(() => {});
       throw outage;
     }
-    // The function can renew its token, or handle a quota. If it throws instead, the record is not at fault.
-    const reason = status === 403 ? await this.#reasonIn(response) : "";
+    // The function can renew its token. If it throws instead, the record is not at fault.
     if (status === 401) this.#note(new Outage(message, { status }));
-    else if (reason && this.#isQuota(status, reason)) {
-      const facts = { status, origin, reason, isRefusal: true };
-      this.#note(new Outage(message, facts));
-    } else this.#countAnswer(origin);
     // Some packages set their own `json`.
     return Object.defineProperty(response, "json", {
       value: exactJson,

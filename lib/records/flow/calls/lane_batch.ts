@@ -50,10 +50,6 @@ export class LaneBatch {
   refused = 0;
   /** True once a record was unclear. Records with equal ids then go in separate calls. */
   wasUnclear = false;
-  /** True if its next call must show whether the service works, so that no cache may answer. */
-  isTest = false;
-  /** Positions that failed while a later record of the same call passed. */
-  readonly overtaken: Set<number> = new Set();
   /** Time of each record's first failure, by position, in ms since the epoch. */
   readonly firstFailureMs: Map<number, number> = new Map();
   /** Buffers of outputs. A buffer is released when all its records are forwarded. */
@@ -117,28 +113,11 @@ export class LaneBatch {
     return ends[this.indexes[position]!]! - starts[this.indexes[position]!]!;
   }
 
-  hasKey(position: number): boolean {
-    return this.buffer(position).view.key(this.indexes[position]!).length > 0;
-  }
-
   /** The buffer and the index of each record from this position on that the stage has not finished. */
   *unfinished(from = 0): Iterable<readonly [RecordBuffer, number]> {
     for (let position = from; position < this.count; position++) {
       if (this.statuses[position] === RecordStatus.Done) continue;
       yield [this.buffer(position), this.indexes[position]!];
-    }
-  }
-
-  /** The last record between these positions that has passed. A dead letter keeps its failure. */
-  lastPassed(
-    from: number,
-    end: number,
-  ): readonly [RecordBuffer, number] | undefined {
-    for (let at = end - 1; at >= from; at--) {
-      if (this.statuses[at] !== RecordStatus.Done || this.failures.has(at)) {
-        continue;
-      }
-      return [this.buffer(at), this.indexes[at]!];
     }
   }
 
@@ -341,7 +320,6 @@ export class LaneBatch {
     if (this.#outputs.length > 0) this.#clearOutputs();
     this.#next = this.count = 0;
     if (this.failures.size > 0) this.failures.clear();
-    if (this.overtaken.size > 0) this.overtaken.clear();
     this.refused = 0;
     this.wasUnclear = false;
     if (this.firstFailureMs.size > 0) this.firstFailureMs.clear();

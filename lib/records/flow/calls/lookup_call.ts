@@ -76,7 +76,7 @@ export class LookupCall implements StageCall {
 
   encode(_batchId: string, nowMs: number): Uint8Array | undefined {
     const { selector, lookup } = this.#settings;
-    if (this.#cache !== undefined && !this.#batch.isTest) {
+    if (this.#cache !== undefined) {
       this.sent = this.positions.filter((position) =>
         !this.#isKnown(position, nowMs)
       );

@@ -21,8 +21,6 @@ export const shareMsMin = 20;
 export const cutMsMin = 400;
 /** Calls that must pass before a replica gets more work again than it could do in time. */
 export const passesAfterCut = 256;
-/** Time after a refusal for which a service counts as having a quota. */
-export const quotaKnownMs = 3 * 60_000;
 /** A replica that hangs is avoided for at most this time. */
 export const hungRestMsMax = 5 * 60_000;
 /** A call is overdue after this time, and after this many times the longest recent call of its stage. */
@@ -33,8 +31,3 @@ export const overdueLookMs = 1_000;
 /** If records wait this long for a service in the own pod, other pods get calls too, for at least the second time. */
 export const overflowAfterMs = 500;
 export const overflowMs = 10_000;
-/**
- * If a refused record has just passed after a long wait, no test overtakes a record of its key for twice that time,
- * because a slow quota may still fill. This is the longest such time.
- */
-export const tokenWaitMsMax = 15 * 60_000;

@@ -19,12 +19,6 @@ import { type Excess, Quota } from "./quota/quota.ts";
 
 type State = "well" | "away" | "failing" | "hung";
 
-/** The latest start and the latest end of the calls in which records passed. */
-export interface Pass {
-  readonly startMs: number;
-  readonly endMs: number;
-}
-
 /** A call, and what its replica was doing when it began. */
 export interface Call {
   readonly records: number;
@@ -33,9 +27,8 @@ export interface Call {
   /** The open calls, and their records, including this one. */
   readonly calls: number;
   readonly load: number;
-  /** The number of calls that had passed, and the latest one. */
+  /** The number of calls that had passed. */
   readonly passes: number;
-  readonly lastPass: Pass | undefined;
 }
 
 export class ReplicaModel {
@@ -43,7 +36,7 @@ export class ReplicaModel {
   readonly #retry: RetrySettings;
   readonly #random: Random;
   readonly #callsMax = new Ceiling();
-  #quota = new Quota();
+  readonly #quota = new Quota();
   #state: State = "well";
   /** Failures in a row that have led to this state. */
   #failures = 0;
@@ -52,7 +45,7 @@ export class ReplicaModel {
   #calls = 0;
   #load = 0;
   #passes = 0;
-  #lastPass: Pass | undefined;
+  #passedMs = -Infinity;
 
   constructor(size: SizeSettings, retry: RetrySettings, random: Random) {
     this.size = new CallSize(size);
@@ -72,8 +65,9 @@ export class ReplicaModel {
     return this.#calls;
   }
 
-  get lastPass(): Pass | undefined {
-    return this.#lastPass;
+  /** When the latest call has passed. */
+  get passedMs(): number {
+    return this.#passedMs;
   }
 
   /** True if another replica should get the next call. */
@@ -93,7 +87,7 @@ export class ReplicaModel {
       case "hung":
         return this.#test ? Infinity : 0;
       case "failing":
-        // A test must follow its suspect at once.
+        // The batch has its own pause before a retry.
         return this.#calls > 0 ? this.#quota.waitMs(this.#calls, nowMs) : 0;
     }
   }
@@ -118,7 +112,6 @@ export class ReplicaModel {
       calls: ++this.#calls,
       load: this.#load += records,
       passes: this.#passes,
-      lastPass: this.#lastPass,
     };
     if (this.#state !== "well") this.#test = call;
     this.#quota.began(call);
@@ -137,8 +130,7 @@ export class ReplicaModel {
   passed(call: Call): void {
     const { records, load, startMs, endMs } = call;
     this.#passes++;
-    const { startMs: latestMs = startMs } = this.#lastPass ?? {};
-    this.#lastPass = { startMs: Math.max(startMs, latestMs), endMs };
+    this.#passedMs = endMs;
     this.recover();
     if (records === 0) return;
     this.size.passed(records, load, endMs - startMs);
@@ -195,12 +187,6 @@ export class ReplicaModel {
       this.#callsMax.lower(passes, passesAfterCut);
     }
     this.failed(call, 1);
-  }
-
-  /** Notes that a record has caused the recent failures. With `isRefusal`, no quota has. */
-  acquit(isRefusal: boolean): void {
-    this.size.restore();
-    if (isRefusal) this.#quota = new Quota();
   }
 
   #backoffMs(failures: number): number {

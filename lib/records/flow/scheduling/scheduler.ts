@@ -27,8 +27,6 @@ export interface Demand {
   /** The hash of the first record's key, and its type. */
   readonly keyHash: number;
   readonly recordType: string;
-  /** The one replica that is allowed. */
-  readonly only?: string | undefined;
   /** Set if several calls share the records: a smaller size, so that the last calls end together. */
   readonly share?: number | undefined;
 }
@@ -83,7 +81,6 @@ export class StageScheduler {
   choose(demand: Demand, nowMs: number): Choice {
     if (this.#calls >= this.callsMax) return { kind: "busy", ms: Infinity };
     const among = (isOut: Exclusion) => this.#among(demand, nowMs, isOut);
-    if (demand.only !== undefined) return among((id) => id !== demand.only);
     const isAvoided: Exclusion = (_, model) => model?.isAvoided(nowMs) === true;
     if (this.evenCalls < Infinity) {
       const even = among((id, model) =>
@@ -117,9 +114,8 @@ export class StageScheduler {
     const ms = nowMs - call.startMs, all = [...this.models];
     return ms >= overdueMsMin && model.isSilentSince(call) &&
       all.every(({ size }) => ms >= overdueFactor * size.longestMs) &&
-      all.some(({ state, calls, lastPass }) =>
-        state === "well" && calls === 0 && lastPass &&
-        lastPass.endMs > call.startMs
+      all.some(({ state, calls, passedMs }) =>
+        state === "well" && calls === 0 && passedMs > call.startMs
       );
   }
 

@@ -11,28 +11,24 @@ import {
 import type { CallResult, PlanCall, StageCall } from "../calls/stage_call.ts";
 import { type Failure, unreadableAnswer } from "../failure.ts";
 import type { ServedKind, ServiceInstance } from "../ports.ts";
-import type { ChosenCall } from "../scheduling/scheduler.ts";
+import type { Choice, ChosenCall } from "../scheduling/scheduler.ts";
 import { BatchOutcomes } from "./batch_outcomes.ts";
-import { BatchRetries } from "./batch_retries.ts";
 import { CallQueue } from "./call_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import {
   type CallingBatch,
   nextAccount,
-  type NextCall,
   nextCall,
   unaccepted,
 } from "./next_call.ts";
+import { RecordRetries } from "./record_retries.ts";
 import {
+  endUnserved,
   type NextStep,
   notAllTaken,
   type Pause,
-  type Retries,
 } from "./retries.ts";
-import { StatedRetries } from "./stated_retries.ts";
 import type { ServiceCall, StageService } from "./stage_service.ts";
-import type { Held } from "./target_keys.ts";
-import { callWitness } from "./witness.ts";
 import { feedOf } from "./function_feed.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { isolationLookMs } from "../../limits.ts";
@@ -41,8 +37,6 @@ import { isolationLookMs } from "../../limits.ts";
 export interface Callee {
   readonly service: StageService;
   readonly planCall: PlanCall<ServedKind>;
-  /** Plans a call that no trace shows. */
-  readonly planTest: PlanCall<ServedKind>;
 }
 
 /** A lane, as its batches see it. */
@@ -50,16 +44,10 @@ export interface BatchLane {
   readonly isShared: boolean;
   /** The records that no batch has taken yet. */
   readonly queue: { readonly count: number };
-  /** True if the service may get its records in any order. */
-  readonly isUnordered: boolean;
   /** True if an earlier batch can have records with the same keys. */
   isAhead(run: BatchRun): boolean;
-  /** Adds queued records to a batch that has `rest` records behind its failed ones. Returns false if there are none. */
-  takeMore(run: BatchRun, rest: number): boolean;
   /** Adds queued records to a batch whose function has a free place. Returns false if it cannot. */
   extend(run: BatchRun): boolean;
-  /** A record behind this position that has passed. */
-  passedBehind(run: BatchRun, position: number): Held | undefined;
   finished(run: BatchRun): void;
   /** Forwards all results that no earlier record holds back. */
   forward(): void;
@@ -78,7 +66,7 @@ export class BatchRun {
   readonly #calling: CallingBatch;
   readonly #outcomes: BatchOutcomes;
   /** Defined once a call has failed. */
-  #retries: Retries | undefined;
+  #retries: RecordRetries | undefined;
   /** True if `#retries` is from before an edit of the failure policies. */
   #areRetriesOld = false;
   #done = 0;
@@ -99,12 +87,7 @@ export class BatchRun {
     return this.#calls.count;
   }
 
-  /** Number of unfinished records that failed while a later record of the same call passed. */
-  get overtaken(): number {
-    return this.#calls.countIn(this.batch.overtaken);
-  }
-
-  /** The failure of a record that `on_error: block` holds. */
+  /** The failure of the record that holds up the lane. */
   get blocked(): Failure | undefined {
     return this.#retries?.blocked;
   }
@@ -128,7 +111,7 @@ export class BatchRun {
     const positions = firstPositions(this.batch.count);
     if (from > 0) return this.#calls.append(positions.subarray(from));
     invariant(this.#calls.isEmpty, "a batch begins without planned calls");
-    this.#calls.begin(positions);
+    this.#calls.put(positions);
     this.#state = "ready";
   }
 
@@ -149,7 +132,7 @@ export class BatchRun {
     return Infinity;
   }
 
-  /** Gives the records all their attempts again. A running call can be a test, so its inquiry still gets the answer. */
+  /** Gives the records all their attempts again. */
   policiesChanged(): void {
     this.batch.attempts.fill(0);
     this.#areRetriesOld = this.#retries !== undefined;
@@ -163,7 +146,6 @@ export class BatchRun {
   skip(slots: ReadonlySet<number>): void {
     const isSkipped = (at: number) => slots.has(this.batch.slots[at]!);
     if (this.#state !== "ready" || !this.#calls.some(isSkipped)) return;
-    this.#retries?.inquiry?.end();
     const skipped = Uint32Array.from(this.#calls.takeOut(isSkipped));
     this.#state = "calling";
     this.#outcomes.skip(skipped);
@@ -199,10 +181,7 @@ export class BatchRun {
     const { positions: planned } = this.#calls.next;
     const fences = tracker.fencesOf(this.batch.slots, planned);
     if (fences.some(isClosed)) return void this.#stage.withdraw();
-    const inquiry = this.#retries?.inquiry;
-    const only = inquiry?.instanceId;
-    this.batch.isTest = inquiry?.isTesting === true;
-    const choice = nextCall(this.#calling, { chosen, only }, nowMs);
+    const choice = nextCall(this.#calling, chosen, nowMs);
     if (choice?.kind !== "call") return choice && this.#withoutCall(choice);
     const { instance } = choice, { positions } = this.#calls.next;
     if ((instance.batchesMax ?? 1) === 1 && lane.isAhead(this)) {
@@ -211,9 +190,6 @@ export class BatchRun {
     if (!this.#callee.service.isolation.admits(this.batch)) {
       return isolationLookMs;
     }
-    inquiry?.calls(instance.id);
-    const witness = inquiry?.witness;
-    if (witness) return void this.#callWitness(instance, witness);
     const call = this.#callee.planCall(this.batch, positions, instance);
     const { length } = call.positions;
     if (length < positions.length) return void this.#calls.splitAt(length);
@@ -227,19 +203,12 @@ export class BatchRun {
     );
   }
 
-  #withoutCall(choice: Exclude<NextCall, ChosenCall>): number | undefined {
-    if (choice.kind === "gone") {
-      return void this.#failures.inquiry?.lostInstance();
-    }
+  #withoutCall(choice: Exclude<Choice, ChosenCall>): number | undefined {
     if (choice.kind === "unaccepted") {
       return void this.#follow(unaccepted(this.#calling));
     }
-    const inquiry = this.#retries?.inquiry;
-    const isPaced = choice.kind === "busy" &&
-      (this.#stage.rate || choice.ms < Infinity);
-    if (inquiry && isPaced) inquiry.wasHeldBack = true;
     return this.#callee.service.waitMsAfter(choice) ??
-      void this.#follow(this.#failures.withoutService());
+      void this.#follow(endUnserved(this.#calling));
   }
 
   #call(
@@ -259,9 +228,7 @@ export class BatchRun {
       return this.#follow(this.#read(undefined, call, cached));
     }
     const { count } = this.batch;
-    const feed = this.#retries?.inquiry?.instanceId
-      ? undefined
-      : feedOf(this.#calling, fences, () => this.#lane.extend(this));
+    const feed = feedOf(this.#calling, fences, () => this.#lane.extend(this));
     service.call(instance, request, {
       feed,
       records: call.sent.length,
@@ -275,7 +242,7 @@ export class BatchRun {
         if (!this.busy) return;
         const isExtended = this.batch.count > count;
         const step = this.#read(answer, call, ended, feed !== undefined);
-        if (isExtended) this.#calls.joinAll();
+        if (isExtended) this.#calls.join();
         this.#ended(step, feed !== undefined && this.#stage.isHeld);
       },
       failed: (error, ended) => {
@@ -291,13 +258,6 @@ export class BatchRun {
         if (ended.isUnanswered) this.#stage.counters.repeated += length;
         this.#ended(this.#failures.failed(error, ended));
       },
-    });
-  }
-
-  #callWitness(instance: ServiceInstance, witness: Held): void {
-    this.#state = "calling";
-    callWitness(this.#stage, this.#callee, instance, witness, (hasPassed) => {
-      if (this.busy) this.#ended(this.#failures.witnessed?.(hasPassed));
     });
   }
 
@@ -341,26 +301,15 @@ export class BatchRun {
   }
 
   /** Created when the first call fails. */
-  get #failures(): Retries {
-    return this.#retries ??= this.#newRetries();
+  get #failures(): RecordRetries {
+    return this.#retries ??= new RecordRetries(this.#calling);
   }
 
   #renewRetries(): void {
     this.#areRetriesOld = false;
-    this.#retries?.inquiry?.end();
     this.#callee.service.isolation.delete(this.batch);
-    this.#retries = this.#newRetries();
+    this.#retries = new RecordRetries(this.#calling);
     this.#pause = undefined;
-  }
-
-  #newRetries(): Retries {
-    if (this.#stage.settings.onError) return new StatedRetries(this.#calling);
-    const lane = this.#lane;
-    return new BatchRetries(this.#calling, {
-      takeMore: () => lane.takeMore(this, this.#calls.rest.length),
-      isUnordered: () => lane.isUnordered,
-      passedBehind: (position) => lane.passedBehind(this, position),
-    });
   }
 
   /** With `isLast`, the unfinished records return to the queue, where a stop can leave them. */
@@ -375,7 +324,6 @@ export class BatchRun {
   #giveBack(): void {
     if (this.#state !== "ready") return;
     const { batch } = this;
-    this.#retries?.inquiry?.end();
     const left = Uint32Array.from(this.#calls.takeOut(() => true)).sort();
     for (const at of left.toReversed()) {
       this.#stage.putBack(batch.buffer(at), batch.indexes.slice(at, at + 1));

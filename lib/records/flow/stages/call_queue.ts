@@ -14,8 +14,6 @@ export interface PlannedCall {
 export class CallQueue {
   /** In reverse order: the next call is the last element. */
   readonly #calls: PlannedCall[] = [];
-  /** First positions of the parts that were added to the batch later. */
-  readonly #appended: number[] = [];
 
   get isEmpty(): boolean {
     return this.#calls.length === 0;
@@ -46,100 +44,25 @@ export class CallQueue {
     }
   }
 
-  /** Plans one call for a new batch. */
-  begin(positions: Uint32Array): void {
-    this.#appended.length = 0;
-    this.put(positions);
-  }
-
   /** Plans a call behind all others, for records that were added to the batch. */
   append(positions: Uint32Array): void {
-    this.#appended.push(positions[0]!);
     this.#calls.unshift({ positions, grouped: false });
   }
 
-  /**
-   * Joins calls that were split, but keeps separate the parts that were added later. Does nothing if a call is for
-   * one instance.
-   */
+  /** Joins all calls. Does nothing if a call is for one instance. */
   join(): void {
     if (this.#calls.length < 2) return;
     if (this.#calls.some(({ grouped }) => grouped)) return;
-    const all = Uint32Array.from([...this.next.positions, ...this.rest]).sort();
-    const starts = [0, ...this.#appended, Infinity];
-    this.#calls.length = 0;
-    for (let n = starts.length - 2; n >= 0; n--) {
-      const part = all.filter((position) =>
-        position >= starts[n]! && position < starts[n + 1]!
-      );
-      if (part.length > 0) this.put(part);
-    }
-  }
-
-  /** Joins all calls, also the parts that were added later. */
-  joinAll(): void {
-    this.#appended.length = 0;
-    this.join();
-  }
-
-  /** The positions behind the next call, in order. */
-  get rest(): readonly number[] {
-    return this.#calls.slice(0, -1).reverse().flatMap(({ positions }) => [
-      ...positions,
-    ]);
-  }
-
-  /** Moves a position out of its call into a call of its own, which comes next. */
-  pull(position: number): void {
-    const at = this.#calls.findIndex(({ positions }) =>
-      positions.includes(position)
-    );
-    const { positions, grouped } = this.#calls[at]!;
-    const others = positions.filter((other) => other !== position);
-    this.#calls.splice(
-      at,
-      1,
-      ...others.length ? [{ positions: others, grouped }] : [],
-    );
-    this.put(Uint32Array.of(position));
-  }
-
-  /** Moves the single position of the next call back to its place in the batch. */
-  pushBack(): void {
-    const [position] = this.take().positions;
-    const after = this.#calls.findLastIndex(({ positions }, at) =>
-      at < this.#calls.length - 1 &&
-      positions[positions.length - 1]! > position!
-    );
-    const call = this.#calls[after];
-    if (
-      call === undefined || call.grouped || call.positions[0]! > position!
-    ) {
-      const alone = { positions: Uint32Array.of(position!), grouped: false };
-      this.#calls.splice(after + 1, 0, alone);
-      return;
-    }
-    const positions = new Uint32Array(call.positions.length + 1);
-    positions.set(call.positions);
-    positions[call.positions.length] = position!;
-    positions.sort();
-    this.#calls[after] = { positions, grouped: false };
+    const all = this.#calls.splice(0).flatMap((
+      { positions },
+    ) => [...positions]);
+    this.put(Uint32Array.from(all).sort());
   }
 
   /** Number of positions in all calls. */
   get count(): number {
     return this.#calls.reduce(
       (sum, { positions }) => sum + positions.length,
-      0,
-    );
-  }
-
-  /** Number of planned positions that are in this set. */
-  countIn(set: ReadonlySet<number>): number {
-    if (set.size === 0) return 0;
-    return this.#calls.reduce(
-      (sum, { positions }) =>
-        sum + positions.filter((at) => set.has(at)).length,
       0,
     );
   }

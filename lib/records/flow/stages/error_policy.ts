@@ -1,8 +1,10 @@
 // Pure: no I/O, no clock, no randomness.
-/** The whole rule of a stage with `on_error: dead_letter` or `on_error: block`. It reads statuses, and no words. */
+/**
+ * Decides what becomes of a failed record. This is the table "Who is at fault" of the manual. It reads statuses, and
+ * no words, because a record may become a dead letter only if its server or its code has said so.
+ */
 import { type Blame, blame } from "../../../base/blame.ts";
 import {
-  Code,
   type ConveyorError,
   isDroppedByServer,
   isTooLargeForProxy,
@@ -10,8 +12,14 @@ import {
 } from "../../../base/errors.ts";
 import type { StageSettings } from "../../pipeline/types.ts";
 
-/** What the server or the code has said. "away" includes a server that is busy. */
-export type FailureCause = "bad record" | "away" | "other";
+/** What the server or the code has said. */
+export type FailureCause =
+  | "bad record"
+  /** No outage can explain the failure: a lookup has found no row, or a function without `hosts` has failed. */
+  | "no outage"
+  /** The server is away or busy. */
+  | "away"
+  | "other";
 
 /** A record that waits uses up no attempt. */
 export type RecordFate = "dead letter" | "wait" | "retry";
@@ -20,17 +28,19 @@ export type RecordFate = "dead letter" | "wait" | "retry";
 export function fateOf(
   cause: FailureCause,
   attempts: number,
-  { onError, retry }: Pick<StageSettings, "onError" | "retry">,
+  stage: Pick<StageSettings, "onError" | "retry" | "stopsAtFailure">,
 ): RecordFate {
-  if (cause === "bad record") return "dead letter";
   if (cause === "away") return "wait";
-  if (onError !== "dead_letter") return "retry";
-  return attempts < retry.maxAttempts ? "retry" : "dead letter";
+  if (stage.stopsAtFailure) return "retry";
+  if (cause === "bad record") return "dead letter";
+  const onError = stage.onError ??
+    (cause === "no outage" ? "dead_letter" : "block");
+  if (onError === "block") return "retry";
+  return attempts < stage.retry.maxAttempts ? "retry" : "dead letter";
 }
 
 /** Reads the status of a failed call. */
 export function causeOf(error: ConveyorError): FailureCause {
-  const { code, retryDelayMs } = error;
   if (isTooLargeForProxy(error.cause)) return "other";
   if (isDroppedByServer(error)) return "other";
   switch (blameByStatus(error)) {
@@ -40,9 +50,8 @@ export function causeOf(error: ConveyorError): FailureCause {
     case "server":
     case "unavailable":
       return "away";
-    case "unable":
     case "either":
-      return code === Code.Unauthenticated || retryDelayMs ? "away" : "other";
+      return error.retryDelayMs ? "away" : "other";
   }
 }
 

@@ -67,7 +67,6 @@ export function fencedCall(
     isFull: limits.isFull,
     isRated: endRated !== undefined,
     hasReplacesBy: stage.settings.targetKey?.from === "stage",
-    hasOnError: stage.settings.onError !== undefined,
     lostAnswer: () => isLost = true,
     progressed: () => {
       hasProgressed = true;

@@ -25,11 +25,6 @@ export class Isolation {
     this.release(batch);
   }
 
-  clear(): void {
-    this.#suspects.clear();
-    this.#holder = undefined;
-  }
-
   /** True if the batch may call now. A suspect first stops new calls, and waits for the open ones. */
   admits(batch: LaneBatch): boolean {
     if (this.has(batch)) this.#holder ??= batch;

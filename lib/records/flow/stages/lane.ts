@@ -13,10 +13,9 @@ import { type BatchLane, BatchRun, type Callee } from "./batch_run.ts";
 import { watchTaken } from "./fenced_call.ts";
 import { LaneQueue } from "./lane_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
-import type { Held } from "./target_keys.ts";
 import { invariant } from "../../../base/invariant.ts";
 
-/** Records that a batch has taken at one time, up to the position `end`. A batch in doubt takes more later. */
+/** Records that a batch has taken at one time, up to the position `end`. The batch of a function can take more later. */
 interface Part {
   readonly run: BatchRun;
   readonly end: number;
@@ -77,11 +76,6 @@ export class Lane implements BatchLane {
       this.#records < this.#stage.windowRecords;
   }
 
-  get isUnordered(): boolean {
-    return this.isShared ||
-      this.#window.some(({ run }) => run !== this.#window[0]!.run);
-  }
-
   isAhead(run: BatchRun): boolean {
     return !this.isShared && this.#window[0]!.run !== run;
   }
@@ -95,35 +89,11 @@ export class Lane implements BatchLane {
     return run;
   }
 
-  takeMore(run: BatchRun, rest: number): boolean {
-    // Other calls could have these records, so a shared lane gives few.
-    const count = Math.min(
-      this.queue.count,
-      this.isShared ? rest + 1 : Infinity,
-    );
-    const more = this.#stage.takeableInDoubt(count, rest);
-    if (more > 0) this.#take(run, more);
-    return more > 0;
-  }
-
   extend(run: BatchRun): boolean {
     const { count } = this.queue;
     const more = count > 0 ? this.#stage.takeable(count, this.account) : 0;
     if (more > 0) this.#take(run, more);
     return more > 0;
-  }
-
-  passedBehind(run: BatchRun, position: number): Held | undefined {
-    // A new record is the better test, as the service can have an old one in its cache.
-    if (this.queue.count > 0) return undefined;
-    const window = this.#window;
-    const at = window.findIndex((it) => it.run === run && it.end > position);
-    for (const { run: { batch }, end } of window.slice(at)) {
-      const passed = batch === run.batch
-        ? batch.lastPassed(position, batch.count)
-        : batch.lastPassed(0, end);
-      if (passed) return passed;
-    }
   }
 
   finished(run: BatchRun): void {

@@ -12,19 +12,12 @@ export interface LaneStage extends StageScope {
   readonly makesOutputs: boolean;
   /** Records that no service has processed yet. */
   readonly unfinished: number;
-  /** Unfinished records that failed while a later record of the same call passed. */
-  readonly overtaken: number;
   /** Records that the open batches of a shared lane may have together. */
   readonly windowRecords: number;
   /** True while the stage begins no batch, as before a stop. */
   readonly isHeld: boolean;
   /** Returns how many of `count` queued records of this source the lane can take now. 0 if it must wait. */
   takeable(count: number, account: SourceAccount): number;
-  /**
-   * As `takeable`, but for a batch that needs more records to find out which ones fail. It has `rest` records behind
-   * the failed ones.
-   */
-  takeableInDoubt(count: number, rest: number): number;
   /** False while the next stages have no room for the rest of a batch of this source. */
   mayContinue(account: SourceAccount): boolean;
   /** The most records of this source for whose outputs a call has room. */

@@ -17,17 +17,8 @@ export interface CallingBatch {
   readonly calls: CallQueue;
 }
 
-/** With "gone", the required replica takes no calls, so the batch must allow any replica. */
-export type NextCall = Choice | { readonly kind: "gone" };
-
-/** What binds a call to a replica. */
-interface Ties {
-  /** The replica that an inquiry tests. */
-  readonly only?: string | undefined;
-}
-
 /** A call with so many records, of which this is the first. */
-interface Wish extends Ties {
+interface Wish {
   readonly buffer: RecordBuffer;
   readonly index: number;
   readonly records: number;
@@ -37,7 +28,7 @@ interface Wish extends Ties {
 export function chooseFor(
   { settings }: LaneStage,
   { scheduler }: StageService,
-  { buffer, index, records, share, only }: Wish,
+  { buffer, index, records, share }: Wish,
   nowMs: number,
 ): Choice {
   const keyHash = isByKey(settings)
@@ -46,33 +37,28 @@ export function chooseFor(
     ? buffer.partition(index)
     : 0;
   const recordType = buffer.view.recordTypes[index]!;
-  const demand = { records, share, keyHash, recordType, only };
-  return scheduler.choose(demand, nowMs);
+  return scheduler.choose({ records, share, keyHash, recordType }, nowMs);
 }
 
 /** Undefined if the calls were grouped, so that the batch must ask again. */
 export function nextCall(
   calling: CallingBatch,
-  { chosen, only }: Ties & { readonly chosen: ChosenCall | undefined },
+  chosen: ChosenCall | undefined,
   nowMs: number,
-): NextCall | undefined {
+): Choice | undefined {
   const { stage, service, batch, calls } = calling;
   const { positions, grouped } = calls.next, first = positions[0]!;
-  const choose = (at: number, records: number, ties?: Ties): Choice => {
+  const choose = (at: number, records: number): Choice => {
     const buffer = batch.buffer(at), index = batch.indexes[at]!;
     return chooseFor(
       stage,
       service,
-      { buffer, index, records, ...ties },
+      { buffer, index, records },
       nowMs,
     );
   };
-  const choice = chosen ?? choose(first, positions.length, { only });
-  if (choice.kind !== "call") {
-    const isGone = only !== undefined && choice.kind !== "busy" &&
-      (choice.kind !== "wait" || choose(first, 1).kind === "call");
-    return isGone ? { kind: "gone" } : choice;
-  }
+  const choice = chosen ?? choose(first, positions.length);
+  if (choice.kind !== "call") return choice;
   if (isByKey(stage.settings) && !grouped) {
     return void groupByKey(calls, (at) => choose(at, 1));
   }
@@ -99,8 +85,7 @@ function countFor(
   nowMs: number,
 ): number {
   const { stage, service: { bytesMax, partitions }, batch, calls } = calling;
-  const { positions } = calls.next, { rate } = stage;
-  const isCached = batch.isTest ? undefined : stage.isCached;
+  const { positions } = calls.next, { rate, isCached } = stage;
   const fitting = stage.callRecordsMax(nextAccount(calling));
   let count = Math.min(positions.length, recordsMax, fitting);
   const sentMax = Math.min(records, rate?.allowed(nowMs) ?? Infinity);

@@ -1,8 +1,6 @@
-/** How a batch handles failures, and the steps that are the same for each value of `on_error`. */
-import type { ConveyorError } from "../../../base/errors.ts";
+/** The steps that a batch can take after a failure. */
 import { RecordStatus } from "../calls/lane_batch.ts";
 import type { Failure } from "../failure.ts";
-import type { Inquiry } from "./inquiry.ts";
 import type { CallingBatch } from "./next_call.ts";
 import { noteError } from "./stage_errors.ts";
 import type { ServiceCall } from "./stage_service.ts";
@@ -19,22 +17,6 @@ export interface NextStep {
   /** Records that end here, as the stage continues without its service. */
   readonly dropped: Uint32Array;
   readonly pause: Pause | undefined;
-}
-
-export interface Retries {
-  /** Only a stage with `on_error: test` has an inquiry, and sends witnesses. */
-  readonly inquiry?: Inquiry;
-  witnessed?(hasPassed: boolean): NextStep;
-  /** The failure of a record that `on_error: block` holds. */
-  readonly blocked?: Failure | undefined;
-  /** Handles a successful call, which was removed from the queue. */
-  passed(positions: Uint32Array): NextStep;
-  /** Handles a call that has failed as a whole. */
-  failed(error: ConveyorError, call: ServiceCall): NextStep;
-  /** Handles an answer in which records failed or were not tried. `sent` are the positions that were in the request. */
-  refused(sent: Uint32Array, call: ServiceCall): NextStep;
-  /** Ends the records of the next call, as the stage continues without its service. */
-  withoutService(): NextStep;
 }
 
 const none = new Uint32Array(0);

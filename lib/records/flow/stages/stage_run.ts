@@ -6,7 +6,6 @@
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { SourceAccount } from "../acks/budget.ts";
-import { othersAskedMax } from "../../limits.ts";
 import { haveSamePolicies } from "../../pipeline/failure_policies.ts";
 import { targetsOf } from "../../pipeline/route.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
@@ -217,16 +216,6 @@ export class StageRun implements LaneStage {
     return this.#fitting(Math.min(count, this.callRecordsMax(account)));
   }
 
-  /**
-   * Starts with a few records, as these may fail too and would fill the next stages. A few records are taken even if
-   * there is no room, as the stage would otherwise stop forever.
-   */
-  takeableInDoubt(count: number, rest: number): number {
-    if (this.deadLetters.blocks) return 0;
-    const few = Math.min(count, othersAskedMax);
-    return this.#fitting(Math.min(count, Math.max(few, 2 * rest))) || few;
-  }
-
   callRecordsMax(account: SourceAccount): number {
     return this.makesOutputs
       ? this.outputs.recordsMax(account, this.#working.length)
@@ -278,10 +267,6 @@ export class StageRun implements LaneStage {
       (sum, run) => sum + run.unfinished,
       this.#waiting,
     );
-  }
-
-  get overtaken(): number {
-    return this.#working.reduce((sum, run) => sum + run.overtaken, 0);
   }
 
   wake(isServiceBack = false): void {
@@ -432,7 +417,7 @@ export class StageRun implements LaneStage {
 
   /**
    * Without room for outputs, the stage goes on only if the next stages have finished their records. So a source never
-   * waits for itself. One record may be left there, because only a further one can show that it is bad.
+   * waits for itself. One record may be left there, so that a blocked record holds up no other lane.
    */
   #mayMakeMore(account: SourceAccount): boolean {
     this.lacksOutputRoom = this.run.context.budget.outputRoom(account) <= 0;

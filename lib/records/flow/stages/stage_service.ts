@@ -5,7 +5,7 @@ import {
   isTooLargeForProxy,
   UnansweredError,
 } from "../../../base/errors.ts";
-import { blame } from "../../../base/blame.ts";
+import { blame, namesQuota } from "../../../base/blame.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import {
   functionQuotaPausesMax,
@@ -80,8 +80,6 @@ export class StageService {
   isUnreached = false;
   /** Bytes of records in one call that a proxy before the service lets pass. */
   bytesMax = Infinity;
-  /** Dead letters without proof since the last success. */
-  unproven = 0;
   readonly #stage: StageScope;
   readonly #served: ServedStage & { replicasWanted: number };
   #overflow: Overflow;
@@ -122,7 +120,7 @@ export class StageService {
     const { pipelineId, stageId, pulled } = served;
     this.scheduler = new StageScheduler(
       settings,
-      ({ keyHash, recordType, only }, leaveOut) =>
+      ({ keyHash, recordType }, leaveOut) =>
         this.#pick({
           kind,
           pipelineId,
@@ -135,7 +133,7 @@ export class StageService {
           leaveOut,
           wake,
           keepsPod: keepsPod(settings) && !this.#overlap,
-          keptId: only ?? this.#kept.idIn(this.scheduler),
+          keptId: this.#kept.idIn(this.scheduler),
         }),
       context.ports.random,
     );
@@ -270,15 +268,10 @@ export class StageService {
     });
   }
 
-  /** Stands for a call that a cache has answered. It has no records, and proves nothing. */
+  /** Stands for a call that a cache has answered. It has no records. */
   cachedCall(instance: ServiceInstance, nowMs: number): ServiceCall {
     const counts = { records: 0, calls: 0, load: 0, passes: 0 };
-    const timed = {
-      ...counts,
-      startMs: nowMs,
-      endMs: nowMs,
-      lastPass: undefined,
-    };
+    const timed = { ...counts, startMs: nowMs, endMs: nowMs };
     return { instance, model: this.scheduler.modelOf(instance), timed };
   }
 
@@ -286,7 +279,7 @@ export class StageService {
   succeeded(call: ServiceCall, records: number): void {
     const { counters } = this.#stage, { model, timed } = call;
     const isBack = this.#outages > 0, ms = timed.endMs - timed.startMs;
-    this.#outages = this.#failures = this.unproven = 0;
+    this.#outages = this.#failures = 0;
     this.trouble = undefined;
     this.awaitedQuota = this.#refusedSinceMs = undefined;
     counters.countCall(ms, records, timed.endMs);
@@ -315,7 +308,7 @@ export class StageService {
     } else this.trouble = failure;
   }
 
-  /** Notes that many records failed in a row and none passed, so the service is at fault. */
+  /** Notes that no instance can take the next record. */
   markAtFault(failure: Failure): void {
     this.#kept.leave();
     this.#countOutage();
@@ -329,13 +322,9 @@ export class StageService {
     if (isBlocked) this.#kept.leave();
   }
 
-  /** Notes that records were at fault and not the service. `unproven` is the number of records without proof. `refusal` is their "busy". */
-  recordsAtFault(unproven: number, refusal: Failure | undefined): void {
-    const hasNoQuota = refusal !== undefined &&
-      this.refusals.convicted(refusal.message, this.#nowMs);
-    for (const model of this.scheduler.models) model.acquit(hasNoQuota);
-    this.unproven += unproven;
-    this.trouble = undefined;
+  /** Notes that records have caused the recent failures, and not the size of their calls. */
+  recordsAtFault(): void {
+    for (const { size } of this.scheduler.models) size.restore();
   }
 
   /**
@@ -346,11 +335,6 @@ export class StageService {
     const isRecent = this.#nowMs - (this.passedMs ?? -Infinity) < quotaFillMs;
     const { onUnavailable } = this.#stage.settings;
     if (isRecent && onUnavailable === "block") this.trouble = undefined;
-  }
-
-  /** Forgets the pace. It comes from the refusals of a suspect, and would only delay the other records. */
-  quotaTestPassed(): void {
-    for (const model of this.scheduler.models) model.acquit(true);
   }
 
   get #nowMs(): number {
@@ -390,12 +374,12 @@ export class StageService {
     if (isLong && onUnavailable === "block") this.trouble = undefined;
   }
 
-  /** A function's quota is no trouble while it may still fill, or while the function tests whether a record is the cause. */
+  /** A function's quota is no trouble while it may still fill. */
   #awaitsFunctionQuota({ message }: Failure, pauseMs = 0): boolean {
     const { selector, onUnavailable } = this.#stage.settings;
     const isUsual = selector.hosted?.kind === "function" &&
       onUnavailable === "block" && pauseMs <= quotaFillMs &&
-      blame({ message }) === "quota";
+      namesQuota(message);
     if (!isUsual) return false;
     this.#refusedSinceMs ??= this.#nowMs;
     return this.#nowMs - this.#refusedSinceMs <

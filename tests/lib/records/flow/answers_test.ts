@@ -1,5 +1,7 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import {
+  givesUp,
+  givesUpAfter,
   retries,
   straight,
   through,
@@ -132,7 +134,7 @@ Deno.test("Flow makes a dead letter of a record that never gets a result, and co
       { originalId: stranger, status: 1, outputRecords: [order(50)] },
     ],
   }));
-  world.flow.setPipeline(through("transform", retries(3, 10)));
+  world.flow.setPipeline(through("transform", givesUpAfter(3, 10)));
   const source = world.source();
   source.push(orders(1, 5));
   assert(world.time.runUntil(() => source.acks.length === 5, 5_000));
@@ -155,7 +157,7 @@ Deno.test("Flow retries a record with an error or without a status, and stores t
       errorMessage: "no such currency",
     })),
   }));
-  world.flow.setPipeline(through("transform", retries(2, 10)));
+  world.flow.setPipeline(through("transform", givesUpAfter(2, 10)));
   const source = world.source();
   source.push(orders(1, 2));
   assert(world.time.runUntil(() => source.acks.length === 2, 5_000));
@@ -182,7 +184,7 @@ Deno.test("Flow makes a dead letter if a transform reports success without a rec
       status: id.sequenceNumber === 1n ? 1 : 2,
     })),
   }));
-  world.flow.setPipeline(through("transform"));
+  world.flow.setPipeline(through("transform", givesUp));
   const source = world.source();
   source.push(orders(1, 2));
   assert(world.time.runUntil(() => source.acks.length === 2, 60_000));
@@ -212,10 +214,7 @@ Deno.test("Flow makes no dead letters if a service does not answer in protobuf",
   world.time.pass(50);
   broken = false;
   assert(world.time.runUntil(() => source.acks.length === 100, 20_000));
-  assert(world.letters.length <= 3, `${world.letters.length}`);
-  for (const { errorCode } of world.letters) {
-    assertEquals(errorCode, "INTERNAL");
-  }
+  assertEquals(world.letters, []);
   world.flow.close();
 });
 
@@ -229,7 +228,7 @@ Deno.test("Flow uses the status of the batch if a sink returns no results", () =
   ) {
     const world = new FlowWorld();
     world.serve("archive", () => ({ status }));
-    world.flow.setPipeline(straight(retries(2, 10)));
+    world.flow.setPipeline(straight(givesUpAfter(2, 10)));
     const source = world.source();
     source.push(orders(1, 2));
     assert(world.time.runUntil(() => source.acks.length === 2, 5_000));
@@ -239,7 +238,7 @@ Deno.test("Flow uses the status of the batch if a sink returns no results", () =
   }
 });
 
-Deno.test("Flow treats a sink as unavailable if it fails every batch without results", () => {
+Deno.test("Flow waits for a sink that fails every batch without results", () => {
   const world = new FlowWorld();
   let broken = true;
   world.serve(
@@ -250,11 +249,11 @@ Deno.test("Flow treats a sink as unavailable if it fails every batch without res
   const source = world.source();
   source.push(orders(1, 1_000));
   world.time.pass(10_000);
-  assert(world.letters.length < 20, `${world.letters.length} were given up`);
+  assertEquals(world.letters, []);
   const { trouble } = world.flow.report("orders")!.stages.get("archive")!;
   assertEquals(world.flow.troubledIds, ["orders"]);
-  assertEquals(
-    trouble?.message,
+  assertStringIncludes(
+    trouble!.message,
     "Cannot write batch: the sink failed and returned no results",
   );
   broken = false;
@@ -275,7 +274,7 @@ Deno.test("Flow refuses outputs of a transform without a source id", () => {
           : result
       ),
     }));
-    world.flow.setPipeline(through("transform", retries(2, 10)));
+    world.flow.setPipeline(through("transform", givesUpAfter(2, 10)));
     const source = world.source();
     source.push(orders(1, 3));
     assert(world.time.runUntil(() => source.acks.length === 3, 10_000));

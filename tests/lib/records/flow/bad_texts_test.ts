@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import {
-  retries,
+  givesUpAfter,
   straight,
   through,
 } from "../../../fixtures/flow/flow_pipelines.ts";
@@ -59,7 +59,7 @@ Deno.test("Flow makes a dead letter only of the record for which its transform r
     }));
     return { bytes: inLatin1(processResponseMessage.encode({ results })) };
   });
-  world.flow.setPipeline(through("transform", retries(2, 10)));
+  world.flow.setPipeline(through("transform", givesUpAfter(2, 10)));
   const source = world.source();
   source.push(orders(1, 3));
   assert(world.time.runUntil(() => source.acks.length === 3, 60_000));
@@ -83,7 +83,7 @@ Deno.test("Flow makes a dead letter only of the record for which its lookup retu
     }));
     return { bytes: inLatin1(lookupResponseMessage.encode({ results })) };
   });
-  world.flow.setPipeline(through("lookup", retries(2, 10)));
+  world.flow.setPipeline(through("lookup", givesUpAfter(2, 10)));
   const source = world.source();
   source.push(orders(1, 3));
   assert(world.time.runUntil(() => source.acks.length === 3, 60_000));

@@ -87,11 +87,10 @@ class Shop extends FlowWorld {
 const slowly = "retry: { initial_backoff: 1h }";
 const edits: readonly [before: string, after: string, Code, bad: number[]][] = [
   ["on_error: block", "on_error: dead_letter", Code.Internal, [3]],
-  ["on_error: block", "", Code.Internal, [3]],
   ["", "on_error: dead_letter", Code.Internal, all],
   ["", "on_unavailable: dead_letter", Code.Unavailable, all],
   [slowly, "on_unavailable: dead_letter", Code.Unavailable, all],
-  [slowly, "", Code.Internal, [3]],
+  [slowly, "on_error: dead_letter", Code.Internal, [3]],
 ];
 
 for (const [before, after, error, bad] of edits) {

@@ -8,6 +8,7 @@ import type { FailedRecord } from "../../../../lib/records/flow/ports.ts";
 import { letterBytesAtOnce } from "../../../../lib/records/limits.ts";
 import {
   batches,
+  givesUpAfter,
   retries,
   straight,
   through,
@@ -93,7 +94,7 @@ Deno.test("Flow stores the times of the first and the last failure", () => {
       retryable: true,
     })),
   }));
-  world.flow.setPipeline(straight(retries(5, 100)));
+  world.flow.setPipeline(straight(givesUpAfter(5, 100)));
   const source = world.source();
   const startMs = world.time.nowMs();
   source.push([order(1)]);
@@ -354,7 +355,7 @@ Deno.test("Flow stores a dead letter for each failed part of a split record", ()
 Deno.test("Flow.replayFirst() resolves for each of many dead letters that fail again", async () => {
   const world = new FlowWorld();
   world.serve("archive", failsWith(Code.Internal));
-  world.flow.setPipeline(straight(retries(2, 10)));
+  world.flow.setPipeline(straight(givesUpAfter(2, 10)));
   const source = world.source();
   source.push([order(1)]);
   assert(world.time.runUntil(() => source.acks.length === 1));

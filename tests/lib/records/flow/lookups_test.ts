@@ -6,6 +6,7 @@ import { LookupMissPolicy } from "../../../../proto/messages/router.ts";
 import {
   batches,
   duration,
+  givesUpAfter,
   retries,
   through,
 } from "../../../fixtures/flow/flow_pipelines.ts";
@@ -142,7 +143,7 @@ Deno.test("Flow retries a record that a lookup fails, and stores the lookup's me
   world.serve("enrich", cities);
   world.flow.setPipeline(through("lookup", {
     ...lookup(LookupMissPolicy.PassThrough, 60_000),
-    ...retries(2, 10),
+    ...givesUpAfter(2, 10),
   }));
   const source = world.source();
   source.push([visit(1, "war"), visit(2, "bern")]);
@@ -165,7 +166,10 @@ Deno.test("Flow stores the latest message of a lookup in the dead letter", () =>
     };
   });
   world.flow.setPipeline(
-    through("lookup", { ...lookup(LookupMissPolicy.Error), ...retries(2, 10) }),
+    through("lookup", {
+      ...lookup(LookupMissPolicy.Error),
+      ...givesUpAfter(2, 10),
+    }),
   );
   const source = world.source();
   source.push([visit(1, "bern")]);
@@ -327,7 +331,7 @@ Deno.test("Flow finishes a record from the cache once if all other records of it
   }
 });
 
-Deno.test("Flow takes no cached answer as proof that a lookup works", () => {
+Deno.test("Flow makes no dead letter in the outage of a lookup with a cache", () => {
   for (const error of [Code.Internal, Code.ResourceExhausted]) {
     for (const parallelism of [1, 4]) {
       const world = new FlowWorld();

@@ -1,7 +1,10 @@
 /** When the flow commits an offset, and which records hold it back. */
 import { assert, assertEquals } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
-import { retries, straight } from "../../../fixtures/flow/flow_pipelines.ts";
+import {
+  givesUpAfter,
+  straight,
+} from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import { failsWith, writesAll } from "../../../fixtures/flow/world_services.ts";
 import { order, orders } from "../../../fixtures/flow/world_source.ts";
@@ -64,7 +67,7 @@ Deno.test("Flow commits the offset up to the first record in flight", () => {
       retryable: true,
     })),
   }));
-  world.flow.setPipeline(straight(retries(4, 2_000)));
+  world.flow.setPipeline(straight(givesUpAfter(4, 2_000)));
   const source = world.source();
   source.push(orders(1, 10));
   world.time.pass(1_000);

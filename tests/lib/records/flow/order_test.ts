@@ -3,6 +3,7 @@ import { Code } from "../../../../lib/base/errors.ts";
 import { seededRandom } from "../../../fixtures/seeded_random.ts";
 import {
   batches,
+  givesUpAfter,
   retries,
   straight,
 } from "../../../fixtures/flow/flow_pipelines.ts";
@@ -137,7 +138,7 @@ Deno.test("Flow continues in other lanes while one lane retries a record", () =>
     })),
   }));
   world.flow.setPipeline(
-    straight({ ...batches(1, 0), ...retries(5, 10_000), parallelism: 16 }),
+    straight({ ...batches(1, 0), ...givesUpAfter(5, 10_000), parallelism: 16 }),
   );
   const source = world.source();
   source.push([order(1, { key: encoder.encode("bad") })]);

@@ -27,8 +27,8 @@ class Shop {
 }
 
 Deno.test("Records wait while a proxy has no route, with each on_error", async () => {
-  const { DeadLetter, Block, Test } = ErrorPolicy;
-  for (const onError of [DeadLetter, Block, Test]) {
+  const { DeadLetter, Block } = ErrorPolicy;
+  for (const onError of [DeadLetter, Block, undefined]) {
     const shop = new Shop(straight({ onError }));
     const { world } = shop;
     shop.failure = { error: Code.Unimplemented, noAnswer: "proxy" };

@@ -1,7 +1,9 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
 import {
   batches,
+  givesUp,
+  givesUpAfter,
   retries,
   straight,
   through,
@@ -64,7 +66,7 @@ Deno.test("Flow retries only the failed record, with growing pauses", () => {
     times.push(world.time.monotonicMs());
     return refuses([2], { retryable: true })(records);
   });
-  world.flow.setPipeline(straight());
+  world.flow.setPipeline(straight(givesUp));
   const source = world.source();
   source.push(orders(1, 3));
   assert(world.time.runUntil(() => world.letters.length === 1));
@@ -105,14 +107,15 @@ for (
   ]
 ) {
   Deno.test(`Flow finds the one record for which a batch is refused with ${Code[code]}`, () => {
+    const isBad = code === Code.InvalidArgument || code === Code.OutOfRange;
     const world = new FlowWorld();
     world.serve("archive", refusesBatchesWith([137], code));
-    world.flow.setPipeline(straight(retries(3, 10)));
+    world.flow.setPipeline(straight(isBad ? {} : givesUpAfter(3, 10)));
     const source = world.source();
     source.push(orders(1, 500));
     assert(world.time.runUntil(() => source.acks.length === 500, 1_000));
     assertEquals(world.letters.length, 1);
-    assertEquals(world.letters[0]!.attempts, 3);
+    assertEquals(world.letters[0]!.attempts, isBad ? 1 : 3);
     const written = world.sequencesOf("archive").filter((sequences) =>
       !sequences.includes(137)
     ).flat();
@@ -180,7 +183,7 @@ Deno.test("Flow makes a dead letter of a record that is too large for its servic
     "archive",
     (records) =>
       records.some(({ payload }) => payload.length > 4_000_000)
-        ? { error: Code.ResourceExhausted, message: "larger than max" }
+        ? { error: Code.OutOfRange, message: "larger than max" }
         : writesAll(records),
   );
   world.flow.setPipeline(straight(retries(3, 10)));
@@ -196,17 +199,16 @@ Deno.test("Flow makes a dead letter of a record that is too large for its servic
     [world.letters.length, letter!.errorCode, letter!.errorMessage],
     [
       1,
-      "RESOURCE_EXHAUSTED",
-      "larger than max. The next record passed, so this one was not sent again, as it could overwrite that one. " +
-      "If an outage ended just then, this record is sound",
+      "OUT_OF_RANGE",
+      "larger than max",
     ],
   );
-  assertEquals(letter!.attempts, 3);
+  assertEquals(letter!.attempts, 1);
   world.flow.close();
 });
 
 for (const code of [Code.Internal, Code.Unknown]) {
-  Deno.test(`Flow treats a service that answers every record with ${Code[code]} as unavailable, and makes few dead letters`, () => {
+  Deno.test(`Flow waits for a service that answers every record with ${Code[code]}`, () => {
     const world = new FlowWorld();
     let broken = true;
     world.serve(
@@ -224,15 +226,14 @@ for (const code of [Code.Internal, Code.Unknown]) {
       code === Code.Internal ? "INTERNAL" : "UNKNOWN",
     );
     broken = false;
-    const lost = world.letters.length;
     assert(world.time.runUntil(() => source.acks.length === 1_000, 60_000));
-    assert(world.letters.length <= lost + 1);
+    assertEquals(world.letters, []);
     assertEquals(world.flow.inFlight.bytes, 0);
     world.flow.close();
   });
 }
 
-Deno.test("Flow treats a sink that requests a retry for every record as unavailable", () => {
+Deno.test("Flow waits for a sink that requests a retry for every record", () => {
   const world = new FlowWorld();
   const down = { broken: true };
   world.serve("archive", (records) =>
@@ -251,26 +252,24 @@ Deno.test("Flow treats a sink that requests a retry for every record as unavaila
   const source = world.source();
   source.push(orders(1, 1_000));
   world.time.pass(20_000);
-  assert(world.letters.length < 30, `${world.letters.length} were given up`);
   const { trouble } = world.flow.report("orders")!.stages.get("archive")!;
-  assertEquals(trouble?.message, "the database is gone");
+  assertStringIncludes(trouble!.message, "the database is gone");
   down.broken = false;
-  const lost = world.letters.length;
   assert(world.time.runUntil(() => source.acks.length === 1_000, 60_000));
-  assert(world.letters.length <= lost + 1);
+  assertEquals(world.letters, []);
   world.flow.close();
 });
 
-Deno.test("Flow makes dead letters of many failing records if other records are written", () => {
+Deno.test("Flow makes dead letters of many failing records, with on_error: dead_letter", () => {
   const world = new FlowWorld();
   const bad = Array.from({ length: 40 }, (_, i) => i * 7 + 1);
   world.serve("archive", refuses(bad, { retryable: true }));
-  world.flow.setPipeline(straight(retries(3, 100)));
+  world.flow.setPipeline(straight(givesUpAfter(3, 100)));
   const source = world.source();
   source.push(orders(1, 500));
   assert(world.time.runUntil(() => source.acks.length === 500, 1_000));
   assertEquals(world.letters.length, 40);
-  assertEquals(world.callsOf("archive").length, 3);
+  assertEquals(world.callsOf("archive").length, 2 + 40);
   assertEquals(
     world.flow.report("orders")!.stages.get("archive")!.trouble,
     undefined,
@@ -300,7 +299,7 @@ Deno.test("Flow quickly makes dead letters of many bad records while others pass
   const world = new FlowWorld();
   const bad = Array.from({ length: 12 }, (_, i) => i * 50 + 25);
   world.serve("archive", refusesBatchesWith(bad, Code.Unknown));
-  world.flow.setPipeline(straight({ ...retries(3, 10), ...batches(50) }));
+  world.flow.setPipeline(straight({ ...givesUpAfter(3, 10), ...batches(50) }));
   const source = world.source();
   source.push(orders(1, 600));
   assert(world.time.runUntil(() => source.acks.length === 600, 10_000));
@@ -325,7 +324,7 @@ Deno.test("Flow does not treat a failed record as bad because the sink refused a
   const source = world.source();
   source.push(orders(1, 50));
   world.time.pass(3_000);
-  assert(world.letters.length < 10, `${world.letters.length} were given up`);
+  assertEquals(world.deadSequences, [1]);
   down.broken = false;
   assert(world.time.runUntil(() => source.acks.length === 50, 60_000));
   world.flow.close();

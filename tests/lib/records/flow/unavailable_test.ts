@@ -316,9 +316,9 @@ Deno.test("Flow keeps other branches and pipelines running beside a dead sink, u
   world.flow.close();
 });
 
-Deno.test("Flow continues without a service that fails for every record, if the stage is set up so", () => {
+Deno.test("Flow continues without a service that refuses every call as unavailable, if the stage is set up so", () => {
   const world = new FlowWorld();
-  world.serve("archive", failsWith(Code.Internal));
+  world.serve("archive", failsWith(Code.Unavailable));
   world.flow.setPipeline(
     straight({ onUnavailable: failStage.drop, ...retries(4, 50) }),
   );

@@ -3,7 +3,11 @@ import { assert, assertEquals } from "@std/assert";
 import { seededRandom } from "../../../../fixtures/seeded_random.ts";
 import { callIds } from "../../../../../lib/records/flow/calls/equal_ids.ts";
 import { WriteStatus } from "../../../../../proto/messages/sink.ts";
-import { straight, through } from "../../../../fixtures/flow/flow_pipelines.ts";
+import {
+  givesUp,
+  straight,
+  through,
+} from "../../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../../fixtures/flow/flow_world.ts";
 import type {
   SeenRecord,
@@ -114,7 +118,7 @@ Deno.test("Flow makes a dead letter of a record that a transform splits into sev
       }))
     ),
   }));
-  world.flow.setPipeline(through("transform"));
+  world.flow.setPipeline(through("transform", givesUp));
   const source = world.source();
   source.push(orders(1, 1));
   assert(world.time.runUntil(() => source.acks.length === 1, 60_000));

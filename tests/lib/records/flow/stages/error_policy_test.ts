@@ -4,7 +4,10 @@ import {
   ConveyorError,
   UnansweredError,
 } from "../../../../../lib/base/errors.ts";
-import { causeOf } from "../../../../../lib/records/flow/stages/error_policy.ts";
+import {
+  causeOf,
+  fateOf,
+} from "../../../../../lib/records/flow/stages/error_policy.ts";
 
 const words = "Error code: 429, the message is too large";
 
@@ -30,4 +33,18 @@ Deno.test("causeOf() tells a server that is away from one that has crashed", () 
     new UnansweredError("lost", Code.Unavailable, words),
   ];
   assertEquals(errors.map(causeOf), ["away", "away", "away", "other"]);
+});
+
+Deno.test("fateOf() is the table of the manual", () => {
+  const causes = ["bad record", "no outage", "away", "other"] as const;
+  const retry = { maxAttempts: 2 };
+  const fates = (attempts, stage = {}) =>
+    causes.map((cause) => fateOf(cause, attempts, { retry, ...stage })).join();
+  const givesUp = { onError: "dead_letter" };
+  assertEquals(fates(1), "dead letter,retry,wait,retry");
+  assertEquals(fates(2), "dead letter,dead letter,wait,retry");
+  assertEquals(fates(2, { onError: "block" }), "dead letter,retry,wait,retry");
+  assertEquals(fates(1, givesUp), "dead letter,retry,wait,retry");
+  assertEquals(fates(2, givesUp), "dead letter,dead letter,wait,dead letter");
+  assertEquals(fates(2, { stopsAtFailure: true }), "retry,retry,wait,retry");
 });

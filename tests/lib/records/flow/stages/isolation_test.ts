@@ -15,6 +15,7 @@ Deno.test("Suspects call one after the other, once the open calls have ended", (
   isolation.release(batches[0]);
   assertEquals(isolation.admits(batches[1]), true);
   assertEquals(admitted(), [false, true, false]);
-  isolation.clear();
+  isolation.delete(batches[0]);
+  isolation.delete(batches[1]);
   assertEquals(admitted(), [true, true, true]);
 });

@@ -4,7 +4,7 @@ import type { Stage } from "../../../../../proto/messages/router.ts";
 import { WriteStatus } from "../../../../../proto/messages/sink.ts";
 import {
   batches,
-  retries,
+  givesUpAfter,
   straight,
   through,
 } from "../../../../fixtures/flow/flow_pipelines.ts";
@@ -92,7 +92,7 @@ Deno.test("parallelism auto keeps the order of each key, and of records without 
       through("transform", {
         autoParallelism: true,
         ...seed % 4 > 0 && batches(1 + below(20), below(2)),
-        ...retries(3, 10),
+        ...givesUpAfter(3, 10),
       }),
     );
     const source = world.source(), keyed = [0, 0.5, 1][seed % 3]!;
@@ -207,7 +207,6 @@ Deno.test("batches in flight give the order and the dead letters of single batch
     const world = new FlowWorld({}, seed),
       count = 300,
       below = (n: number) => Math.floor(world.random() * n);
-    // Only the records behind a row of bad ones can prove that the service works.
     const firstBad = 20 + below(200), lastBad = firstBad + below(15);
     const isBad = (n: number) => n >= firstBad && n <= lastBad;
     const hasOutages = seed % 3 === 0, replicas = 1 + seed % 2;
@@ -235,7 +234,7 @@ Deno.test("batches in flight give the order and the dead letters of single batch
       world.flow.setPipeline(
         through("transform", {
           ...batches(5 + below(30), below(2)),
-          ...retries(3, 10),
+          ...givesUpAfter(3, 10),
         }),
       );
     update();

@@ -18,7 +18,7 @@ function batchOf(...statuses: readonly RecordStatus[]): LaneBatch {
   return batch;
 }
 
-Deno.test("sortAnswer() finds records that failed before others that passed", () => {
+Deno.test("sortAnswer() sorts the records of an answer by their status", () => {
   const { Done, Failed, NotTried, FailedForGood } = RecordStatus;
   const batch = batchOf(Failed, Done, Failed, NotTried, FailedForGood);
   const all = firstPositions(5);
@@ -26,10 +26,8 @@ Deno.test("sortAnswer() finds records that failed before others that passed", ()
     hasPassed: true,
     failedForGood: [4],
     failed: [0, 2],
-    notTried: [3],
     isUnclear: false,
   });
-  assertEquals([...batch.overtaken], [0]);
 });
 
 Deno.test("sortAnswer() ignores cached answers", () => {
@@ -39,5 +37,5 @@ Deno.test("sortAnswer() ignores cached answers", () => {
     firstPositions(2),
     firstPositions(1),
   );
-  assertEquals([hasPassed, batch.overtaken.size], [false, 0]);
+  assertEquals(hasPassed, false);
 });

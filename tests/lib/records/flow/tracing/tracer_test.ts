@@ -121,7 +121,10 @@ Deno.test("Tracer reports filtered records and dead letters", () => {
 });
 
 Deno.test("Tracer limits the spans of a record, and ends its span when the flow closes", () => {
-  const { world, spans } = traced(passesOn, failsWith(Code.Unavailable));
+  const { world, spans } = traced(
+    passesOn,
+    () => ({ error: Code.Unavailable, noAnswer: "unsent" }),
+  );
   const sent = () => world.sequencesOf("archive").flat().filter((n) => n === 2);
   for (let hours = 0; hours < 9 && sent().length <= recordSpansMax; hours++) {
     world.time.pass(3_600_000);

@@ -1,17 +1,17 @@
 /**
- * Handles the failures of a batch whose stage states `on_error`. It finds the record that has failed, and `fateOf`
- * decides. Calls are only ever split, so the records keep their order. With `max_attempts: 2`, if 2 always fails:
+ * Handles the failures of a batch. It finds the record that has failed, and `fateOf` decides. Calls are only ever
+ * split, so the records keep their order, and none that has passed is sent again. If 2 always fails:
  *
  *   1-4 fail, and then 1-2. Neither call says which record has failed, so no attempt counts.
  *   1 passes.
  *   2 fails, and fails again after a pause.
- *   With `dead_letter`, 2 becomes a dead letter, and 3-4 follow. With `block`, 2 is sent until it passes.
+ *   2 is sent until it passes. With `on_error: dead_letter`, it becomes a dead letter, and 3-4 follow.
  */
-import { blame } from "../../../base/blame.ts";
-import { type ConveyorError, UnansweredError } from "../../../base/errors.ts";
+import { type Blame, namesQuota } from "../../../base/blame.ts";
+import { Code, ConveyorError, UnansweredError } from "../../../base/errors.ts";
 import { backoffMs } from "../../../base/retry.ts";
 import { RecordStatus } from "../calls/lane_batch.ts";
-import { type Failure, failureOf } from "../failure.ts";
+import { type Failure, failureOf, nothingFound } from "../failure.ts";
 import { type Symptom, symptomOf } from "../scheduling/symptom.ts";
 import { withSizeAdvice, withTimeoutAdvice } from "./call_advice.ts";
 import {
@@ -21,24 +21,24 @@ import {
   fateOf,
 } from "./error_policy.ts";
 import type { CallingBatch } from "./next_call.ts";
-import { blockedAt } from "./record_reports.ts";
+import { blockedAt, stoppedAt } from "./record_reports.ts";
 import {
   callAgain,
   countFailures,
-  endUnserved,
   type NextStep,
   nothingTried,
-  type Retries,
 } from "./retries.ts";
 import { sortAnswer } from "./sorted_answer.ts";
 import { noteError } from "./stage_errors.ts";
 import type { ServiceCall } from "./stage_service.ts";
 import { TurnedAway } from "./turned_away.ts";
 
-export class StatedRetries implements Retries {
+const decoder = new TextDecoder();
+
+export class RecordRetries {
   readonly #calling: CallingBatch;
   readonly #turnedAway: TurnedAway;
-  /** The position of the record that `on_error: block` holds. */
+  /** The position of the latest record that has failed, and holds up its lane until it passes. */
   #blocked: number | undefined;
 
   constructor(calling: CallingBatch) {
@@ -46,13 +46,17 @@ export class StatedRetries implements Retries {
     this.#turnedAway = new TurnedAway(calling);
   }
 
+  /** The failure of the record that holds up the lane. */
   get blocked(): Failure | undefined {
-    const { batch, calls } = this.#calling;
+    const { stage, batch, calls } = this.#calling;
     // A batch that was given up has released its records.
     const isHeld = batch.count > 0 && calls.some((at) => at === this.#blocked);
-    return isHeld ? blockedAt(batch, this.#blocked!) : undefined;
+    if (!isHeld) return undefined;
+    const report = stage.settings.stopsAtFailure ? stoppedAt : blockedAt;
+    return report(batch, this.#blocked!);
   }
 
+  /** Handles a successful call, which was removed from the queue. */
   passed(positions: Uint32Array): NextStep {
     const { batch, service } = this.#calling;
     const done = batch.positionsWith(positions, RecordStatus.Done);
@@ -62,16 +66,19 @@ export class StatedRetries implements Retries {
     return callAgain;
   }
 
+  /** Handles a call that has failed as a whole. */
   failed(error: ConveyorError, call: ServiceCall): NextStep {
     const { stage, service, batch, calls } = this.#calling;
     const { model, timed } = call;
     const failure = withTimeoutAdvice(failureOf(error), stage, timed);
-    const cause = this.#causeOf(error);
-    const symptom = this.#symptomOf(error, call);
+    const isQuota = this.#namesQuota(error);
+    const hint = isQuota ? "quota" : blameByStatus(error);
+    const cause = isQuota ? "away" : this.#causeOf(error);
+    const symptom = this.#symptomOf(error, hint, call);
     stage.counters.errors++;
     noteError(stage, failureOf(error));
     if (fateOf(cause, 0, stage.settings) === "wait" && symptom !== "cut") {
-      return this.#wait(error, failure, symptom, call);
+      return this.#wait(hint, error, failure, symptom, call);
     }
     if (symptom === "timeout") model.timedOut(timed);
     else if (symptom === "cut") model.cut(timed);
@@ -93,6 +100,7 @@ export class StatedRetries implements Retries {
     return this.#decide([...positions], call);
   }
 
+  /** Handles an answer in which records failed or were not tried. `sent` are the positions that were in the request. */
   refused(sent: Uint32Array, call: ServiceCall): NextStep {
     const { stage, service, batch, calls } = this.#calling;
     const { positions } = calls.next;
@@ -102,24 +110,28 @@ export class StatedRetries implements Retries {
       sent,
     );
     const failing = [...failedForGood, ...failed].sort((a, b) => a - b);
+    const hasOnlyFailed = !hasPassed && !isUnclear &&
+      failedForGood.length === 0;
+    const refusal = hasOnlyFailed && this.#quotaRefusalOf(failed);
+    if (refusal) {
+      // A lookup has finished the records whose answer was in its cache.
+      calls.dropFromNext((at) => batch.statuses[at] === RecordStatus.Done);
+      batch.setAll(calls.next.positions, RecordStatus.Open);
+      return this.failed(refusal, call);
+    }
     for (const at of failing) noteError(stage, batch.failures.get(at)!);
     // A function for whole batches gives its one error to each record.
     const isOfCall = !hasPassed && sent.length > 1 &&
       failed.length === sent.length &&
       failed.some((at) => batch.attempts[at] === 0);
-    if (hasPassed || isUnclear || failedForGood.length > 0) {
-      service.succeeded(call, positions.length);
-    } else if (failed.length > 0) {
+    if (!hasOnlyFailed) service.succeeded(call, positions.length);
+    else if (failed.length > 0) {
       call.model.failed(call.timed, isOfCall ? sent.length : 1);
     } else service.markUnavailable(call.instance, nothingTried);
     this.passed(positions);
     if (!isOfCall) return this.#decide(failing, call);
     this.#planAgain([]);
     return this.#split(batch.failures.get(failed[0]!)!);
-  }
-
-  withoutService(): NextStep {
-    return endUnserved(this.#calling);
   }
 
   /** A consumer that leaves says nothing about a record, and neither does a lost connection between two routers. */
@@ -131,37 +143,91 @@ export class StatedRetries implements Retries {
     return cause === "other" && isGone ? "away" : cause;
   }
 
-  /** A symptom sets the size and the pace of later calls, and never the fate of a record. */
-  #symptomOf(error: ConveyorError, call: ServiceCall): Symptom | undefined {
+  /** For a record whose own attempt has failed. */
+  #causeAt(position: number): FailureCause {
+    const { stage: { settings }, batch } = this.#calling;
+    const { hosted } = settings.selector;
+    if (batch.statuses[position] === RecordStatus.FailedForGood) {
+      return "bad record";
+    }
+    const isMiss = batch.failures.get(position) === nothingFound;
+    const hasNoServer = hosted?.kind === "function" && !hosted.network;
+    return isMiss || hasNoServer ? "no outage" : "other";
+  }
+
+  /**
+   * True if the words of an error name a quota, and its records would wait in any case. A service need not catch the
+   * errors of its API's library, and a connector has its server's 429 only in its message.
+   */
+  #namesQuota(
+    error: ConveyorError,
+    positions: Iterable<number> = this.#calling.calls.next.positions,
+  ): boolean {
+    const { stage: { settings }, batch } = this.#calling;
+    if (settings.selector.hosted && !settings.callsAnyApi) return false;
+    const cause = this.#causeOf(error);
+    if (cause === "away") {
+      return settings.callsAnyApi === true && namesQuota(error.message);
+    }
+    const waits = fateOf(cause, Infinity, settings) === "retry" &&
+      settings.onUnavailable === "block";
+    const textAt = (at: number): string =>
+      decoder.decode(batch.buffer(at).view.payload(batch.indexes[at]!));
+    return waits &&
+      namesQuota(error.message, () => Array.from(positions, textAt).join());
+  }
+
+  /** The error of a whole call, if each of these records has failed with the words of a quota. */
+  #quotaRefusalOf(failed: readonly number[]): ConveyorError | undefined {
+    const { failures } = this.#calling.batch;
+    const errorAt = (at: number): ConveyorError =>
+      new ConveyorError(Code.Unknown, failures.get(at)!.message);
+    const isRefusal = failed.length > 0 &&
+      failed.every((at) => this.#namesQuota(errorAt(at), [at]));
+    return isRefusal ? errorAt(failed[0]!) : undefined;
+  }
+
+  /**
+   * A symptom sets the size and the pace of later calls, and never the fate of a record. Connectors and functions size
+   * their own requests.
+   */
+  #symptomOf(
+    error: ConveyorError,
+    hint: Blame,
+    call: ServiceCall,
+  ): Symptom | undefined {
     const { settings, hasTimeout } = this.#calling.stage;
-    if (!hasTimeout || settings.selector.hosted) return undefined;
+    if (!hasTimeout) return undefined;
+    if (settings.selector.hosted) {
+      return settings.callsAnyApi && hint === "quota" ? "busy" : undefined;
+    }
     if (call.isLeft) return "timeout";
+    // A proxy can get a lower limit, so longer calls of the past soon prove nothing.
+    const isOutdated = hint !== "quota" && this.#turnedAway.count > 1;
     return symptomOf(
       error,
-      blameByStatus(error),
+      hint,
       call.timed,
       settings.retry.attemptTimeoutMs,
-      call.model.size.longestMs,
+      isOutdated ? 0 : call.model.size.longestMs,
     );
   }
 
   #wait(
+    hint: Blame,
     error: ConveyorError,
     failure: Failure,
     symptom: Symptom | undefined,
     call: ServiceCall,
   ): NextStep {
     const { stage, service, batch, calls } = this.#calling;
-    // A connector has its server's 429 only in its message. The wait for a quota opens no problem.
-    const isQuota = stage.settings.callsAnyApi &&
-      blame({ message: error.message }) === "quota";
-    const hint = isQuota ? "quota" : blameByStatus(error);
-    const isBusy = isQuota || symptom === "busy";
-    if (isBusy && this.#turnedAway.busy(hint, error, failure, call)) {
-      return callAgain;
+    if (symptom === "busy") {
+      if (this.#turnedAway.busy(hint, error, failure, call)) return callAgain;
+      // A service that stays busy may still take a smaller call.
+      const mayHalve = !stage.settings.selector.hosted &&
+        calls.next.positions.length > 1;
+      if (mayHalve) calls.halve();
     }
-    // A service that stays busy may still take a smaller call.
-    if (symptom === "busy" && calls.next.positions.length > 1) calls.halve();
     service.isolation.release(batch);
     service.markUnavailable(call.instance, failure, error.retryDelayMs);
     return callAgain;
@@ -181,22 +247,23 @@ export class StatedRetries implements Retries {
   #decide(failing: readonly number[], call: ServiceCall): NextStep {
     const { stage: { settings, run }, service, batch } = this.#calling;
     countFailures(this.#calling, failing);
-    const fates = Object.groupBy(failing, (at) => {
-      const isBad = batch.statuses[at] === RecordStatus.FailedForGood;
-      const cause = isBad ? "bad record" : "other";
-      return fateOf(cause, batch.attempts[at]!, settings);
-    });
+    const fates = Object.groupBy(
+      failing,
+      (at) => fateOf(this.#causeAt(at), batch.attempts[at]!, settings),
+    );
     const { "dead letter": deadLetters = [], retry = [] } = fates;
     this.#planAgain(deadLetters);
     if (failing.length === 0) return callAgain;
     if (deadLetters.length > 0) {
-      service.recordsAtFault(0, undefined);
+      service.recordsAtFault();
       if (call.model.state === "hung") call.model.recover();
     }
     const attempts = batch.attemptsOf(retry);
     service.recordFailed(attempts >= settings.retry.maxAttempts);
     if (retry.length === 0) return { ...callAgain, deadLetters };
-    if (settings.onError === "block") this.#blocked = retry[0];
+    this.#blocked = retry.find((at) =>
+      fateOf(this.#causeAt(at), Infinity, settings) === "retry"
+    );
     run.callFailed();
     const ms = backoffMs(settings.retry, attempts, run.context.ports.random);
     return { ...callAgain, deadLetters, pause: { ms, until: "time" } };
@@ -214,6 +281,8 @@ export class StatedRetries implements Retries {
     );
     batch.setAll(left, RecordStatus.Open);
     const aloneFrom = Math.max(1, settings.retry.maxAttempts - 1);
-    calls.putApart(left, (at) => batch.attempts[at]! >= aloneFrom);
+    const isAlone = (at: number): boolean =>
+      batch.attempts[at]! >= aloneFrom && this.#causeAt(at) !== "no outage";
+    calls.putApart(left, isAlone);
   }
 }
