@@ -221,6 +221,8 @@ export class RecordRetries {
     call: ServiceCall,
   ): NextStep {
     const { stage, service, batch, calls } = this.#calling;
+    // The service answers again, so the last failure of the record is past.
+    if (hint === "quota") this.#blocked = undefined;
     if (symptom === "busy") {
       if (this.#turnedAway.busy(hint, error, failure, call)) return callAgain;
       // A service that stays busy may still take a smaller call.

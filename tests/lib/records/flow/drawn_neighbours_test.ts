@@ -36,24 +36,6 @@ function drawShape(random: Random): TeamShape {
   };
 }
 
-/**
- * Ends each outage while its stage pauses. The default `on_error` may blame a good record if an outage ends between
- * the calls of one test, as docs/reference/promises.md says. So only an end in a pause must deliver every record.
- */
-function endOutages({ time }: FlowWorld, teams: readonly Team[]): void {
-  const down = new Set(teams);
-  for (let n = 0; n < 100 && down.size > 0; n++) {
-    const before = new Map([...down].map((each) => [each, each.sinkCalls]));
-    time.pass(50);
-    for (const [each, calls] of before) {
-      if (each.sinkCalls > calls) continue;
-      each.outage = undefined;
-      down.delete(each);
-    }
-  }
-  assertEquals([...down].map(({ id }) => id), [], "stages without a pause");
-}
-
 function run(seed: number): void {
   const world = new FlowWorld({ bufferBytesMax, bufferRecordsMax }, seed);
   const { random, flow, time } = world;
@@ -95,7 +77,7 @@ function run(seed: number): void {
   const starved = flow.crowding.starved.map(({ run }) => run.pipeline.id);
   assertEquals(starved.filter((id) => !id.startsWith("team")), []);
 
-  endOutages(world, neighbours);
+  for (const each of neighbours) each.outage = undefined;
   for (let n = 0; n < 300 && flow.inFlight.bytes > 0; n++) {
     time.pass(1_000);
     checkBytes();

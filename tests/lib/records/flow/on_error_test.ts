@@ -32,7 +32,7 @@ function model({ isBad, failures }: Row, { onError, maxAttempts }: StatedDay) {
 
 const ascending = (rows: readonly number[]) => rows.toSorted((a, b) => a - b);
 
-Deno.test("A stated on_error gives each record the fate of the table, once and in order", () => {
+Deno.test("Each on_error gives each record the fate of the table, once and in order", () => {
   for (const seed of testSeeds(Number(Deno.env.get("SEEDS") ?? 100))) {
     const day = drawDay(seed);
     const { rows, ...settings } = day;
@@ -73,9 +73,8 @@ function start(service: Service, stage: Partial<Stage>) {
   return { world, source: world.source(), trouble, waitMinutes };
 }
 
-Deno.test("on_error: block names its record while other lanes pass, until an edit to dead_letter frees it", () => {
+Deno.test("The default names its record while other lanes pass, until an edit to dead_letter frees it", () => {
   const { world, source, trouble, waitMinutes } = start(failsAtSecond, {
-    onError: ErrorPolicy.Block,
     onUnavailable: UnavailablePolicy.Drop,
     parallelism: 8,
   });
@@ -97,8 +96,10 @@ Deno.test("on_error: block names its record while other lanes pass, until an edi
   assertEquals([source.acks.length, trouble()], [6, undefined]);
 });
 
-Deno.test("With a stated on_error, records follow on_unavailable while their service is away or busy", () => {
-  for (const onError of [ErrorPolicy.Block, ErrorPolicy.DeadLetter]) {
+Deno.test("With each on_error, records follow on_unavailable while their service is away or busy", () => {
+  for (
+    const onError of [undefined, ErrorPolicy.Block, ErrorPolicy.DeadLetter]
+  ) {
     for (const code of [Code.Unavailable, Code.ResourceExhausted]) {
       const onUnavailable = UnavailablePolicy.DeadLetter;
       const run = start(failsWith(code), { onError, onUnavailable });

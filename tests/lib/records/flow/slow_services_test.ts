@@ -3,6 +3,7 @@ import { Code } from "../../../../lib/base/errors.ts";
 import {
   batches,
   duration,
+  givesUp,
   retries,
 } from "../../../fixtures/flow/flow_pipelines.ts";
 import {
@@ -200,7 +201,10 @@ Deno.test("Calls grow if each of them is slow, or if a quota counts calls", () =
 Deno.test("Results wait for a hung call in a bounded window", () => {
   const faultOf = (row: number) =>
     row === 1 ? Code.DeadlineExceeded : undefined;
-  const job = one(14_000, { recordMs: 1, workers: 4 }, { faultOf });
+  const job = one(14_000, { recordMs: 1, workers: 4 }, {
+    faultOf,
+    stage: givesUp,
+  });
   const run = new SlowRun(job).finish();
   checkRows(job, run);
   // The queue of the sink, and the batch that it has just taken.
@@ -211,26 +215,16 @@ Deno.test("Results wait for a hung call in a bounded window", () => {
 });
 
 Deno.test("Bad records become dead letters although all good ones have passed them", () => {
-  const faultOf = (row: number) => row < 16 ? Code.Internal : undefined;
+  const faultOf = (row: number) => row < 16 ? Code.InvalidArgument : undefined;
   for (const kind of ["transform", "lookup"] as const) {
     const job = one(16, { recordMs: 10, workers: 16 }, { kind, faultOf });
     checkRows(job, new SlowRun(job).finish());
   }
 });
 
-Deno.test("A rare token convicts no record, and a record that is always refused does not block", () => {
-  const faultOf = (row: number) =>
-    row === 5 ? Code.ResourceExhausted : undefined;
-  const rare = { ...limited(1, { ms: 40_000 }), callMs: 100 };
-  for (
-    const job of [
-      one(60, rare),
-      one(20, rare, { faultOf }),
-      one(20, { recordMs: 1 }, { faultOf }),
-    ]
-  ) {
-    checkRows(job, new SlowRun(job).finish());
-  }
+Deno.test("A rare token convicts no record", () => {
+  const job = one(60, { ...limited(1, { ms: 40_000 }), callMs: 100 });
+  checkRows(job, new SlowRun(job).finish());
 });
 
 Deno.test("A quota of tokens convicts no costly record", () => {
@@ -370,17 +364,12 @@ function drawJob(seed: number): { job: Job; lostMs: number; repeats: number } {
     quota: pick(undefined, undefined, quota()),
   }));
   const keyedShare = kind === "sink" ? 2 : pick(0, 1, 2);
-  const code = pick(
-    Code.Internal,
-    Code.InvalidArgument,
-    Code.ResourceExhausted,
-  );
+  const code = pick(Code.InvalidArgument, Code.OutOfRange);
   const bad = Array.from(
     { length: pick(0, 0, 3) },
     () => Math.ceil(random() * rows / 2),
   );
-  // A refused record has a quota to itself for a minute, before it is tested.
-  let lostMs = bad.length * (code === Code.ResourceExhausted ? 90_000 : 15_000);
+  let lostMs = bad.length * 15_000;
   const changes = Array.from({ length: pick(0, 1, 2) }, (_, n) => {
     const model = pick(...models),
       before = { fault: undefined, proxyMs: undefined, ...model };

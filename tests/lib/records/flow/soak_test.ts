@@ -2,7 +2,8 @@
  * Goal: no acked record is missing at a sink, whatever fails. Method: random pipelines in virtual time. Services are
  * slow, fail or return bad answers. Sinks answer PENDING. The stores of dead letters and offsets refuse writes.
  * Sources repeat records. Pipelines are updated and given up. The test checks the contents of the sinks at each ack,
- * at each commit and at the end. Then it replays all dead letters and checks that no record is missing.
+ * at each commit and at the end. With the default policies, only a record that a service has called bad may
+ * be a dead letter. Then it replays all dead letters and checks that no record is missing.
  */
 import { assert, assertEquals } from "@std/assert";
 import { Soak } from "../../../fixtures/flow/flow_soak.ts";
