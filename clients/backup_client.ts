@@ -2,7 +2,7 @@
 import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
 import { backupPieceBytes } from "../lib/metadata/limits.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
 import { onlyItem } from "../lib/net/only_item.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
@@ -52,6 +52,12 @@ export interface DownloadOptions extends CallOptions {
  * ```
  */
 export class BackupClient extends Client {
+  /** The options that the calls of this client take. */
+  protected override readonly callNames: readonly string[] = [
+    ...callNames,
+    "compression",
+  ];
+
   /** Connects to a router, or to the first of several that answers. */
   static async connect(
     routers: string | readonly string[],

@@ -1,5 +1,5 @@
 /** Manages the members of a cluster of routers. */
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
@@ -42,6 +42,12 @@ export interface RemoveNodeOptions extends CallOptions {
  * ```
  */
 export class ClusterClient extends Client {
+  /** The options that the calls of this client take. */
+  protected override readonly callNames: readonly string[] = [
+    ...callNames,
+    "loseDeadLetters",
+  ];
+
   /** Connects to a router, or to the first of several that answers. */
   static async connect(
     routers: string | readonly string[],

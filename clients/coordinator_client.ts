@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
 import { onlyItem } from "../lib/net/only_item.ts";
 import { reopened } from "../lib/net/reopening.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
@@ -60,6 +60,12 @@ const { methods } = sidecarService;
  * ```
  */
 export class CoordinatorClient extends Client {
+  /** The options that the calls of this client take. */
+  protected override readonly callNames: readonly string[] = [
+    ...callNames,
+    "registrationId",
+  ];
+
   /** Connects to a router, or to the first of several that answers. */
   static async connect(
     routers: string | readonly string[],

@@ -1,7 +1,11 @@
 /** Lists, replays and discards dead letters. */
 import { requiredString } from "../lib/base/options.ts";
+import {
+  optionNames,
+  refuseUnknownOptions,
+} from "../lib/base/unknown_options.ts";
 import { withViews } from "../lib/data/plain_views.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
 import { onlyItem } from "../lib/net/only_item.ts";
 import { reopened } from "../lib/net/reopening.ts";
 import type { CallOptions } from "../lib/net/transport.ts";
@@ -24,6 +28,16 @@ import {
 } from "./records.ts";
 
 const { methods } = lettersService;
+const filterNames = optionNames<DeadLetterFilter>({
+  pipelineId: true,
+  stageId: true,
+  errorCode: true,
+  failedFrom: true,
+  failedBefore: true,
+  deadLetterIds: true,
+  nodeId: true,
+  only: true,
+});
 
 /** A `DeadLetter` whose record has `json` and `text`. */
 export interface ReceivedLetter extends DeadLetter {
@@ -82,6 +96,15 @@ export interface ReplayOptions extends CallOptions {
  * ```
  */
 export class DeadLetterClient extends Client {
+  /** The options that the calls of this client take. */
+  protected override readonly callNames: readonly string[] = [
+    ...callNames,
+    "pageSize",
+    "pageToken",
+    "nodeId",
+    "fromSource",
+  ];
+
   /** Connects to a router. Rejects with Unavailable if it does not answer in time. */
   static async connect(
     router: string,
@@ -100,6 +123,7 @@ export class DeadLetterClient extends Client {
     filter: MessageInit<DeadLetterFilter> = {},
     { pageSize = 0, pageToken = "", ...call }: ListLettersOptions = {},
   ): AsyncIterable<ReceivedLetter> {
+    requireFilter(filter);
     const { transport } = this, request = { filter, pageSize, pageToken };
     let progressed = false;
     async function* rest(
@@ -139,6 +163,7 @@ export class DeadLetterClient extends Client {
     filter: MessageInit<DeadLetterFilter>,
     { fromSource = false, ...call }: ReplayOptions = {},
   ): AsyncIterable<ReplayResult> {
+    requireFilter(filter);
     const request = onlyItem({ filter, fromSource });
     return this.transport.stream(methods.replay, request, call);
   }
@@ -148,6 +173,7 @@ export class DeadLetterClient extends Client {
     filter: MessageInit<DeadLetterFilter>,
     options?: CallOptions,
   ): Promise<bigint> {
+    requireFilter(filter);
     const { discarded } = await this.call(methods.discard, { filter }, options);
     return discarded;
   }
@@ -186,8 +212,14 @@ export class DeadLetterClient extends Client {
     filter: MessageInit<DeadLetterFilter> = {},
     options?: CallOptions,
   ): Promise<DeadLetterStats> {
+    requireFilter(filter);
     return await this.call(methods.stats, { filter }, options);
   }
+}
+
+/** With a misspelled field, a filter would select more dead letters. */
+function requireFilter(filter: MessageInit<DeadLetterFilter>): void {
+  refuseUnknownOptions("a filter", filter, filterNames);
 }
 
 function received(letter: DeadLetter): ReceivedLetter {

@@ -11,6 +11,7 @@ import { isOfOtherProducer } from "../lib/records/flow/acks/rejection.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
+import { isRejected } from "./push_error.ts";
 import type { RecordOutcome } from "./push_ledger.ts";
 import type { NumberedPush, RecordNumbers } from "./record_numbers.ts";
 import { sharedBlockBytes } from "./limits.ts";
@@ -107,9 +108,7 @@ export class FreshEvents {
       ...record,
       id: { ...record.id, partition, sequenceNumber: this.#next++ },
     })));
-    const rejected = outcomes.filter(({ status }) =>
-      status === AckStatus.Rejected
-    );
+    const rejected = outcomes.filter(isRejected);
     if (rejected.length > 0) {
       await this.#client.giveUp(rejected.map(({ id }) => id));
     }

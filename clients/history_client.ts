@@ -1,6 +1,6 @@
 /** Reads the history of pipelines, and brings an earlier version back. */
 import { Code, ConveyorError } from "../lib/base/errors.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
 import type {
   GetVersionResponse,
   HistoryLine,
@@ -17,6 +17,13 @@ const { methods } = historyService;
 const admin = adminService.methods;
 
 export class HistoryClient extends Client {
+  /** The options that the calls of this client take. */
+  protected override readonly callNames: readonly string[] = [
+    ...callNames,
+    "onWarning",
+    "replaces",
+  ];
+
   /** Connects to the first router that answers. */
   static async connect(
     routers: string | readonly string[],

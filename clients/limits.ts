@@ -35,8 +35,6 @@ export const sharedBatchBytes = 64 * 1024;
 /** Unsettled records with numbers whose pushes have failed, and their bytes. Further pushes with numbers are refused. */
 export const abandonedRecordsMax = 10_000;
 export const abandonedBytesMax = 16 * 1024 * 1024;
-/** Least time between two log lines of a source client about rejected records. */
-export const rejectionLogMs = 10_000;
 /** Push streams that end well before a lowered quota of bytes is doubled again. */
 export const quotaHoldStreams = 16;
 /**

@@ -37,16 +37,18 @@ export type { EventDate } from "../lib/data/event_date.ts";
 export type { PayloadViews } from "../lib/data/payload_views.ts";
 export { SinkClient } from "./sink_client.ts";
 export type { WriteStreamOptions } from "./sink_client.ts";
+export { WriteError } from "./write_error.ts";
 export { LookupClient } from "./lookup_client.ts";
 export { SourceClient } from "./source_client.ts";
 export type {
   ProducerOptions,
   PushAllOptions,
-  PushSummary,
   SidecarConnectOptions,
   SidecarPushOptions,
   SourceConnectOptions,
 } from "./source_client.ts";
+export { PushError } from "./push_error.ts";
+export type { PushSummary } from "./push_error.ts";
 export type { RecordOutcome } from "./push_ledger.ts";
 export type { PushOptions } from "./push_wait.ts";
 export { AckStatus } from "../proto/messages/source.ts";

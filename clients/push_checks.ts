@@ -13,7 +13,7 @@ import type { PushedRecords } from "./push_queue.ts";
 import { randomKey } from "./fresh_events.ts";
 import {
   optionNames,
-  warnOfUnknownOptions,
+  refuseUnknownOptions,
 } from "../lib/base/unknown_options.ts";
 
 type Given = MessageInit<Record>;
@@ -82,7 +82,7 @@ function checked(
     );
   }
   // With "idempotency_key", each retry would get a new key.
-  warnOfUnknownOptions("the id of a record", id, idNames);
+  refuseUnknownOptions("the id of a record", id, idNames);
   if (isUsual(given)) {
     const { key, payload, metadata } = given;
     // A later copy is much faster if it adds no field.

@@ -3,7 +3,7 @@ import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredObject, timeOption } from "../lib/base/options.ts";
 import {
   optionNames,
-  warnOfUnknownOptions,
+  refuseUnknownOptions,
 } from "../lib/base/unknown_options.ts";
 import { requireSignal } from "../lib/net/call_options.ts";
 
@@ -27,7 +27,7 @@ export function requirePushOptions(owner: string, options: PushOptions): void {
   const { timeoutMs, signal } = requiredObject("options", options);
   timeOption("timeoutMs", timeoutMs, 0);
   requireSignal(signal);
-  warnOfUnknownOptions(owner, options, pushNames);
+  refuseUnknownOptions(owner, options, pushNames);
 }
 
 /** The error of a call whose signal has aborted already. */

@@ -14,24 +14,38 @@ export class PushWindow {
   #bytes = 0;
   #wasFull = false;
   #failure: { readonly error: unknown } | undefined;
+  #isStopped = false;
+  readonly #stopping = Promise.withResolvers<void>();
   #wake: () => void = () => {};
 
   constructor(waits: AckWaits) {
     this.#waits = waits;
   }
 
-  get hasFailed(): boolean {
-    return this.#failure !== undefined;
+  /** True after `stop`, or a failed push. The caller then adds no more. */
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
+  get stopped(): Promise<void> {
+    return this.#stopping.promise;
+  }
+
+  /** Ends the wait for room. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#wake();
+    this.#stopping.resolve();
   }
 
   /** Counts a push until it ends. Resolves when there is room for another one. Rejects once a push has failed. */
   add(pushed: Promise<void>, records: number, bytes: number): Promise<void> {
     this.#count(1, records, bytes);
     void pushed
-      .catch((error) => this.#failure ??= { error })
+      .catch((error) => this.#fail(error))
       .then(() => this.#count(-1, records, bytes));
     this.#wasFull ||= this.#isFull;
-    return this.#waitWhile(() => this.#isFull);
+    return this.#waitWhile(() => this.#isFull && !this.#isStopped);
   }
 
   /** Resolves when all pushes have ended. The rest of a backlog ends a linger, but a short input does not. */
@@ -42,6 +56,11 @@ export class PushWindow {
   get #isFull(): boolean {
     return this.#records + pushBatchRecords > creditWindowRecords ||
       this.#bytes >= pushWindowBytes && this.#pushes >= pushWindowPushesMin;
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= { error };
+    this.stop();
   }
 
   #count(sign: 1 | -1, records: number, bytes: number): void {

@@ -18,6 +18,7 @@ import type { Record, RecordId } from "../proto/messages/common.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import { checkpointService, pushService } from "../proto/services.ts";
 import { heldAskMs } from "./limits.ts";
+import { isRejected } from "./push_error.ts";
 import type { RecordOutcome } from "./push_ledger.ts";
 import type { RouterNotice } from "./wait_for_router.ts";
 
@@ -92,9 +93,7 @@ export class RecordNumbers {
       return first;
     }
     const outcomes = [...first];
-    const rejected = outcomes.filter(({ status }) =>
-      status === AckStatus.Rejected
-    );
+    const rejected = outcomes.filter(isRejected);
     if (rejected.length > 0) {
       for (const partition of partitionsOf(rejected)) {
         this.#asked.delete(partition);

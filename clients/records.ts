@@ -1,7 +1,7 @@
 /** Records as a program gives them to a client, and gets them back. */
 import { invalidArgument, messageOf, notAccepted } from "../lib/base/errors.ts";
 import type { ByteWriter } from "../lib/data/byte_writer.ts";
-import { unwatched } from "../lib/data/copy_watch.ts";
+import { lostChange, unwatched } from "../lib/data/copy_watch.ts";
 import { type EventDate, wireEventTime } from "../lib/data/event_date.ts";
 import { UnwritableValue } from "../lib/data/json_digits.ts";
 import { writeJson } from "../lib/data/json_writer.ts";
@@ -24,7 +24,7 @@ import { bytesWrittenBy } from "./small_bytes.ts";
 /** One unit of data on the way from a source to sinks. The same as `Record`, whose name hides a type of TypeScript. */
 export type ConveyorRecord = Record;
 
-/** A record to send. If it has no `payload`, its `json` or its `text` becomes the payload. So does a changed view of a received record. */
+/** A record to send, with one of `json`, `text` and `payload`. With none of them, it is empty. A changed view of a received record becomes its payload. */
 export interface RecordInit extends MessageInit<ConveyorRecord> {
   /** The payload as a JSON value. A `bigint` keeps all digits. */
   readonly json?: unknown;
@@ -62,6 +62,12 @@ export interface RecordBatchInit<R = RecordInit>
 export interface ReceivedRecord extends ConveyorRecord, Partial<PayloadViews> {}
 
 type Input = RecordInput<string>;
+
+const viewRules = [
+  ["json", "must be a JSON value"],
+  ["text", "must be a string"],
+  ["bytes", "must be a Uint8Array"],
+] as const;
 
 /** The record with the payload that its `json` or `text` stands for, and with its key and time as on the wire. Later checks report what is no record. */
 export function withPayload(record: Input): RecordInit {
@@ -137,14 +143,30 @@ function wireId(id: Input["id"]): RecordInit["id"] {
 
 function fromView(record: Input): Input {
   const { json, text, ...rest } = record;
-  if (text === undefined) {
-    const payload = json === undefined ? bytesOf(record) : jsonBytes(json);
-    return payload ? { ...rest, payload } : record;
+  const bytes = bytesOf(record);
+  if (text !== undefined) {
+    if (json !== undefined) throw twoPayloads("json", "text");
+    if (bytes) throw twoPayloads("text", "bytes");
+    return { ...rest, payload: utf8Of("record.text", text) };
   }
   if (json !== undefined) {
-    throw notAccepted("record", 'it has both "json" and "text". Keep one');
+    if (bytes) throw twoPayloads("json", "bytes");
+    return { ...rest, payload: jsonBytes(json) };
   }
-  return { ...rest, payload: utf8Of("record.text", text) };
+  if (bytes) return { ...rest, payload: bytes };
+  for (const [view, rule] of viewRules) {
+    if (!(view in record)) continue;
+    throw invalidArgument(
+      `record.${view}`,
+      `${rule}, or be left out for a record without a payload`,
+      Reflect.get(record, view),
+    );
+  }
+  return record;
+}
+
+function twoPayloads(one: string, other: string): Error {
+  return notAccepted("record", `it has both "${one}" and "${other}". Keep one`);
 }
 
 function utf8Of(field: string, text: unknown): Uint8Array {
@@ -178,34 +200,33 @@ export function batchWithPayloads(
     : batch as RecordBatchInit;
 }
 
-/** A program may send other fields beside a payload. So the payload wins, unless a program has changed a view of it. */
+/** The record with its changed view as its payload. Refuses a record that can mean its payload or a view. */
 function withChange(given: Input): Input {
-  let record;
   try {
-    record = settled(given);
+    const record = settled(given);
+    if (record === given) requireOnePayload(record);
+    return record;
   } catch (error) {
     throw notAccepted("record", messageOf(error));
   }
-  if (record !== given) return record;
-  const warning = warningFor(record);
-  if (warning) warnOnce(warning);
-  return record;
 }
 
-function warningFor(record: Input): string | undefined {
-  const ignored = ignoredView(record);
-  if (ignored) {
-    return `Ignoring "${ignored}" of a record that has a payload. To send it, set "payload" to undefined`;
+function requireOnePayload(record: Input): void {
+  const view = viewBesidePayload(record);
+  if (view) {
+    throw new TypeError(
+      `it has both "payload" and "${view}". To send "${view}", set "payload" to undefined. Otherwise leave "${view}" out`,
+    );
   }
   if (isChangedInput(record)) {
-    return 'Ignoring a change inside "json" of the input of a stage. To send it, write { ...record, payload: undefined, json: record.json }';
+    throw new TypeError(
+      'it is the input of a stage, and its "json" has changed. To send the change, write { ...record, payload: undefined, json: record.json }. To send the original, write { ...record, payload: record.payload.slice() }',
+    );
   }
-  if (mayLackChange(record)) {
-    return "Sending the old payload for a deep copy of a changed record. To send the change, copy with { ...record }";
-  }
+  if (mayLackChange(record)) throw lostChange();
 }
 
-function ignoredView(record: Input): string | undefined {
+function viewBesidePayload(record: Input): string | undefined {
   if ((bytesOf(record) ?? record.payload) !== record.payload) return "bytes";
   if (!("json" in record || "text" in record)) return;
   return Object.keys(record).find((name) => name === "json" || name === "text");

@@ -1,7 +1,7 @@
 /** Registers services with a router, sends their heartbeats, and finds other services. */
 import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredString, timeOption } from "../lib/base/options.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
 import { callTimeoutMs } from "../lib/net/limits.ts";
 import { onlyItem } from "../lib/net/only_item.ts";
 import { reopened } from "../lib/net/reopening.ts";
@@ -63,6 +63,13 @@ export interface DeregisterOptions extends CallOptions {
  * ```
  */
 export class RegistryClient extends Client {
+  /** The options that the calls of this client take. */
+  protected override readonly callNames: readonly string[] = [
+    ...callNames,
+    "graceful",
+    "drainTimeoutMs",
+  ];
+
   /** Connects to a router, or to the first of several that answers. */
   static async connect(
     routers: string | readonly string[],

@@ -1,8 +1,13 @@
 /** Calls a sink service, and checks that it returns one result for each record. */
+import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { requiredObject, requiredString } from "../lib/base/options.ts";
+import {
+  optionNames,
+  refuseUnknownOptions,
+} from "../lib/base/unknown_options.ts";
 import { requireCallOptions } from "../lib/net/call_options.ts";
 import { Channel } from "../lib/net/channel.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
@@ -23,6 +28,14 @@ import {
   type RecordInput,
 } from "./records.ts";
 import { UnansweredRecords } from "./unanswered_records.ts";
+import { requireWritten } from "./write_error.ts";
+
+const writeNames = optionNames<WriteOptions>({
+  requireAck: true,
+  timeoutMs: true,
+  guarantee: true,
+  acceptsNotTried: true,
+});
 
 /** Options of `SinkClient.writeStream`. */
 export interface WriteStreamOptions extends CallOptions {
@@ -35,8 +48,8 @@ export interface WriteStreamOptions extends CallOptions {
  *
  * Every method rejects with a `ConveyorError`: `InvalidArgument` for a record without identity
  * (nothing is sent), `ResourceExhausted` for a batch over the message limit, `DataLoss` if an
- * answer is missing or belongs to no record, and the service's own status otherwise. A refused
- * record is no error of the call: see its result.
+ * answer is missing or belongs to no record, and the service's own status otherwise. If the sink
+ * refuses a record, `writeBatch` throws a `WriteError`.
  *
  * @example
  * ```ts
@@ -55,6 +68,12 @@ export interface WriteStreamOptions extends CallOptions {
  * ```
  */
 export class SinkClient extends Client {
+  /** The options that the calls of this client take. */
+  protected override readonly callNames: readonly string[] = [
+    ...callNames,
+    "write",
+  ];
+
   readonly #sinkId: string;
 
   /** Uses an existing transport. `connect` is the usual way. */
@@ -77,9 +96,9 @@ export class SinkClient extends Client {
   }
 
   /**
-   * Writes a batch. Resolves with one result for each record, in any order. `id.tag` tells equal ids
-   * apart. With `requireAck: false` the sink may leave all results out: the status of the batch then
-   * applies to every record.
+   * Writes a batch. Resolves with one result for each record, in any order, or throws a `WriteError`
+   * with them. `id.tag` tells equal ids apart. With `requireAck: false` the sink may leave all results
+   * out: the status of the batch then applies to every record.
    */
   async writeBatch(
     batch: RecordBatchInit<RecordInput>,
@@ -89,24 +108,25 @@ export class SinkClient extends Client {
     const method = sinkService.methods.writeBatch;
     const answered = new UnansweredRecords(method.path);
     answered.sendAll(requiredObject("batch", batch).records, "batch.records");
-    requiredObject("write", write);
+    requireWriteOptions(write);
     const request = {
       sinkId: this.#sinkId,
       batch: batchWithPayloads(batch),
       options: { requireAck: true, ...write },
     };
     const message = await this.call(method, request, options);
-    if (write.requireAck === false && message.results.length === 0) {
-      return message;
+    if (write.requireAck !== false || message.results.length > 0) {
+      for (const result of message.results) answered.settle(result.recordId);
+      answered.finish();
     }
-    for (const result of message.results) answered.settle(result.recordId);
-    answered.finish();
-    return message;
+    if (!batch.records?.length) return message;
+    return requireWritten(this.#sinkId, message);
   }
 
   /**
    * Writes a stream of records, never more than the sink has room for, and commits at its end.
-   * Yields the results as they come. The loop ends when the sink has confirmed the commit. Leaving
+   * Yields the results as they come, also those of refused records.
+   * The loop ends when the sink has confirmed the commit. Leaving
    * it earlier ends the stream without a commit. If a proxy resets the stream, uncommitted records are
    * written again.
    */
@@ -116,7 +136,7 @@ export class SinkClient extends Client {
   ): AsyncGenerator<RecordWriteResult, void, void> {
     const sinkId = this.#sinkId;
     const { write = {} } = requireCallOptions(options);
-    requiredObject("write", write);
+    requireWriteOptions(write);
     return streamRecords(
       this.transport,
       {
@@ -136,16 +156,25 @@ export class SinkClient extends Client {
     );
   }
 
-  /** Makes the sink flush what it holds. With `wait` it answers after the flush, else at once. */
+  /** Makes the sink flush what it holds. With `wait` it answers after the flush, else at once. Rejects with `Unavailable` if it fails. */
   async flush(wait = true, options?: CallOptions): Promise<FlushResponse> {
     const request = { sinkId: this.#sinkId, waitForCompletion: wait };
-    return await this.call(sinkService.methods.flush, request, options);
+    const answer = await this.call(sinkService.methods.flush, request, options);
+    if (answer.success) return answer;
+    throw new ConveyorError(
+      Code.Unavailable,
+      `Cannot flush "${this.#sinkId}": the sink reports a failure. Write its pending records again`,
+    );
   }
 
   /** What the sink can accept now. */
   async getCapacity(options?: CallOptions): Promise<CapacityResponse> {
     return await this.call(sinkService.methods.getCapacity, {}, options);
   }
+}
+
+function requireWriteOptions(write: MessageInit<WriteOptions>): void {
+  refuseUnknownOptions("write", requiredObject("write", write), writeNames);
 }
 
 function readAnswer(

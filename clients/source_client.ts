@@ -2,24 +2,28 @@
 import { Code, ConveyorError } from "../lib/base/errors.ts";
 import {
   booleanOption,
+  requiredFunction,
   requiredObject,
   requiredString,
 } from "../lib/base/options.ts";
-import { warnOfUnknownOptions } from "../lib/base/unknown_options.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { refuseUnknownOptions } from "../lib/base/unknown_options.ts";
+import {
+  type ConnectOptions,
+  refuseUnknownCallOptions,
+} from "../lib/net/channel_options.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import { doubts } from "../lib/records/flow/admission/offers.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { RecordId } from "../proto/messages/common.ts";
-import { AckStatus } from "../proto/messages/source.ts";
 import { checkpointService } from "../proto/services.ts";
 import { ackWaitsOf } from "./ack_waits.ts";
-import { batched } from "./batched.ts";
 import { FreshEvents } from "./fresh_events.ts";
-import { pushBatchRecords, pushCloseMs, pushLingerMs } from "./limits.ts";
+import { pushCloseMs } from "./limits.ts";
 import { OwnTraits } from "./own_traits.ts";
+import { type BatchPush, pushBatches } from "./push_all.ts";
 import { checkedIds, checkedRecords } from "./push_checks.ts";
 import { PushConnection } from "./push_connection.ts";
+import { type PushSummary, requireSettled } from "./push_error.ts";
 import { PushLedger, type RecordOutcome } from "./push_ledger.ts";
 import { type PushedRecords, PushQueue } from "./push_queue.ts";
 import {
@@ -32,7 +36,6 @@ import { PushWindow } from "./push_window.ts";
 import { type NumberedPush, RecordNumbers } from "./record_numbers.ts";
 import type { Records } from "./record_stream.ts";
 import { type RecordInput, withPayloads } from "./records.ts";
-import { RejectionLog } from "./rejection_log.ts";
 import { RouterPush } from "./router_push.ts";
 import { SidecarChannel } from "./sidecar_channel.ts";
 import { SidecarPush } from "./sidecar_push.ts";
@@ -47,8 +50,6 @@ export interface ProducerOptions {
    * @default false
    */
   readonly replays?: boolean;
-  /** False if the program reports rejected records itself. Otherwise the client logs them. @default true */
-  readonly logsRejections?: boolean;
 }
 
 /** Options of `SourceClient.connect`. */
@@ -70,28 +71,18 @@ export interface PushAllOptions {
   readonly onOutcome?: (outcome: RecordOutcome) => void;
 }
 
-/** Number of records by result. */
-export interface PushSummary {
-  /** Settled by this call. */
-  readonly accepted: number;
-  /** Settled before. */
-  readonly duplicate: number;
-  /** Not taken. */
-  readonly rejected: number;
-}
-
 /**
  * Pushes records to a router or to the sidecar of a pod, within the credit and at the pace that it
  * allows. Keeps each record until it is settled. If the stream breaks, the client opens it again
  * with growing pauses, uses the next address if there are several, and sends unacked records again.
  * The router drops repeated records.
  *
- * A rejected record is no error: its outcome has the reason, and the client logs it. A record over
+ * If a record is rejected, as while its pipeline is paused, its call throws a `PushError`. A record over
  * the message limit of the router or a proxy is rejected, and the others continue. A sidecar rejects
  * only what it can never accept. Other records are sent again until it accepts them, and `refusal`
  * has the reason meanwhile.
  *
- * Methods reject with a `ConveyorError`: `InvalidArgument` for a bad record (nothing of that push is
+ * Each other error is a `ConveyorError` too: `InvalidArgument` for a bad record (nothing of that push is
  * sent), the router's own status for an error that a retry cannot solve, and `Canceled` after the
  * client is closed. No error ends the client, so a whole program can share one.
  *
@@ -99,10 +90,9 @@ export interface PushSummary {
  * ```ts
  * import { SourceClient } from "@conveyor/grpc";
  *
- * async function upload(url: string, lines: readonly string[]): Promise<number> {
+ * async function upload(url: string, lines: readonly string[]): Promise<void> {
  *   await using source = await SourceClient.connect(url, "orders");
- *   const outcomes = await source.push(lines.map((text) => ({ text })));
- *   return outcomes.filter(({ error }) => error === "").length;
+ *   await source.push(lines.map((text) => ({ text })));
  * }
  * ```
  *
@@ -130,7 +120,6 @@ export class SourceClient implements AsyncDisposable {
   readonly #traits: OwnTraits;
   readonly #numbers: RecordNumbers;
   readonly #fresh: FreshEvents;
-  readonly #rejections: RejectionLog | undefined;
   readonly #skipped = new SkippedLog((fresh) => this.#warnOfSkips(fresh));
   readonly #closing = new AbortController();
   /** The calls whose callers wait. */
@@ -153,7 +142,9 @@ export class SourceClient implements AsyncDisposable {
     this.#transport = transport;
     this.#pipelineId = sidecar?.pipelineId ?? "";
     const producerId = crypto.randomUUID();
-    const { replays, logsRejections } = producerOf(producer);
+    const { replays } = producerOf(producer);
+    refuseUnknownOptions("a producer", producer, ["replays"]);
+    refuseUnknownOptions("a push to a sidecar", sidecar, ["pipelineId"]);
     const traits = new OwnTraits(replays);
     const notice = noticeOf(sidecar ? "sidecar" : "router");
     const parts = { transport, sourceId, notice, signal: this.#closing.signal };
@@ -178,7 +169,6 @@ export class SourceClient implements AsyncDisposable {
     this.#numbers = new RecordNumbers(client);
     const shared = sidecar ? undefined : this.#numbers;
     this.#fresh = new FreshEvents(client, traits.freshPartition, shared);
-    if (logsRejections) this.#rejections = new RejectionLog(sourceId);
   }
 
   /**
@@ -229,8 +219,9 @@ export class SourceClient implements AsyncDisposable {
   }
 
   /**
-   * Pushes one record or several. Resolves when each is settled or rejected, with a list of their
-   * outcomes in order. An identity may leave out the name of the source.
+   * Pushes one record or several. Resolves when all are settled, with a list of their outcomes in
+   * order. If one is rejected, it waits for the others, and throws a `PushError`. An identity may
+   * leave out the name of the source.
    *
    * Fresh events need no `id`: each gets a random idempotency key, and several clients can push to
    * one source at once. Only a producer that reads a log gives sequence numbers, which must rise
@@ -260,17 +251,14 @@ export class SourceClient implements AsyncDisposable {
       this.#traits.pushes(pushed.records, this.#numbers.used);
       this.#numbers.noteUsed(pushed.records);
     }
-    return this.#queue.add(pushed, options);
+    return this.#queue.add(pushed, options)
+      .then((outcomes) => requireSettled(pushed.records, outcomes));
   }
 
-  async #send(
+  #send(
     { records, areFresh }: PushedRecords,
   ): Promise<readonly RecordOutcome[]> {
-    const outcomes = await (areFresh ? this.#fresh : this.#connection).push(
-      records,
-    );
-    this.#rejections?.add(outcomes);
-    return outcomes;
+    return (areFresh ? this.#fresh : this.#connection).push(records);
   }
 
   /** Runs a call for which `drain` waits. */
@@ -301,40 +289,26 @@ export class SourceClient implements AsyncDisposable {
 
   /**
    * Pushes records as they come, with at most 20,000 unsettled at a time. Resolves when all are
-   * settled or rejected. After an error, it pushes no further records.
+   * settled. After an error, it pushes no further records. After a rejection, it waits for the
+   * records that it has sent, and throws a `PushError`.
    */
   pushAll(
     records: Records<RecordInput<string>>,
     options: PushAllOptions = {},
   ): Promise<PushSummary> {
-    warnOfUnknownOptions("pushAll", options, ["onOutcome"]);
-    return this.#call(() => this.#pushAll(records, options));
-  }
-
-  async #pushAll(
-    records: Records<RecordInput<string>>,
-    { onOutcome }: PushAllOptions,
-  ): Promise<PushSummary> {
-    const counts = { accepted: 0, duplicate: 0, rejected: 0 };
-    const window = new PushWindow(ackWaitsOf(this));
-    let countedBytes = this.#queue.addedBytes;
-    const count = (outcome: RecordOutcome): void => {
-      counts[countOf(outcome.status)]++;
-      onOutcome?.(outcome);
-    };
-    for await (
-      const batch of batched(records, pushBatchRecords, pushLingerMs)
-    ) {
-      if (window.hasFailed) break;
-      // A subclass sees each batch in `push`, but that refuses while the client drains.
-      const pushing = this.#drained ? this.#push(batch, {}) : this.push(batch);
-      const pushed = pushing.then((outcomes) => outcomes.forEach(count));
-      const bytes = this.#queue.addedBytes - countedBytes;
-      countedBytes += bytes;
-      await window.add(pushed, batch.length, bytes);
-    }
-    await window.end();
-    return counts;
+    return this.#call(() => {
+      const { onOutcome } = requiredObject("options", options);
+      refuseUnknownOptions("pushAll", options, ["onOutcome"]);
+      if (onOutcome !== undefined) requiredFunction("onOutcome", onOutcome);
+      const client: BatchPush = {
+        window: new PushWindow(ackWaitsOf(this)),
+        // A subclass sees each batch in `push`, but that refuses while the client drains.
+        push: (batch) =>
+          this.#drained ? this.#push(batch, {}) : this.push(batch),
+        addedBytes: () => this.#queue.addedBytes,
+      };
+      return pushBatches(client, records, onOutcome);
+    });
   }
 
   /**
@@ -347,6 +321,7 @@ export class SourceClient implements AsyncDisposable {
   async resumePositions(
     options?: CallOptions,
   ): Promise<ReadonlyMap<number, bigint>> {
+    refuseUnknownCallOptions(options);
     const { message } = await this.#transport.unary(
       checkpointService.methods.getSourceOffset,
       {
@@ -404,7 +379,6 @@ export class SourceClient implements AsyncDisposable {
     await this.#connection.ended();
     await this.#skipped.close(this.#numbers.used.size > 0);
     await this.#transport.close();
-    this.#rejections?.close();
   }
 
   async #warnOfSkips(partition: number): Promise<void> {
@@ -432,22 +406,8 @@ export class SourceClient implements AsyncDisposable {
 }
 
 function producerOf(options: ProducerOptions): Required<ProducerOptions> {
-  const { replays, logsRejections } = requiredObject("options", options);
-  return {
-    replays: booleanOption("replays", replays, false),
-    logsRejections: booleanOption("logsRejections", logsRejections, true),
-  };
-}
-
-function countOf(status: AckStatus): keyof PushSummary {
-  switch (status) {
-    case AckStatus.Accepted:
-      return "accepted";
-    case AckStatus.Duplicate:
-      return "duplicate";
-    default:
-      return "rejected";
-  }
+  const { replays } = requiredObject("options", options);
+  return { replays: booleanOption("replays", replays, false) };
 }
 
 function closed(): ConveyorError {

@@ -8,7 +8,7 @@ import {
 } from "../lib/net/channel_options.ts";
 import { RouterChannel } from "./router_channel.ts";
 import { RouterNotice, waitForRouter } from "./wait_for_router.ts";
-import { warnOfUnknownOptions } from "../lib/base/unknown_options.ts";
+import { refuseUnknownOptions } from "../lib/base/unknown_options.ts";
 
 export function noticeOf(name: "router" | "sidecar"): RouterNotice {
   return new RouterNotice(
@@ -23,7 +23,7 @@ export function connectOptionsIn(
   options: ConnectOptions,
   own: readonly string[],
 ): ConnectOptions {
-  warnOfUnknownOptions("SourceClient", options, [...connectNames, ...own]);
+  refuseUnknownOptions("SourceClient", options, [...connectNames, ...own]);
   const given = connectNames.filter((name) => name in options);
   return Object.fromEntries(
     given.map((name) => [name, Reflect.get(options, name)]),

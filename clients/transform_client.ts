@@ -3,7 +3,7 @@ import { requiredObject, requiredString } from "../lib/base/options.ts";
 import { withViews } from "../lib/data/plain_views.ts";
 import { requireCallOptions } from "../lib/net/call_options.ts";
 import { Channel } from "../lib/net/channel.ts";
-import type { ConnectOptions } from "../lib/net/channel_options.ts";
+import { callNames, type ConnectOptions } from "../lib/net/channel_options.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
 import type {
   Capabilities,
@@ -65,6 +65,12 @@ export interface ProcessStreamOptions extends CallOptions {
  * ```
  */
 export class TransformClient extends Client {
+  /** The options that the calls of this client take. */
+  protected override readonly callNames: readonly string[] = [
+    ...callNames,
+    "config",
+  ];
+
   readonly #transformId: string;
 
   /** Uses an existing transport. `connect` is the usual way. */

@@ -27,15 +27,15 @@ app.post("/orders", async (c) => {
   if (!request.success) return c.text(z.prettifyError(request.error), 400);
   const { key, order } = request.data;
   try {
-    const [outcome] = await source.push(
+    await source.push(
       { id: { idempotencyKey: key }, key, json: order },
       { timeoutMs, signal: c.req.raw.signal },
     );
-    if (outcome?.error === "") return c.text("Thank you\n");
+    return c.text("Thank you\n");
   } catch (error) {
     console.error(`Order ${key}: ${error}`);
+    return c.text("Try again with the same key\n", 503);
   }
-  return c.text("Try again with the same key\n", 503);
 });
 
 const port = Number(process.env.PORT ?? 3000);

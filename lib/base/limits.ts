@@ -63,8 +63,6 @@ export const beatMs = 200;
 /** A timeout of at least twice this time gets a timer of the runtime only after this time. */
 export const lazyTimerMs = 1_000;
 
-/** A process warns of this many unknown options. It does not log further options. */
-export const unknownOptionsWarnedMax = 100;
 /** A block that the small JSON outputs of a transform service share until they are sent. */
 export const outputBlockBytes = 16 * 1024;
 /** Different warnings about the records of a program. Further ones are not logged. */

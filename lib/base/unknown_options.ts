@@ -1,11 +1,6 @@
-/** Warns of misspelled options. A program may pass further fields, so those are no error. */
-import { quote } from "./errors.ts";
-import { unknownOptionsWarnedMax } from "./limits.ts";
-import { log } from "./log.ts";
+/** Refuses unknown options. With a misspelled one, a program would run without its token, its timeout or its data directory. */
+import { notAccepted } from "./errors.ts";
 import { nearest } from "./nearest.ts";
-
-/** A program makes the same mistake in each call. */
-const warned = new Set<string>();
 
 /** The names of all options of `T`. The compiler refuses a list that lacks one. */
 export function optionNames<T>(
@@ -14,8 +9,8 @@ export function optionNames<T>(
   return Object.keys(names);
 }
 
-/** Logs each field of `options` that is not in `known`, once in a process. A value can be a secret, so it is not logged. */
-export function warnOfUnknownOptions(
+/** Throws InvalidArgument for a defined field of `options` that is not in `known`. The error omits its value, which can be a secret. */
+export function refuseUnknownOptions(
   owner: string,
   options: unknown,
   known: readonly string[],
@@ -24,10 +19,8 @@ export function warnOfUnknownOptions(
   for (const name of Object.keys(options)) {
     if (known.includes(name)) continue;
     if (Reflect.get(options, name) === undefined) continue;
-    const warning = `Ignoring unknown option ${quote(name)} of ${owner}`;
-    if (warned.has(warning) || warned.size >= unknownOptionsWarnedMax) continue;
-    warned.add(warning);
-    log.warn(`${warning}. ${adviceFor(name, known)}`);
+    const advice = adviceFor(name, known);
+    throw notAccepted(name, `it is not an option of ${owner}. ${advice}`);
   }
 }
 

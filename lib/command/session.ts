@@ -121,8 +121,6 @@ export class Session implements AsyncDisposable {
       return new SourceClient(
         await RouterChannel.connect(this.routers, options),
         sourceId,
-        undefined,
-        { logsRejections: false },
       );
     });
   }

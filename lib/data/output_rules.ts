@@ -1,13 +1,13 @@
 /**
  * The rules for the records that a program gives to Conveyor. Conveyor sends only the fields of a record, so the data
- * in a stray field, such as `total`, would be lost. Services and clients may send empty records, and objects with
- * fields for their own use.
+ * in a stray field, such as `total`, would be lost. Services and clients may send empty records, and fields for
+ * their own use beside a payload.
  *
  *   record              function or closure   service or client
  *   { json }            passes                passes
  *   { total }           fails                 fails
  *   { json, total }     fails                 passes with a warning
- *   { key, total }      fails                 passes with a warning
+ *   { key, total }      fails                 fails
  *   { key }             fails                 passes
  */
 import { quote } from "../base/errors.ts";
@@ -59,17 +59,10 @@ export function checkStrayData(
   way: keyof typeof advice,
   warn: (warning: string) => void,
 ): void {
-  const { key, payload } = record;
-  if (payload == null && ("json" in record || "text" in record)) {
-    warn(
-      'Sending a record without a payload: its "json" or "text" is undefined',
-    );
-  }
   const fault = strayData(record);
   if (fault === undefined) return;
   const message = `${fault}; ${advice[way]}`;
-  const hasKey = key instanceof Uint8Array && key.length > 0;
-  if (payload == null && !hasKey) throw new TypeError(message);
+  if (record.payload == null) throw new TypeError(message);
   warn(`Ignoring data outside the payload: ${message}`);
 }
 

@@ -44,14 +44,14 @@ const watchedPayload = payloadGetter(function (this: PlainRecord): Uint8Array {
   const viewed = this[views];
   const isSent = viewed instanceof SentViews;
   const payload = ViewedRecord.readPayload(viewed, this, isSent);
-  if (isSent && payload !== viewed.payload) lastCopied = viewed;
+  if (payload !== viewed.payload) lastCopied = viewed;
   return payload;
 });
 
-/** A client sends the changes of only these views. Programs pass it the input of a stage, and expect the old payload. */
+/** A client sends the changes of only these views. It refuses the changed input of a stage, which can mean the original too. */
 class SentViews extends ViewedRecord {}
 
-/** The last SentViews whose record was copied after a change. */
+/** The last views whose record was copied after a change. */
 let lastCopied: ViewedRecord | undefined;
 /** To replace a field by a getter makes an object slow. So once a record has needed the getter, all begin with it. */
 let beginsWithGetter = false;

@@ -1,6 +1,5 @@
 /** The options for the registration of a service, and their checks. */
 import { dialledHostForm, formOption } from "../base/address_forms.ts";
-import { notAccepted } from "../base/errors.ts";
 import {
   integerOption,
   requiredFunction,
@@ -20,14 +19,6 @@ import type {
   RouterCommand,
   ServiceMetadata,
 } from "../../proto/messages/registry.ts";
-
-/** Options that users put in the wrong place. Ignoring them would leave a connection unprotected. */
-const misplaced = {
-  tls:
-    '"register.connect.tls" for the connection to the router, or "tls" with "register.useTls" for calls of this service',
-  bearerToken: '"register.connect.bearerToken"',
-  token: '"register.connect.bearerToken"',
-};
 
 /** The service type for each gRPC service. */
 const serviceTypes: { readonly [name: string]: ServiceType } = {
@@ -95,10 +86,6 @@ export function resolveRegisterOptions(
   service: string,
 ): ResolvedRegisterOptions {
   requiredObject("register", options);
-  for (const [name, right] of Object.entries(misplaced)) {
-    if (Reflect.get(options, name) === undefined) continue;
-    throw notAccepted(`register.${name}`, `is not an option; use ${right}`);
-  }
   for (const router of routersOf(options)) {
     parseAddress(router, "register.router");
   }

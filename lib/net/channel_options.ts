@@ -2,7 +2,8 @@
 import { invalidArgument } from "../base/errors.ts";
 import type { RetryPolicy } from "../base/retry.ts";
 import { keepaliveTimeMs, keepaliveTimeoutMs } from "./limits.ts";
-import { optionNames } from "../base/unknown_options.ts";
+import { optionNames, refuseUnknownOptions } from "../base/unknown_options.ts";
+import type { CallOptions } from "./transport.ts";
 
 /**
  * TLS of a client. Each item is PEM text, or the path of a PEM file in its `…File` form. Files are
@@ -113,6 +114,39 @@ export const connectNames: readonly string[] = optionNames<ConnectOptions>({
   keepaliveTimeoutMs: true,
   reconnectBackoffMs: true,
 });
+
+const retryNames = optionNames<RetryPolicy>({
+  maxAttempts: true,
+  initialBackoffMs: true,
+  maxBackoffMs: true,
+  multiplier: true,
+});
+
+export const callNames: readonly string[] = optionNames<CallOptions>({
+  timeoutMs: true,
+  signal: true,
+  metadata: true,
+  retry: true,
+});
+
+/** Also checks the names inside `tls` and `retry`. */
+export function refuseUnknownConnectOptions(
+  owner: string,
+  options: ConnectOptions | undefined,
+): void {
+  refuseUnknownOptions(owner, options, connectNames);
+  refuseUnknownOptions("tls", options?.tls, clientTlsNames);
+  refuseUnknownOptions("retry", options?.retry, retryNames);
+}
+
+/** Also checks the names inside `retry`. */
+export function refuseUnknownCallOptions(
+  options: CallOptions | undefined,
+  known: readonly string[] = callNames,
+): void {
+  refuseUnknownOptions("this call", options, known);
+  refuseUnknownOptions("retry", options?.retry, retryNames);
+}
 
 /** Keepalive between processes of this package, which allow frequent pings. */
 export const quickPings: Required<

@@ -31,19 +31,10 @@ import type { Address } from "./address.ts";
 import { requireMetadata, requireSignal } from "./call_options.ts";
 import {
   authorizationOf,
-  clientTlsNames,
   type ClientTlsOptions,
-  connectNames,
   type ConnectOptions,
+  refuseUnknownConnectOptions,
 } from "./channel_options.ts";
-import { optionNames, warnOfUnknownOptions } from "../base/unknown_options.ts";
-
-const retryNames = optionNames<RetryPolicy>({
-  maxAttempts: true,
-  initialBackoffMs: true,
-  maxBackoffMs: true,
-  multiplier: true,
-});
 
 /** Connection options with defaults filled in, and the arguments for grpc-js. */
 export interface ResolvedConnectOptions {
@@ -71,9 +62,7 @@ export async function resolveConnectOptions(
     retry = { maxAttempts: 1 },
   } = requiredObject("options", options);
   requiredObject("tls", tls);
-  warnOfUnknownOptions("a connection", options, connectNames);
-  warnOfUnknownOptions("tls", tls, clientTlsNames);
-  warnOfUnknownOptions("retry", retry, retryNames);
+  refuseUnknownConnectOptions("a connection", options);
   requireSignal(signal);
   requireMetadata(metadata);
   if (typeof bearerToken !== "function") authorizationOf(bearerToken);

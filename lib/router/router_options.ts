@@ -73,7 +73,7 @@ import {
   onLateWrites,
 } from "../hosting/stages/on_late_write.ts";
 import type { FilesState } from "./router_parts.ts";
-import { optionNames, warnOfUnknownOptions } from "../base/unknown_options.ts";
+import { optionNames, refuseUnknownOptions } from "../base/unknown_options.ts";
 
 export type { OnLateWrite };
 
@@ -241,9 +241,9 @@ export function resolveRouterOptions(
 ): ResolvedRouterOptions {
   requiredObject("options", options);
   const settings = requiredObject("settings", options.settings ?? {});
-  warnOfUnknownOptions("RouterServer", options, routerNames);
-  warnOfUnknownOptions("settings", settings, settingNames);
-  warnOfUnknownOptions("connectors", settings.connectors, grantNames);
+  refuseUnknownOptions("RouterServer", options, routerNames);
+  refuseUnknownOptions("settings", settings, settingNames);
+  refuseUnknownOptions("connectors", settings.connectors, grantNames);
   const nodeId = integerOption("nodeId", options.nodeId, 1, 1);
   const founders = founderUrls(options);
   const members = membersOf(options, nodeId);
@@ -328,7 +328,7 @@ function checkedFlow(flow: FlowOptions = {}): FlowOptions {
 
 function checkedGrpc(grpc: RpcServerOptions = {}): RpcServerOptions {
   resolveRpcServerOptions(grpc);
-  warnOfUnknownOptions("grpc", grpc, rpcServerNames);
+  refuseUnknownOptions("grpc", grpc, rpcServerNames);
   integerOption(
     "messageBytesMax",
     grpc.messageBytesMax,

@@ -1,5 +1,6 @@
 /** Pushes the records of a pulled source to a router, as a producer that reads a log. The source gets the router's acks. */
 import { ackWaitsOf } from "../../clients/ack_waits.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 import { SourceClient } from "../../clients/source_client.ts";
 import { RecordView } from "../../proto/record_view.ts";
 import { recordCodec } from "../../proto/shared_codecs.ts";
@@ -47,10 +48,7 @@ export class PassedPull implements PullSession {
       stream: (...call) => routers.stream(...call),
       close: () => Promise.resolve(),
     };
-    this.#client = new SourceClient(shared, sourceId, {}, {
-      replays: true,
-      logsRejections: false,
-    });
+    this.#client = new SourceClient(shared, sourceId, {}, { replays: true });
     this.#listener = listener;
     this.#counters = counters;
     this.#sender = new SenderWindow(listener.inFlightMax);
@@ -106,7 +104,7 @@ export class PassedPull implements PullSession {
     const outcomes = new Uint8Array(count).fill(Outcome.Rejected);
     const results = await this.#client.push(
       sent.map((at) => recordCodec.decode(view.record(at))),
-    );
+    ).catch(outcomesIn);
     for (const [n, at] of sent.entries()) {
       outcomes[at] = results[n]!.status;
       // The client sends all other refused records again.

@@ -9,9 +9,10 @@ import {
   tcpListenForm,
 } from "../base/address_forms.ts";
 import { parseAddress } from "../net/address.ts";
-import type {
-  ClientTlsOptions,
-  ConnectOptions,
+import {
+  type ClientTlsOptions,
+  type ConnectOptions,
+  refuseUnknownConnectOptions,
 } from "../net/channel_options.ts";
 import { ServiceType } from "../../proto/messages/sidecar.ts";
 import { invalidArgument } from "../base/errors.ts";
@@ -41,7 +42,7 @@ import {
 } from "../net/rpc/server_options.ts";
 import type { DiscoveryRange } from "./discovery.ts";
 import type { KnownService } from "./known_service.ts";
-import { optionNames, warnOfUnknownOptions } from "../base/unknown_options.ts";
+import { optionNames, refuseUnknownOptions } from "../base/unknown_options.ts";
 
 /** A service in the pod of a sidecar. */
 export interface PodService {
@@ -204,8 +205,9 @@ export function resolveSidecarOptions(
 ): ResolvedSidecarOptions {
   requiredObject("options", options);
   const settings = requiredObject("settings", options.settings ?? {});
-  warnOfUnknownOptions("Sidecar", options, sidecarNames);
-  warnOfUnknownOptions("settings", settings, settingNames);
+  refuseUnknownOptions("Sidecar", options, sidecarNames);
+  refuseUnknownOptions("settings", settings, settingNames);
+  refuseUnknownConnectOptions("connect", settings.connect);
   const sidecarId = requiredString("sidecarId", options.sidecarId);
   const grpcAddr = formOption(
     "grpcAddr",
@@ -276,7 +278,7 @@ function httpAddrOf(httpAddr = ""): string {
 
 function grpcOf(grpc: RpcServerOptions = {}): RpcServerOptions {
   resolveRpcServerOptions(grpc);
-  warnOfUnknownOptions("grpc", grpc, rpcServerNames);
+  refuseUnknownOptions("grpc", grpc, rpcServerNames);
   return grpc;
 }
 
@@ -322,7 +324,7 @@ function podServices(services: readonly PodService[]): KnownService[] {
   return services.map((service, at) => {
     const { name, type = "any", url, exactlyOnce, groupId, version } = service;
     const field = `services[${at}]`;
-    warnOfUnknownOptions(field, service, serviceNames);
+    refuseUnknownOptions(field, service, serviceNames);
     if (!Object.hasOwn(types, type)) {
       throw invalidArgument(
         `${field}.type`,

@@ -16,7 +16,6 @@ import {
 import {
   chain,
   Code,
-  configureLog,
   ConveyorError,
   DeadLetterClient,
   type FunctionRecord,
@@ -95,15 +94,21 @@ Deno.test("a transform and a closure can return a changed record that a client h
   assertEquals(got, wanted);
 });
 
-Deno.test("the input of a stage is sent as it has arrived, with a warning whose advice works", async () => {
+Deno.test("a client refuses the changed input of a stage, with advice that works", async () => {
   await using stack = new AsyncDisposableStack();
-  const { texts, client } = await archive(stack), lines: string[] = [];
-  configureLog({ level: "WARN", write: (line) => void lines.push(line) });
-  stack.defer(configureLog);
+  const { texts, client } = await archive(stack);
   const audit = async (record: FunctionRecord) => {
     record.json.total++;
     const advised = { ...record, payload: undefined, json: record.json };
-    for (const each of [record, advised]) {
+    for (const each of [record, { ...record }, { ...record, json: 1 }]) {
+      await assertRejects(
+        () => client.writeBatch({ records: [each] }),
+        ConveyorError,
+        "payload",
+      );
+    }
+    const original = { ...record, payload: record.payload.slice() };
+    for (const each of [original, advised]) {
       await client.writeBatch({ records: [each] });
     }
     return record;
@@ -113,7 +118,6 @@ Deno.test("the input of a stage is sent as it has arrived, with a warning whose 
   await caller.processBatch({ records: [{ id, text }] });
   await runOnce(chain("a", [{ total: 3 }]).through(audit).into(audit));
   assertEquals(texts.map((each) => JSON.parse(each).total), [3, 4, 3, 4, 4, 5]);
-  assertEquals(lines.map((line) => line.includes("Ignoring a change")), [true]);
 });
 
 Deno.test("a change of an empty payload is sent, and only for its own record", () => {
@@ -149,7 +153,7 @@ Deno.test("a batch transform can return a copy of another input that it has chan
   );
 });
 
-Deno.test("a client notices an ignored change in a copy of a closure's input", async () => {
+Deno.test("a client notices a change in a copy of a closure's input", async () => {
   const seen: boolean[] = [];
   await runOnce(
     chain("a", [{ total: 3 }]).through((record) => {

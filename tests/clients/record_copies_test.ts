@@ -1,6 +1,5 @@
 /** Each usual way to copy a record keeps a change of its payload, or fails, wherever a program gets views. */
-import { assertEquals, assertMatch } from "@std/assert";
-import { withPayload } from "../../clients/records.ts";
+import { assertEquals } from "@std/assert";
 import {
   serveLookup,
   serveSink,
@@ -8,14 +7,12 @@ import {
 } from "../../lib/connector/connector.ts";
 import {
   chain,
-  configureLog,
   type FunctionRecord,
   LookupClient,
   runOnce,
   SinkClient,
   TransformClient,
 } from "../../mod.ts";
-import { textOf } from "../fixtures/drivers/direct_stage.ts";
 import { hosted, resultsOf } from "../fixtures/drivers/function_calls.ts";
 
 const at = { address: "127.0.0.1:0", signals: false };
@@ -123,7 +120,8 @@ const atStages: readonly Row[] = [
 ];
 const atClients: readonly Row[] = [
   ...everywhere,
-  ...withBuffer.flatMap((copy) => changedFirst(copy, failed)),
+  ...withBuffer.flatMap((copy) => both(copy, failed)),
+  ...both(sliced, failed),
 ];
 
 type Body = (record: FunctionRecord) => FunctionRecord | FunctionRecord[];
@@ -240,10 +238,6 @@ Deno.test("a copy keeps its change on the way from a sink, a lookup or a client 
     () => toLookup.lookup(records[0]!, []),
     () => received().then(forward),
   ];
-  const lines: string[] = [];
-  using stack = new DisposableStack();
-  configureLog({ level: "WARN", write: (line) => void lines.push(line) });
-  stack.defer(configureLog);
   for (const call of calls) {
     await assertRows(atClients, async () => {
       records[0]!.id.sequenceNumber++;
@@ -251,10 +245,4 @@ Deno.test("a copy keeps its change on the way from a sink, a lookup or a client 
       return texts.splice(0);
     });
   }
-  const warnings = () => lines.filter((line) => line.includes("deep copy"));
-  assertEquals(warnings(), []);
-
-  const copy = functionOf([[`${mask}; return ${sliced}`]])(await received());
-  assertEquals(textOf(withPayload(copy as FunctionRecord).payload), text);
-  assertMatch(warnings().join(), /Sending the old payload/);
 });

@@ -15,6 +15,7 @@ import {
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 const plain = (count: number, first: number) =>
   numbers(count, first).map(({ payload }) => ({ payload }));
@@ -53,7 +54,10 @@ Deno.test("SourceClient.push() numbers records above those of earlier pushes and
 Deno.test("SourceClient.push() numbers above rejected records and those in flight, and holds no offset back", async () => {
   await using setup = await RouterSetup.start();
   const first = await setup.source();
-  assertEquals(shown(await first.push(plain(1, 1))), "Rejected 1");
+  assertEquals(
+    shown(await first.push(plain(1, 1)).catch(outcomesIn)),
+    "Rejected 1",
+  );
   const gate = Promise.withResolvers<void>();
   const stored: number[] = [];
   await setup.sink(

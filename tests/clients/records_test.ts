@@ -10,7 +10,6 @@ import {
 } from "../../lib/connector/connector.ts";
 import {
   chain,
-  configureLog,
   ConveyorError,
   type ConveyorRecord,
   LookupClient,
@@ -132,7 +131,12 @@ Deno.test("a client refuses a view that it cannot send", async () => {
   await using client = await SinkClient.connect(server.url, "s");
   const faults = [
     [{ json: 1, text: "1" }, 'both "json" and "text"'],
+    [{ json: 1, bytes: Uint8Array.of(49) }, 'both "json" and "bytes"'],
     [{ total: 3 }, 'a record has no field "total"'],
+    [{ key: "a", total: 3 }, 'a record has no field "total"'],
+    [{ key: "a", json: undefined }, '"record.json": must be a JSON value'],
+    [{ key: "a", text: undefined }, '"record.text": must be a string'],
+    [{ key: "a", bytes: "1" }, '"record.bytes": must be a Uint8Array'],
     [{ text: "\ud800" }, "record.text"],
     [{ key: "\ud800" }, "record.key"],
     [{ eventTime: new Date("soon") }, '"eventTime" must be a valid Date'],
@@ -153,33 +157,35 @@ Deno.test("a client refuses a view that it cannot send", async () => {
   }
 });
 
-Deno.test("a client sends a key alone, and warns once of its stray fields", async () => {
-  const lines: string[] = [];
+Deno.test("a client sends a key alone, and a transform passes it on", async () => {
   const arrived: string[] = [];
-  using stack = new DisposableStack();
-  configureLog({ level: "WARN", write: (line) => void lines.push(line) });
-  stack.defer(configureLog);
   await using server = await serveSink(
     ({ key, text }) => void arrived.push(`${key}=${text}`),
     at,
   );
   await using client = await SinkClient.connect(server.url, "s");
-  for (const [deleted, warnings] of [[undefined, 0], [true, 1], [true, 1]]) {
-    const record = { id, key: Uint8Array.of(7), deleted };
-    await client.writeBatch({ records: [record] });
-    assertEquals([arrived.splice(0), lines.length], [["7="], warnings]);
-  }
+  await using same = await serveTransform(
+    (it) => [it, { ...it }, { key: "a" }],
+    at,
+  );
+  await using transform = await TransformClient.connect(same.url, "t");
+  const records = [{ id, key: "a" }, { id, key: "a", payload: undefined }];
+  const { results } = await transform.processBatch({ records: [records[0]!] });
+  await Array.fromAsync(
+    client.writeStream([...records, ...results[0]!.outputRecords]),
+  );
+  assertEquals(arrived, Array(5).fill("97="));
 });
 
-Deno.test("a payload wins over json, with one warning whose advice works", () => {
-  const lines: string[] = [], both = { payload: Uint8Array.of(49), json: 2 };
-  configureLog({ level: "WARN", write: (line) => void lines.push(line) });
-  try {
-    assertEquals([both, both].map(withPayload), [both, both]);
-  } finally {
-    configureLog();
+Deno.test("a client refuses json beside a payload, with advice that works", () => {
+  const both = { payload: Uint8Array.of(49), json: 2 };
+  for (const record of [both, { ...both, json: undefined }]) {
+    assertThrows(
+      () => withPayload(record),
+      ConveyorError,
+      'set "payload" to undefined',
+    );
   }
-  assertEquals(lines.length, 1);
   assertEquals(withPayload({ ...both, payload: undefined }), {
     payload: Uint8Array.of(50),
   });

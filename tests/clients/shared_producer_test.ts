@@ -1,10 +1,5 @@
 /** One `SourceClient` with many callers, as in a web server, at a real router. */
-import {
-  assert,
-  assertEquals,
-  assertRejects,
-  assertStringIncludes,
-} from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import {
   AckStatus,
   AdminClient,
@@ -14,7 +9,6 @@ import {
   SourceClient,
 } from "@conveyor/grpc";
 import { abandonedRecordsMax, pushBatchRecords } from "../../clients/limits.ts";
-import { onLine } from "../../lib/base/log.ts";
 import { tokenLine } from "../../lib/net/access/tokens_file.ts";
 import { TcpProxy } from "../fixtures/net/tcp_proxy.ts";
 import {
@@ -24,6 +18,7 @@ import {
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 const range = (length: number, first = 1) =>
   Array.from({ length }, (_, at) => first + at);
@@ -52,7 +47,7 @@ Deno.test("a bad record fails only its own push, and names its field", async () 
     "metadata[a]": { metadata: { a: null } },
     "metadata": { metadata: "a" },
     "key": { key: 7 },
-    "payload": { payload: "a", json: undefined },
+    "payload": { payload: "a" },
     "recordType": { recordType: 7 },
     "cells": { cells: 7 },
     "eventTime": { eventTime: "today" },
@@ -64,7 +59,7 @@ Deno.test("a bad record fails only its own push, and names its field", async () 
   await Promise.all(
     Object.entries(bad).map(async ([field, record], at) => {
       const refused = failure(
-        source.push([{ json: -1 }, { json: -2, ...record }]),
+        source.push([{ json: -1 }, { payload: Uint8Array.of(50), ...record }]),
       );
       await source.push({ json: at, metadata: { referer: undefined } });
       assertEquals((await refused).details[0]?.field, `records[1].${field}`);
@@ -85,11 +80,12 @@ Deno.test("records above a client's message limit fail alone", async () => {
   const stored = await pipeline(setup);
   await using source = await SourceClient.connect(setup.url, "numbers", {
     messageBytesMax: 10_000,
-    logsRejections: false,
   });
   const padded = (n: number) => ({ text: `${n}`.padEnd(n ? 4_000 : 20_000) });
   const outcomes = await Promise.all(
-    [[1, 2, 3], [0], [4]].map((each) => source.push(each.map(padded))),
+    [[1, 2, 3], [0], [4]].map((each) =>
+      source.push(each.map(padded)).catch(outcomesIn)
+    ),
   );
   assertEquals(outcomes.flat().map(({ error }) => error !== ""), [
     false,
@@ -187,20 +183,20 @@ Deno.test("a higher number does not pass a push whose signal had aborted before"
   assertEquals(stored, [1, 2]);
 });
 
-Deno.test("the headers of a request arrive as metadata, and a missing body gets a warning", async () => {
+Deno.test("the headers of a request arrive as metadata, and a missing body is refused", async () => {
   await using setup = await RouterSetup.start();
   const stored: unknown[] = [];
   await setup.sink("store", ({ metadata }) => void stored.push(metadata.a));
   await (await setup.admin()).createPipeline(line("store"));
   const source = await setup.source();
-  const lines: string[] = [];
-  using stack = new DisposableStack();
-  stack.defer(onLine((...line) => void lines.push(JSON.stringify(line))));
   for (const metadata of [new Headers({ a: "1" }), new Map([["a", "2"]])]) {
-    await source.push({ json: undefined, metadata } as object);
+    const { message } = await failure(
+      source.push({ json: undefined, metadata } as object),
+    );
+    assertStringIncludes(message, "record.json");
+    await source.push({ metadata } as object);
   }
   assertEquals(stored, ["1", "2"]);
-  assertStringIncludes(lines.join(), "without a payload");
 });
 
 Deno.test("abandoned pushes do not pile up while the router is away", async () => {
@@ -277,20 +273,4 @@ Deno.test("pushAll() sends nothing after a bad record", async () => {
   await failure(source.pushAll(records));
   await source.drain();
   assertEquals(stored, range(pushBatchRecords));
-});
-
-Deno.test("the client logs the first rejection at once, and counts the others", async () => {
-  await using setup = await RouterSetup.start();
-  const source = await setup.source();
-  const counts: unknown[] = [];
-  using stack = new DisposableStack();
-  stack.defer(onLine(({ message, fields }) => {
-    if (message !== "Pushed records rejected") return;
-    assert(`${fields.reason}`.includes("no enabled pipeline"));
-    counts.push(fields.records);
-  }));
-  await Promise.all(range(5).map((json) => source.push({ json })));
-  assertEquals(counts, [1]);
-  await source.close();
-  assertEquals(counts, [1, 4]);
 });

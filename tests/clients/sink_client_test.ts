@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { SinkClient } from "../../clients/sink_client.ts";
+import { WriteError } from "../../clients/write_error.ts";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
 import type { Handlers } from "../../lib/net/rpc/handler.ts";
 import { Loopback } from "../../lib/net/rpc/loopback.ts";
@@ -10,6 +11,7 @@ import {
 import { type Service, serviceOf } from "../../proto/service.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import { recordOf } from "../fixtures/services/transform_server.ts";
+import { responseIn } from "../fixtures/services/write_response.ts";
 
 const service: Service<SinkServiceMethods> = serviceOf(
   "conveyor.sink.SinkService",
@@ -33,7 +35,9 @@ Deno.test("writeBatch() requests acks, and returns a result for each record", as
       })),
     }),
   });
-  const answer = await client.writeBatch({ records }, { timeoutMs: 5 });
+  const answer = await client.writeBatch({ records }, { timeoutMs: 5 }).catch(
+    responseIn,
+  );
   assertEquals(answer.batchId, "s true 5");
   assertEquals(answer.results.map((result) => result.success), [
     false,
@@ -51,6 +55,36 @@ Deno.test("writeBatch() fails with DATA_LOSS if results are missing, unless it r
     requireAck: false,
   });
   assertEquals(status, WriteStatus.Success);
+});
+
+Deno.test("writeBatch() throws unless the sink has stored each record", async () => {
+  const { Failed, Partial, Success } = WriteStatus;
+  const answers = [
+    [Partial, { error: "no price" }, Code.FailedPrecondition, "no price"],
+    [Success, { error: "full", retryable: true }, Code.Unavailable, "full"],
+    [Partial, { notTried: true }, Code.Unavailable, "Partial"],
+    [Failed, { success: true }, Code.Unavailable, "Failed"],
+    [Failed, undefined, Code.Unavailable, "Failed"],
+  ] as const;
+  for (const [status, second, code, reason] of answers) {
+    const results = second &&
+      records.map(({ id }, at) => ({
+        recordId: id,
+        ...at === 1 ? second : { success: true },
+      }));
+    const client = loopback({ writeBatch: () => ({ status, results }) });
+    const error = await rejection(
+      client.writeBatch({ records }, { requireAck: !!results }),
+      code,
+    );
+    assert(error instanceof WriteError && error.message.includes(reason));
+    assertEquals(error.response.status, status);
+  }
+});
+
+Deno.test("flush() throws if the sink reports a failure", async () => {
+  const client = loopback({ flush: () => ({ success: false }) });
+  await rejection(client.flush(), Code.Unavailable);
 });
 
 Deno.test("writeStream() keeps to its credits and to backpressure, and ends at the commit", async () => {

@@ -18,6 +18,7 @@ import {
 import { serviceOf } from "../../proto/service.ts";
 import { Loopback } from "../../lib/net/rpc/loopback.ts";
 import { creditRequestMs, sharedBatchBytes } from "../../clients/limits.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 const router = serviceOf<SourceRouterMethods>("conveyor.source.SourceRouter");
 const dataPlane = serviceOf<SidecarDataPlaneMethods>(
@@ -406,7 +407,7 @@ Deno.test("push() to a sidecar reports why records wait, and rejects those that 
     return time < 3 ? PodAckStatus.Retry : PodAckStatus.Success;
   });
   await using source = sidecarClient(answer);
-  const pushed = source.push(records(2));
+  const pushed = source.push(records(2)).catch(outcomesIn);
   await refused.promise;
   assertEquals(source.refusal, "Retry");
   assertEquals((await pushed).map(({ status, error }) => [status, error]), [

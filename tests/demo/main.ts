@@ -48,16 +48,14 @@ async function pushAll(
   await using source = await SourceClient.connect(urls, "flights");
   const startMs = performance.now();
   const line = await LiveLine.open(urls);
-  const { accepted, duplicate, rejected } = await source.pushAll(
+  const { accepted, duplicate } = await source.pushAll(
     flights(rows),
     {
       onOutcome: () => {
         if (++line.settled === Math.ceil(rows.length / 2)) halfWay();
       },
     },
-  );
-  await line.close();
-  if (rejected > 0) throw new Error(`${rejected} flights were rejected`);
+  ).finally(() => line.close());
   const seconds = (performance.now() - startMs) / 1_000;
   const settled = accepted + duplicate;
   const rate = Math.round(settled / seconds);

@@ -2,8 +2,8 @@
  * Goal: the committed offset stays below refused records, also after a restart. Method: a real router
  * restarts on its data directory while a source has refused records between accepted ones.
  */
-import { assertEquals } from "@std/assert";
-import { Sidecar, SourceClient } from "@conveyor/grpc";
+import { assertEquals, assertRejects } from "@std/assert";
+import { PushError, Sidecar, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import {
   line,
@@ -21,7 +21,7 @@ async function restart(): Promise<void> {
     source.push(numbers(count, first));
   await push(3, 1);
   await (await setup.admin()).disablePipeline("line");
-  await push(3, 4);
+  await assertRejects(() => push(3, 4), PushError);
   await (await setup.admin()).enablePipeline("line");
   await push(3, 7);
   const position = async () => {
@@ -51,7 +51,7 @@ async function waitForNothing(sourceRestarts: boolean): Promise<void> {
   let source = await setup.source();
   await source.push(even(2, 2));
   await (await setup.admin()).disablePipeline("line");
-  await source.push(even(4, 8));
+  await assertRejects(() => source.push(even(4, 8)), PushError);
   await (await setup.admin()).enablePipeline("line");
   await setup.router.close();
   await setup.boot(setup.url.slice("http://".length));
@@ -77,7 +77,7 @@ async function reset(): Promise<void> {
   const source = await setup.source();
   await source.push(numbers(3, 1));
   await admin.disablePipeline("line");
-  await source.push(numbers(3, 4));
+  await assertRejects(() => source.push(numbers(3, 4)), PushError);
   const checkpoints = await setup.checkpoints();
   await checkpoints.resetOffset("numbers", 2n);
   await admin.enablePipeline("line");

@@ -16,6 +16,7 @@ import {
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
+import { responseIn } from "../fixtures/services/write_response.ts";
 
 const quota = new ConveyorError(Code.ResourceExhausted, "used up");
 const waits = [
@@ -154,5 +155,8 @@ Deno.test("a direct client gets a quota as the result of its record", async () =
     (await transforms.processBatch(batch)).results[0]!.errorMessage,
     "used up",
   );
-  assertEquals((await sinks.writeBatch(batch)).results[0]!.error, "used up");
+  assertEquals(
+    (await sinks.writeBatch(batch).catch(responseIn)).results[0]!.error,
+    "used up",
+  );
 });

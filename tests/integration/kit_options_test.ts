@@ -1,5 +1,5 @@
 /** Goal: the handlers and options of the kit do what their comments say. Method: a real router calls them. Handlers are classes. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { setImmediate as turn } from "node:timers/promises";
 import { RegistryClient, SinkClient } from "@conveyor/grpc";
 import {
@@ -18,7 +18,6 @@ import {
   testRecord,
   type TransformContext,
 } from "@conveyor/grpc/connector";
-import { onWarning } from "../../lib/base/log.ts";
 import { kitLine, local } from "../fixtures/routers/kit_line.ts";
 import { line, RouterSetup } from "../fixtures/routers/router_setup.ts";
 import { registered } from "../fixtures/services/registered.ts";
@@ -224,20 +223,4 @@ Deno.test("a registration has its address, labels and group, and the errors of o
     found!.endpoint!.port,
     found!.metadata!.labels.zone,
   ], ["localhost", register.port, "a"]);
-});
-
-Deno.test("an unknown option gets a warning with the right name, and the state of handlers gets none", async () => {
-  await using setup = await RouterSetup.start();
-  const warnings: string[] = [];
-  using stack = new DisposableStack();
-  stack.defer(onWarning((text) => warnings.push(text)));
-  const register = {
-    ...registered(setup.url, "store").register!,
-    use_tls: true,
-  };
-  const options = { ...local, drain_timeout_ms: 1, register };
-  const sink = { held: [], write() {} };
-  setup.own(await serveSink(sink, options));
-  assertEquals(warnings.length, 2);
-  assertMatch(warnings.join(), /"drainTimeoutMs".*"useTls"/);
 });

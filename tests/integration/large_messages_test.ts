@@ -19,6 +19,7 @@ import {
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
 import { statuses } from "../fixtures/services/raw_push.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 const messageBytesMax = 2 * 1024 * 1024;
 const settings = { grpc: { messageBytesMax } };
@@ -175,7 +176,7 @@ Deno.test("large records are split into batches that fit, and one that never fit
     ...alsoTooLarge,
     ...large(1, 1_900_000, 35),
     ...large(1, 10, 36),
-  ]);
+  ]).catch(outcomesIn);
   // Records that were settled before the stream broke may be acked as duplicates.
   assertEquals((await before).map(({ error }) => error), ["", ""]);
   assertEquals(outcomes.map(({ status }) => status === AckStatus.Rejected), [
@@ -201,7 +202,7 @@ Deno.test("a record above the send limit of the client is rejected before it is 
     id,
     payload: new Uint8Array(at === 1 ? 5_000_000 : 10),
   }));
-  const outcomes = await source.push(records);
+  const outcomes = await source.push(records).catch(outcomesIn);
   assertEquals(outcomes.map(({ status }) => status === AckStatus.Rejected), [
     false,
     true,

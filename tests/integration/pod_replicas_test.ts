@@ -50,7 +50,12 @@ async function podOf(
       sidecarId,
       routers: setup.url,
       grpcAddr: "127.0.0.1:0",
-      services,
+      services: services.map(({ name, type, url, labels }) => ({
+        name,
+        type,
+        url,
+        labels,
+      })),
       settings,
     }),
   );

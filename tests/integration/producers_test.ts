@@ -27,6 +27,7 @@ import {
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 const places = ["router", "sidecar"] as const;
 const range = (count: number, first: number) =>
@@ -199,7 +200,7 @@ Deno.test("an offered number is rejected, and not dropped, while its other produ
   await ann.push(numbers(2));
   await offer(ann);
   assertEquals(
-    (await bob.push(numbers(1, first)))[0]!.status,
+    (await bob.push(numbers(1, first)).catch(outcomesIn))[0]!.status,
     AckStatus.Rejected,
   );
 });

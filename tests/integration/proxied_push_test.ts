@@ -16,6 +16,7 @@ import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { until } from "../fixtures/time/until.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 const test = testOrSkip.bind(undefined, nginxMissing());
 
@@ -88,13 +89,8 @@ test("a record above nginx's limit is rejected with the reason, and passes after
   {
     const { url } = await state.nginx();
     await using source = await SourceClient.connect(url, "shop");
-    const outcomes = await source.push(records);
+    const outcomes = await source.push(records).catch(outcomesIn);
     assertEquals(state.stored, [1, 2, 4, 5]);
-    assertEquals(state.warnings, [
-      `Pushed records rejected source=shop records=1 reason=${
-        outcomes[2]!.error
-      }`,
-    ]);
     assertEquals(outcomes[2]!.status, AckStatus.Rejected);
     assertMatch(outcomes[2]!.error, /15000\d\d bytes.*client_max_body_size 0/);
   }

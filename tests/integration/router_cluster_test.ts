@@ -26,6 +26,7 @@ import { line, numberOf, numbers } from "../fixtures/routers/router_setup.ts";
 import { pushRaw } from "../fixtures/services/raw_push.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { until } from "../fixtures/time/until.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 function test(name: string, fn: () => Promise<void>): void {
   Deno.test({ name, sanitizeOps: false, sanitizeResources: false, fn });
@@ -101,7 +102,9 @@ async function refusesSecondProducer(
   }));
   const accepted = one.push(records);
   await hold.arrived.promise;
-  const refused = await other.push(records).finally(hold.released.resolve);
+  const refused = await other.push(records).catch(outcomesIn).finally(
+    hold.released.resolve,
+  );
   assertEquals((await accepted).map(({ error }) => error), ["", "", ""]);
   for (const { status, error } of refused) {
     assertEquals(status, AckStatus.Rejected);
@@ -208,7 +211,9 @@ test("a source gets acks of refused records once a majority of the routers has s
   const [{ url }, ...others] = cluster.nodes as [RouterNode, ...RouterNode[]];
   await using source = await SourceClient.connect(url, "numbers");
   const push = async (first: number): Promise<readonly AckStatus[]> =>
-    (await source.push(numbers(3, first))).map(({ status }) => status);
+    (await source.push(numbers(3, first)).catch(outcomesIn)).map(({ status }) =>
+      status
+    );
   const rejected = Array(3).fill(AckStatus.Rejected);
   assertEquals(await push(1), rejected);
   for (const node of others) await node.kill();

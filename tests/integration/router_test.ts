@@ -19,6 +19,7 @@ import {
 } from "../fixtures/routers/router_setup.ts";
 import { statuses } from "../fixtures/services/raw_push.ts";
 import { until } from "../fixtures/time/until.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 const encoder = new TextEncoder();
 
@@ -89,7 +90,7 @@ Deno.test("a disabled pipeline rejects its records with the reason", async () =>
   await admin.createPipeline(line("store"));
   await admin.disablePipeline("line", true);
   const source = await setup.source();
-  const [outcome] = await source.push(numbers(1));
+  const [outcome] = await source.push(numbers(1)).catch(outcomesIn);
   assertEquals(outcome?.status, AckStatus.Rejected);
   assert(outcome?.error.includes("no enabled pipeline"), outcome?.error);
   await admin.enablePipeline("line");
@@ -104,7 +105,7 @@ Deno.test("records of a pipeline that is deleted are rejected to their source", 
   const admin = await setup.admin();
   await admin.createPipeline(line("store"));
   const source = await setup.source();
-  const pushed = source.push(numbers(10));
+  const pushed = source.push(numbers(10)).catch(outcomesIn);
   await until(async () =>
     (await admin.metrics()).conveyor_records_under_way === 10
   );

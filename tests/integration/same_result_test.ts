@@ -120,7 +120,7 @@ for (const place of places) {
           warnings.flatMap((line) =>
             line.match(/Ignoring data.*?"(\w+)"/)?.[1] ?? []
           ),
-          place === "kit" && topic === "outputs" ? ["value", "tax"] : [],
+          place === "kit" && topic === "outputs" ? ["tax"] : [],
         );
       }));
   }

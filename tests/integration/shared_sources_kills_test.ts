@@ -23,7 +23,6 @@ const teams = [
 ];
 const inPod = ["d", "e", "f", "g", "h"];
 const allIds = teams.flatMap(({ ids }) => ids);
-const quiet = { logsRejections: false };
 const loopback = {
   deno: ["read", "write", "env", "sys", "net=127.0.0.1"]
     .map((right) => `--allow-${right}`),
@@ -88,10 +87,10 @@ async function startSite(stack: AsyncDisposableStack): Promise<Site> {
   );
   await processes.use(sidecar).start();
   await load.servePulled();
-  load.keepPushing(await SourceClient.connect(urls, "pushed", quiet));
+  load.keepPushing(await SourceClient.connect(urls, "pushed"));
   for (const source of ["own", "guest"]) {
     const url = `http://127.0.0.1:${port}`;
-    load.keepPushing(await SourceClient.connectToSidecar(url, source, quiet));
+    load.keepPushing(await SourceClient.connectToSidecar(url, source));
   }
   return { cluster, admin, sidecar, load };
 }

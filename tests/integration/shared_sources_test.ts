@@ -63,7 +63,7 @@ function test(name: string, run: (site: Site) => Promise<void>): void {
       await Promise.all([...abc, ...xy].map((id) => load.sink(id)));
       await load.servePulled();
       load.keepPushing(
-        await SourceClient.connect(url, "pushed", { logsRejections: false }),
+        await SourceClient.connect(url, "pushed"),
       );
       await run({ router, dashboard: `http://${http}`, admin, load });
     }));

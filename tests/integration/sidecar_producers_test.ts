@@ -11,6 +11,7 @@ import {
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 async function refusedSecond(source: SourceClient): Promise<void> {
   await until(() => source.refusal !== undefined);
@@ -47,7 +48,7 @@ Deno.test("a second producer of a partition is refused at other sidecars and rou
   const pushed = second.push(numbers(3, 10));
   await refusedSecond(second);
   await using atRouter = await SourceClient.connect(setup.url, "numbers");
-  const [refused] = await atRouter.push(numbers(1, 20));
+  const [refused] = await atRouter.push(numbers(1, 20)).catch(outcomesIn);
   assertEquals(refused?.status, AckStatus.Rejected);
   await atRouter.giveUp(numbers(1, 20).map(({ id }) => id));
 

@@ -28,6 +28,7 @@ import {
 } from "../fixtures/routers/router_setup.ts";
 import { eventCaller } from "../fixtures/services/event_caller.ts";
 import { until } from "../fixtures/time/until.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 const served = { address: "127.0.0.1:0", signals: false };
 const pushing: PodService = { name: "numbers", type: "source" };
@@ -174,7 +175,10 @@ Deno.test("an open stream reaches a new pipeline at once, although the pod does 
   const stored: number[] = [];
   await setup.sink("far", (record) => void stored.push(numberOf(record)));
   await using source = await protocols.SourceRouter(url);
-  assertEquals((await source.push(numbers(1)))[0]!.status, AckStatus.Rejected);
+  assertEquals(
+    (await source.push(numbers(1)).catch(outcomesIn))[0]!.status,
+    AckStatus.Rejected,
+  );
   await (await setup.admin()).createPipeline(line("far"));
   await source.push(numbers(2));
   assertEquals(stored, [1, 2]);

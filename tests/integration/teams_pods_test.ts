@@ -72,7 +72,7 @@ class Cluster extends AsyncDisposableStack {
     const access = { nodeToken, ...this.podsCheckTokens && { tokens } };
     const sidecar = new Sidecar({
       sidecarId,
-      services,
+      services: services.map(({ name, type, url }) => ({ name, type, url })),
       routers: this.url,
       grpcAddr: "127.0.0.1:0",
       advertiseHost: "127.0.0.1",

@@ -3,6 +3,7 @@
  * `.ci/run all` must catch each of them.
  */
 import { alertMutants } from "./alerts.ts";
+import { clientMutants } from "./clients.ts";
 import { conditionInputMutants } from "./condition_inputs.ts";
 import { conditionMutants } from "./conditions.ts";
 import { connectorMutants } from "./connectors.ts";
@@ -44,6 +45,7 @@ export const mutants: readonly Mutant[] = [
   ...recoveryMutants,
   ...diskMutants,
   ...recordMutants,
+  ...clientMutants,
   ...schedulingMutants,
   ...groupMutants,
   ...replicaMutants,

@@ -2,6 +2,7 @@
 import { AckStatus, type RecordInit, type SourceClient } from "@conveyor/grpc";
 import type { Books } from "./books.ts";
 import type { Source } from "./verdict.ts";
+import { outcomesIn } from "../../clients/push_error.ts";
 
 export class Producer implements AsyncDisposable {
   readonly pushed: string[] = [];
@@ -47,7 +48,7 @@ export class Producer implements AsyncDisposable {
       ...this.#next !== undefined && { id: { sequenceNumber: this.#next++ } },
     }));
     this.pushed.push(...payloads);
-    const outcomes = await this.#client.push(records);
+    const outcomes = await this.#client.push(records).catch(outcomesIn);
     for (const [at, { id, status, error }] of outcomes.entries()) {
       if (status !== AckStatus.Rejected) this.#books.acked.push(payloads[at]!);
       else if (this.#next === undefined || !/another producer/.test(error)) {

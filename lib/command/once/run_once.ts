@@ -17,6 +17,10 @@ import type {
   PipelineStage,
 } from "../../../clients/forms/pipeline.ts";
 import { warnAboutRelease } from "../../net/runtime/deno_release.ts";
+import {
+  optionNames,
+  refuseUnknownOptions,
+} from "../../base/unknown_options.ts";
 
 /** A `Pipeline` whose stages can also be data and code of the calling program. `Json` is the type of `json` in all of them. */
 // deno-lint-ignore no-explicit-any
@@ -181,8 +185,19 @@ function printWarning(warning: string): void {
   print("stderr", `Warning: ${warning.replace(/\p{Cc}+/gu, " ")}\n`);
 }
 
+const runOnceNames = optionNames<RunOnceOptions>({
+  dataDir: true,
+  replay: true,
+  fromSource: true,
+  waitMs: true,
+  signal: true,
+  onProgress: true,
+  onWarning: true,
+});
+
 export function checkOptions(options: RunOnceOptions): void {
   requiredObject("options", options);
+  refuseUnknownOptions("runOnce", options, runOnceNames);
   const {
     dataDir,
     replay,
@@ -191,11 +206,7 @@ export function checkOptions(options: RunOnceOptions): void {
     signal,
     onProgress,
     onWarning,
-    ...unknown
   } = options;
-  // With a misspelt "dataDir", each run would write all input again.
-  const [name] = Object.keys(unknown);
-  if (name) throw notAccepted(name, "it is not an option of runOnce");
   if (dataDir !== undefined) requiredString("dataDir", dataDir);
   if (replay !== undefined) requiredString("replay", replay);
   else if (fromSource) throw notAccepted("fromSource", 'it needs "replay"');

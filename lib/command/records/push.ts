@@ -13,6 +13,7 @@ import { sourceIdLabel } from "../../metadata/state/pull_shares.ts";
 import type { Stage } from "../../../proto/messages/router.ts";
 import { AckStatus } from "../../../proto/messages/source.ts";
 import { ackWaitsOf } from "../../../clients/ack_waits.ts";
+import { outcomesIn } from "../../../clients/push_error.ts";
 import { PushWindow } from "../../../clients/push_window.ts";
 import { recordBytes } from "../../../clients/record_bytes.ts";
 import type { Call } from "../command.ts";
@@ -59,7 +60,7 @@ export async function push(call: Call): Promise<void> {
   const send = async (chunk: readonly InputRecord[]): Promise<void> => {
     const outcomes = await source.push(
       chunk.map(({ record }) => ({ ...record, id })),
-    );
+    ).catch(outcomesIn);
     letters.add(outcomes);
     for (const [at, { status, error }] of outcomes.entries()) {
       if (status !== AckStatus.Rejected) settled++;

@@ -12,7 +12,7 @@ import { invalidArgument } from "../../base/errors.ts";
 import { integerOption, timeOption } from "../../base/options.ts";
 import {
   optionNames,
-  warnOfUnknownOptions,
+  refuseUnknownOptions,
 } from "../../base/unknown_options.ts";
 
 /** Options of a node in a cluster. */
@@ -60,7 +60,7 @@ const ticksPerHeartbeat = 5;
 export function resolveConsensusOptions(
   options: ConsensusOptions = {},
 ): ConsensusSettings {
-  warnOfUnknownOptions("consensus", options, consensusNames);
+  refuseUnknownOptions("consensus", options, consensusNames);
   const heartbeatMs = timeOption(
     "heartbeatIntervalMs",
     options.heartbeatIntervalMs,

@@ -29,7 +29,7 @@ import {
 import { Access, accessNames, type AccessOptions } from "./access.ts";
 import { CallGate, type LimitedCaller, type OtherCall } from "./call_gate.ts";
 import { exposureWarning, type Listened } from "./exposure.ts";
-import { warnOfUnknownOptions } from "../../base/unknown_options.ts";
+import { refuseUnknownOptions } from "../../base/unknown_options.ts";
 
 /** New certificates and tokens for a running router or sidecar. An absent item stays as it is. */
 export interface Renewal {
@@ -64,8 +64,8 @@ export class Guard {
 
   /** Checks the settings. InvalidArgument names the invalid one. */
   constructor({ grpc = {}, dialTls, access }: GuardSettings) {
-    warnOfUnknownOptions("access", access, accessNames);
-    warnOfUnknownOptions("dialTls", dialTls, clientTlsNames);
+    refuseUnknownOptions("access", access, accessNames);
+    refuseUnknownOptions("dialTls", dialTls, clientTlsNames);
     this.access = new Access(access);
     if (this.access.hasTokens) this.#gate = new CallGate(this.access);
     if (grpc.tls !== undefined) requireServerTls(grpc.tls);

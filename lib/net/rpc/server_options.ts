@@ -18,7 +18,7 @@ import type { grpc } from "../runtime/grpc.ts";
 import { requireCertificates, requireKeyPair } from "../runtime/pem.ts";
 import {
   optionNames,
-  warnOfUnknownOptions,
+  refuseUnknownOptions,
 } from "../../base/unknown_options.ts";
 
 /** TLS of a server, as PEM text. */
@@ -74,7 +74,7 @@ export function resolveRpcServerOptions(
     2 ** 31 - 1,
   );
   if (options.tls !== undefined) requireServerTls(options.tls);
-  warnOfUnknownOptions("tls", options.tls, serverTlsNames);
+  refuseUnknownOptions("tls", options.tls, serverTlsNames);
   return {
     ...ownConnection,
     "grpc.max_receive_message_length": bytesMax,

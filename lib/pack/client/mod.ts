@@ -17,15 +17,17 @@ export type {
 export { SourceClient } from "../../../clients/source_client.ts";
 export type {
   PushAllOptions,
-  PushSummary,
   SourceConnectOptions,
 } from "../../../clients/source_client.ts";
+export { PushError } from "../../../clients/push_error.ts";
+export type { PushSummary } from "../../../clients/push_error.ts";
 export type { RecordOutcome } from "../../../clients/push_ledger.ts";
 export type { PushOptions } from "../../../clients/push_wait.ts";
 export { AckStatus } from "../../../proto/messages/source.ts";
 export { TransformClient } from "../../../clients/transform_client.ts";
 export { TransformStatus } from "../../../proto/messages/transform.ts";
 export { SinkClient } from "../../../clients/sink_client.ts";
+export { WriteError } from "../../../clients/write_error.ts";
 export {
   DeliveryGuarantee,
   WriteStatus,

@@ -29,8 +29,7 @@ async function produce(
 
 async function push(client: SourceClient, json: Tick): Promise<void> {
   const metadata = { n: `${json.n}` };
-  const [outcome] = await client.push({ json, metadata }, { timeoutMs });
-  assert(!outcome!.error, outcome!.error);
+  await client.push({ json, metadata }, { timeoutMs });
 }
 
 /** The client prefers the router at this index. */

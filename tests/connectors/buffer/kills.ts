@@ -118,7 +118,7 @@ async function push(length: number, onOutcome: () => void): Promise<void> {
     key: bytesOf(`${sent % keys}`),
     payload: bytesOf(JSON.stringify({ number: sent, total: 25 })),
   }));
-  assertEquals((await source.pushAll(records, { onOutcome })).rejected, 0);
+  await source.pushAll(records, { onOutcome });
 }
 
 async function delivered(acked: Promise<void>): Promise<void> {

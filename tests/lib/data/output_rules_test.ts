@@ -12,11 +12,16 @@ Deno.test("checkStrayData() is silent if no data is lost", () => {
   assertEquals(records.map(warningsOf), [0, 0, 0, 0]);
 });
 
-Deno.test("checkStrayData() lets stray data pass only beside a key or a payload", () => {
-  assertEquals(warningsOf({ key: Uint8Array.of(1), a: 1, b: 2 }), 1);
+Deno.test("checkStrayData() lets stray data pass only beside a payload", () => {
   assertEquals(warningsOf({ payload: new Uint8Array(), a: 1 }), 1);
   for (
-    const record of [{ a: null }, { id: "7" }, { metadata: {}, a: 1 }, [{}]]
+    const record of [
+      { key: Uint8Array.of(1), a: 1 },
+      { a: null },
+      { id: "7" },
+      { metadata: {}, a: 1 },
+      [{}],
+    ]
   ) {
     assertThrows(() => warningsOf(record), TypeError, "write { json: data }");
   }

@@ -16,6 +16,7 @@ import {
   recordOf,
   transformService,
 } from "../../fixtures/services/transform_server.ts";
+import { responseIn } from "../../fixtures/services/write_response.ts";
 const address = "127.0.0.1:0";
 const source: Service<SourceServiceMethods> = serviceOf(
   "conveyor.source.SourceService",
@@ -28,7 +29,7 @@ Deno.test("serveSink() reports nothing as written if writeBatch returns too few 
   await using c = await SinkClient.connect(`http://${server.address}`, "s");
   const { results } = await c.writeBatch({
     records: [recordOf(1n), recordOf(2n)],
-  });
+  }).catch(responseIn);
   assertEquals(results.map((r) => r.success), [false, false]);
 });
 
@@ -99,7 +100,9 @@ Deno.test("serveSink() fails the record whose write throws, even if it throws un
   ) {
     await using server = await serveSink(sink, { address });
     await using c = await SinkClient.connect(`http://${server.address}`, "s");
-    const { results } = await c.writeBatch({ records: [recordOf(1n)] });
+    const { results } = await c.writeBatch({ records: [recordOf(1n)] }).catch(
+      responseIn,
+    );
     assertEquals(results.map((r) => r.success), [false]);
   }
 });

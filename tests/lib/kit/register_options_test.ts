@@ -1,15 +1,20 @@
 import { assertThrows } from "@std/assert";
 import { ConveyorError } from "../../../lib/base/errors.ts";
-import { resolveRegisterOptions } from "../../../lib/kit/register_options.ts";
+import { checkOptionNames } from "../../../lib/kit/option_names.ts";
 
-Deno.test("resolveRegisterOptions() names the right place of tls and bearerToken", () => {
+Deno.test("the kit names the right place of tls and bearerToken", () => {
   const options = {
     router: "https://127.0.0.1:1",
     service: { serviceId: "a", name: "a" },
   };
   for (const name of ["tls", "bearerToken"]) {
     assertThrows(
-      () => resolveRegisterOptions({ ...options, [name]: {} }, ""),
+      () =>
+        checkOptionNames(
+          "serveSink",
+          { register: { ...options, [name]: {} } },
+          [],
+        ),
       ConveyorError,
       `"register.${name}": is not an option; use "register.connect.${name}"`,
     );

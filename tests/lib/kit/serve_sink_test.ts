@@ -9,6 +9,7 @@ import {
 import { WriteStatus } from "../../../proto/messages/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { recordOf } from "../../fixtures/services/transform_server.ts";
+import { responseIn } from "../../fixtures/services/write_response.ts";
 
 const address = "127.0.0.1:0";
 
@@ -39,7 +40,7 @@ Deno.test("serveSink() returns written, retry or a permanent failure for each re
   await withSink(write, async (client) => {
     const { status, results } = await client.writeBatch({
       records: [1n, 2n, 3n, 4n].map((n) => recordOf(n)),
-    });
+    }).catch(responseIn);
     assertEquals(status, WriteStatus.Partial);
     assertEquals(
       results.map(({ success, error, retryable }) => [
@@ -64,7 +65,9 @@ Deno.test("serveSink() sums up the results in the status of the batch", async ()
   }, async (client) => {
     const statusOf = async (...ids: bigint[]): Promise<string | undefined> => {
       const records = ids.map((n) => recordOf(n));
-      return WriteStatus[(await client.writeBatch({ records })).status];
+      return WriteStatus[
+        (await client.writeBatch({ records }).catch(responseIn)).status
+      ];
     };
     assertEquals(await statusOf(1n), "Success");
     assertEquals(await statusOf(1n, 2n), "Partial");
@@ -87,7 +90,7 @@ Deno.test("serveSink() writes a batch in one call if writeBatch is given", async
   await withSink(sink, async (client) => {
     const { results } = await client.writeBatch({
       records: [1n, 2n, 3n].map((n) => recordOf(n)),
-    });
+    }).catch(responseIn);
     assertEquals(results.map(({ success }) => success), [true, false, true]);
     assertEquals(sizes, [3]);
   });
@@ -99,7 +102,7 @@ Deno.test("serveSink() fails every record if writeBatch throws", async () => {
     async (client) => {
       const { status, results } = await client.writeBatch({
         records: [recordOf(1n), recordOf(2n)],
-      });
+      }).catch(responseIn);
       assertEquals(status, WriteStatus.Failed);
       assertEquals(results.map(({ error }) => error), [
         "no connection",

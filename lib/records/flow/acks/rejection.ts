@@ -46,6 +46,15 @@ const lasting: ReadonlySet<Rejection> = new Set([
   Rejection.MetadataNotText,
 ]);
 
+/** Reasons that can end without a change of the producer. */
+const passing: readonly Rejection[] = [
+  Rejection.NoPipeline,
+  Rejection.NoCredit,
+  Rejection.NoRoom,
+  Rejection.PipelineRemoved,
+  Rejection.TooManyPartitions,
+];
+
 /** True if the record can never be accepted. All other records can be sent again and hold back the offset. */
 export function isLasting(reason: Rejection): boolean {
   return lasting.has(reason);
@@ -102,6 +111,12 @@ export function rejectionMessage(reason: Rejection): string {
 export function isOfOtherProducer(message: string): boolean {
   return message === sentences[Rejection.OtherProducer] ||
     message === sentences[Rejection.OtherRecord];
+}
+
+/** True if the text of a rejection says that the same push can pass later. Clients read these texts, so they must not change. */
+export function mayPassLater(message: string): boolean {
+  return isOfOtherProducer(message) ||
+    passing.some((reason) => message === sentences[reason]);
 }
 
 /** True if the text of a rejection says that a smaller batch can pass. Clients read this text, so it must not change. */
