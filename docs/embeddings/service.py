@@ -9,11 +9,19 @@ from model import describe, embed
 
 class Embed(rpc.TransformServiceServicer):
     def ProcessBatch(self, request, context):
-        records = request.input_batch.records
-        movies = [json.loads(record.payload) for record in records]
-        vectors = embed([describe(movie) for movie in movies])
         response = pb.ProcessBatchResponse()
-        for record, movie, vector in zip(records, movies, vectors):
+        movies = []
+        for record in request.input_batch.records:
+            try:
+                movie = json.loads(record.payload)
+                # The tokenizer refuses half of a surrogate pair, and so does encode().
+                movies.append((record, movie, describe(movie).encode().decode()))
+            except (AttributeError, RecursionError, ValueError) as error:
+                # No retry can help, so the record becomes a dead letter at once.
+                refusal = dict(status=pb.TRANSFORM_STATUS_ERROR, error_message=f"not a movie: {error!r}", record_at_fault=True)
+                response.results.add(original_id=record.id, **refusal)
+        vectors = embed([text for _, _, text in movies])
+        for (record, movie, _), vector in zip(movies, vectors):
             record.payload = json.dumps({**movie, "vector": vector}).encode()
             response.results.add(original_id=record.id, status=pb.TRANSFORM_STATUS_SUCCESS, output_records=[record])
         return response

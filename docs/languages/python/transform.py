@@ -27,7 +27,7 @@ class Transform(rpc.TransformServiceServicer):
         for record in request.input_batch.records:
             try:
                 result = change(record)
-            except (KeyError, TypeError, ValueError) as error:
+            except (ArithmeticError, KeyError, RecursionError, TypeError, ValueError) as error:
                 # No retry can help, so the record becomes a dead letter at once.
                 result = pb.TransformResult(
                     status=pb.TRANSFORM_STATUS_ERROR,

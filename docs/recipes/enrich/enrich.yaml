@@ -2,7 +2,6 @@ id: enrich
 stages:
   - { id: in, connector: { file: { path: orders.jsonl } } }
   - id: customer
-    on_error: dead_letter
     function:
       hosts: [api.example.com]
       concurrency: 8
@@ -12,7 +11,10 @@ stages:
           const id = encodeURIComponent(record.json.customer_id);
           const answer = await fetch(`https://api.example.com/customers/${id}`);
           if (answer.status === 404) return record;
-          if (!answer.ok) throw new Error(`the API answered ${answer.status}`);
+          if (!answer.ok) {
+            const error = new Error(`the API answered ${answer.status}`);
+            throw Object.assign(error, { permanent: answer.status === 400 });
+          }
           const { name } = await answer.json();
           return { ...record, json: { ...record.json, name } };
         };

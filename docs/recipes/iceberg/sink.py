@@ -40,6 +40,7 @@ class Sink(rpc.SinkServiceServicer):
             context.abort(grpc.StatusCode.UNAVAILABLE, message[:600])
         if not misfits:
             return pb.WriteBatchResponse(status=pb.WRITE_STATUS_SUCCESS)
+        # A result with an error and without `retryable` makes its record a dead letter.
         results = [
             pb.RecordWriteResult(record_id=record.id, success=index not in misfits, error=misfits.get(index))
             for index, record in enumerate(records)
@@ -47,7 +48,7 @@ class Sink(rpc.SinkServiceServicer):
         return pb.WriteBatchResponse(status=pb.WRITE_STATUS_PARTIAL, results=results)
 
     def append_within(self, seconds, records):
-        """Gives up before the call times out, because the router would blame the records for that.
+        """Gives up before the call times out, so that the router learns the reason.
 
         Calls take turns, to avoid conflicts. A late load goes on, but the next call does not wait for it.
         """

@@ -5,6 +5,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { blameByStatus } from "../../records/flow/stages/error_policy.ts";
 import type { Record, RecordId } from "../../../proto/messages/common.ts";
 import {
   type LookupResponse,
@@ -33,6 +34,8 @@ export interface Result {
   readonly id: RecordId | undefined;
   /** Why the service did not take the record. */
   readonly refusal?: string | undefined;
+  /** True if the refusal says that the record is bad. */
+  readonly isBad?: boolean | undefined;
   readonly hasTimedOut?: boolean;
   readonly fault?: string | undefined;
   readonly outputs?: readonly Record[];
@@ -46,7 +49,7 @@ export function transformResult(result: TransformResult): Result {
   if (result.notTried) return { id, refusal: heldBack };
   switch (status) {
     case TransformStatus.Error:
-      return { id, refusal: result.errorMessage };
+      return { id, refusal: result.errorMessage, isBad: result.recordAtFault };
     case TransformStatus.Filtered:
       return { id };
     case TransformStatus.Split:
@@ -71,7 +74,7 @@ export function lookupResult(result: LookupResponse): Result {
   if (result.notTried) return { id, refusal: heldBack };
   switch (status) {
     case LookupStatus.Error:
-      return { id, refusal: result.errorMessage };
+      return { id, refusal: result.errorMessage, isBad: result.recordAtFault };
     case LookupStatus.Timeout:
       return { id, refusal: result.errorMessage, hasTimedOut: true };
     case LookupStatus.Found:
@@ -107,7 +110,8 @@ export function sinkResults(
     const { recordId: id, error } = result;
     if (result.notTried) return { id, refusal: heldBack };
     if (result.success) return { id, refusal };
-    return error || result.retryable || refusal ? { id, refusal: error } : {
+    const refused = { id, refusal: error, isBad: !result.retryable };
+    return error || result.retryable || refusal ? refused : {
       id,
       fault:
         "A result has neither success nor an error, so its record becomes a dead letter. Set success.",
@@ -177,6 +181,41 @@ export function judgeVariant(
   return answer.every(isRefused) && !first.some(isRefused)
     ? refused(check, `${failed} It says ${quote(answer[0]!.refusal)}.`)
     : ok(check, passed);
+}
+
+/** Judges the answer to one record whose payload is no JSON. A service that does not parse it may take it. */
+export function judgeBadRecord(
+  answer: readonly Result[] | ConveyorError,
+  isSink: boolean,
+): Finding {
+  const check = "bad record";
+  const refuses = ok(
+    check,
+    "It says that a record without JSON is bad, which makes a dead letter.",
+  );
+  const mark = isSink
+    ? "an error and without retryable"
+    : "the status ERROR and record_at_fault";
+  const blocks = (how: string): Finding =>
+    wrong(
+      check,
+      `A record without JSON would stop its lane. ${how} To say that a record is bad, give it a result with ${mark}. ` +
+        "With the kit, throw an error with permanent: true.",
+    );
+  if (answer instanceof ConveyorError) {
+    if (blameByStatus(answer) === "record") return refuses;
+    return answer.code === Code.ResourceExhausted
+      ? failedCall(check, answer)
+      : blocks(failureText(answer));
+  }
+  const [result] = answer;
+  if (!result) return blocks("It gets no result.");
+  if (result.refusal === undefined) {
+    return ok(check, "It takes a record without JSON.");
+  }
+  return result.isBad
+    ? refuses
+    : blocks(`It asks for a retry: ${quote(result.refusal)}.`);
 }
 
 /** Each sample has an idempotency key and cells. An output with a new id needs no key. */

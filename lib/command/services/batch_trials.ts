@@ -15,6 +15,7 @@ import {
 } from "../../../clients/limits.ts";
 import {
   judgeAnswer,
+  judgeBadRecord,
   judgeVariant,
   lookupResult,
   type Result,
@@ -44,6 +45,8 @@ import {
 
 /** Above 32 bits, above the integers of a double, and above a signed 64-bit integer. */
 const largeNumbers = [2n ** 32n + 11n, 2n ** 53n + 13n, 2n ** 63n + 15n];
+
+const notJson = new TextEncoder().encode(`${checkerName}: no JSON`);
 
 /** More than the id and the other fields of a sample take. */
 const envelopeBytes = 200;
@@ -174,9 +177,15 @@ async function tryBatches(
       mayRefuse: isSink,
     }),
   );
+  // A service that takes no sample would fail any record.
+  if (results.some(({ refusal }) => refusal === undefined)) {
+    const [sample] = batchOf([BigInt(count + 1)]);
+    const answer = await send([{ ...sample!, payload: notJson }]);
+    found.push(judgeBadRecord(answer, isSink));
+  }
   if (limit === undefined || isSink) return found;
   const size = Math.min(limit || batchRecords, checkBatchRecordsMax);
-  const sent = batchOf(numbersFrom(count + 1, size));
+  const sent = batchOf(numbersFrom(count + 2, size));
   const claim = `It states ${
     limit ? `a max_batch_size of ${limit}` : "no max_batch_size"
   }`;

@@ -30,11 +30,11 @@ async function block(
   return text.replaceAll("50061", `${port}`);
 }
 
-test("the manual's transform has 15 lines, runs on the README's file, and passes the check", async () => {
+test("the manual's transform has 19 lines, runs on the README's file, and passes the check", async () => {
   using project = new LanguageProject(python);
   const port = freePort();
   const script = await block("A transform in Python", "python", port);
-  assert(script.trimEnd().split("\n").length <= 15);
+  assert(script.trimEnd().split("\n").length <= 19);
   project.write("wet.py", script);
   const printed = await project.shell.output(
     `exec 2>&1; trap 'kill $(jobs -p)' EXIT
@@ -267,4 +267,36 @@ print(conveyor.common_pb2.DESCRIPTOR.name, pymilvus.grpc_gen.common_pb2.DESCRIPT
     python -c 'from pymilvus.grpc_gen import common_pb2; import common_pb2'`,
   );
   assertStringIncludes(stderr, "duplicate file name");
+});
+
+test("the service for embeddings refuses the rows that it cannot read", async () => {
+  using project = new LanguageProject(python);
+  await project.generateStubs(".");
+  const port = freePort();
+  const example = (name: string) =>
+    Deno.readTextFileSync(`${root}docs/embeddings/${name}`).replace(
+      "50061",
+      `${port}`,
+    );
+  const [describe] = /^def describe.*/ms.exec(example("model.py"))!;
+  // A tokenizer takes only Unicode text.
+  project.write(
+    "model.py",
+    `${describe}\ndef embed(texts): return [[len(text.encode())] for text in texts]\n`,
+  );
+  project.write("service.py", example("service.py"));
+  project.write("embed.yaml", example("embed.yaml"));
+  project.write(
+    "movies.json",
+    String.raw`[{"Title":"A"},{"Title":"\ud800"},[],{"Title":"BB"}]`,
+  );
+  await using _service = await project.start("python service.py", port);
+  const printed = await project.shell.output("! conveyor once embed.yaml 2>&1");
+  assertStringIncludes(printed, "not a movie");
+  assertEquals(
+    project.read("vectors.jsonl").trim().split("\n").map((line) =>
+      JSON.parse(line)
+    ),
+    [{ Title: "A", vector: [8] }, { Title: "BB", vector: [9] }],
+  );
 });

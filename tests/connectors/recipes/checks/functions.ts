@@ -18,10 +18,13 @@ export const checks: RecipeChecks = {
     );
   },
   "Enrich from an API": async (recipe) => {
+    let badPath = "";
     await using api: LoopbackApi = new LoopbackApi(({ pathname }) =>
       Response.json({ name: "Ann" }, {
         status: api.requests.length === 1
           ? 429
+          : pathname === badPath
+          ? 400
           : pathname === "/customers/7"
           ? 200
           : 404,
@@ -33,6 +36,9 @@ export const checks: RecipeChecks = {
       recipe.read("enriched.jsonl"),
       '{"id":1,"customer_id":7,"name":"Ann"}\n{"id":2,"customer_id":8}\n',
     );
+    badPath = "/customers/7";
+    await recipe.shell("rm enriched.jsonl; ! conveyor once enrich.yaml");
+    assertEquals(recipe.read("enriched.jsonl"), '{"id":2,"customer_id":8}\n');
   },
   "Load a paged API into a table": async (recipe) => {
     const tickets = [1, 2, 3, 4, 5].map((id) => ({ id }));

@@ -118,7 +118,34 @@ async function checked(service: Service, flags = "", env = {}) {
   }
 }
 
+const isJson = ({ payload }: Record) => payload[0] === 0x7b;
+const parsing = (code: Code) =>
+  transform((it) => {
+    if (isJson(it)) return kept(it);
+    throw new ConveyorError(code, "JSONDecodeError");
+  });
+const refusing = (recordAtFault: boolean) =>
+  transform((it) =>
+    isJson(it) ? kept(it) : { originalId: it.id!, status: 3, recordAtFault }
+  );
+const parsingSink = (retryable: boolean) =>
+  sink({
+    writeBatch: ({ batch }) => ({
+      results: batch!.records.map((it) => ({
+        recordId: it.id!,
+        ...isJson(it) ? { success: true } : { error: "no JSON", retryable },
+      })),
+    }),
+  });
+
 const mistakes: readonly (readonly [said: string, Service])[] = [
+  ["stop its lane. The call failed with UNKNOWN", parsing(Code.Unknown)],
+  [
+    "stop its lane. The call failed with UNAVAILABLE",
+    parsing(Code.Unavailable),
+  ],
+  ["the status ERROR and record_at_fault", refusing(false)],
+  ["an error and without retryable", parsingSink(true)],
   [
     "Results are missing for 1 of 3",
     transform((it) => it.id!.sequenceNumber === 2n ? [] : kept(it)),
@@ -247,11 +274,14 @@ Deno.test("check-service sends a large batch only with --full-batch", async () =
     assertEquals((await checked(counting, flags)).code, 0);
     return count;
   };
-  assertEquals([await sent(0), await sent(512), await sent(8)], [6, 6, 14]);
-  assertEquals(await sent(0, "--full-batch"), 506);
+  assertEquals([await sent(0), await sent(512), await sent(8)], [7, 7, 15]);
+  assertEquals(await sent(0, "--full-batch"), 507);
 });
 
 const oddities: { readonly [name: string]: Service } = {
+  "INVALID_ARGUMENT for a bad record": parsing(Code.InvalidArgument),
+  "record_at_fault": refusing(true),
+  "a sink that refuses a bad record": parsingSink(false),
   "partial ids": transform((it) => ({
     ...kept(it),
     originalId: { ...it.id, idempotencyKey: new Uint8Array() },
@@ -314,9 +344,9 @@ Deno.test("check-service passes all that the contract allows", async () => {
 Deno.test("check-service passes the services of the kit, and finds their roles", async () => {
   const options = { address: "127.0.0.1:0", signals: false };
   const services = {
-    transform: serveTransform((it) => ({ ...it, text: "new" }), options),
-    lookup: serveLookup(() => null, options),
-    sink: serveSink(() => {}, options),
+    transform: serveTransform((it) => ({ ...it, json: [it.json] }), options),
+    lookup: serveLookup(({ json }) => ({ id: `${json.id}` }), options),
+    sink: serveSink(({ json }) => void json, options),
     source: serveSource(async function* ({ sourceId, positions }) {
       for (let n = positions.get(0) ?? 1n;; n++) {
         yield { id: { sourceId, sequenceNumber: n } };
@@ -355,7 +385,7 @@ Deno.test("check-service writes and acknowledges only with --allow-writes", asyn
     true,
   ]);
   assertEquals((await checked(both, "--allow-writes")).unchecked, []);
-  assertEquals(calls, ["write", "write", "ack"]);
+  assertEquals(calls, ["write", "write", "write", "ack"]);
 });
 
 Deno.test("check-service sends the samples of a file, with the flags of push", () =>
@@ -375,7 +405,10 @@ Deno.test("check-service sends the samples of a file, with the flags of push", (
         },
       });
     await checked(service, `-f ${folder}/a.csv --metadata zip=7 --name towns`);
-    assertEquals([...seen], ['towns 7 {"city":"Oslo"}']);
+    assertEquals([...seen], [
+      'towns 7 {"city":"Oslo"}',
+      "towns 7 check-service: no JSON",
+    ]);
   }));
 
 Deno.test("check-service never sends the token of the routers", async () => {
