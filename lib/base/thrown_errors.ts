@@ -11,6 +11,17 @@ export function blamesRecord(thrown: unknown): boolean {
   return code === Code.DataLoss || blame({ code }) === "record";
 }
 
+/** Marks an error of our own about one record, such as a payload that is not JSON. A retry would fail again. */
+export function permanent<E extends Error>(error: E): E {
+  return Object.assign(error, { permanent: true });
+}
+
+/** Marks the error from the check of what the user's code has `returned`. A returned error keeps its own meaning. */
+export function invalidOutput(error: unknown, returned: unknown): unknown {
+  if (error === returned) return error;
+  return permanent(new TypeError(messageOf(error), { cause: error }));
+}
+
 /** If the error means an outage or a quota, returns the error that makes a router keep its records and wait. */
 export function reasonToWait(thrown: unknown): ConveyorError | undefined {
   const code = codeOf(thrown);

@@ -6,6 +6,7 @@ import type { Record, RecordId } from "../../proto/messages/common.ts";
 import { decodeUtf8 } from "../../proto/utf8.ts";
 import { quote } from "../base/errors.ts";
 import { sameBytes } from "../base/same_bytes.ts";
+import { permanent } from "../base/thrown_errors.ts";
 import { ByteWriter, viewOf } from "./byte_writer.ts";
 import {
   CopyWatch,
@@ -281,7 +282,9 @@ export class ViewedRecord implements Record, PayloadViews {
     );
     if (document.value !== undefined) return document;
     const text = payloadText(bytes).slice(hasMark ? 1 : 0);
-    throw new TypeError(`the payload is not JSON: ${syntaxFault(text)}`);
+    throw permanent(
+      new TypeError(`the payload is not JSON: ${syntaxFault(text)}`),
+    );
   }
 }
 
@@ -334,8 +337,8 @@ function isAssigned(record: Record, view: keyof PayloadViews): boolean {
 
 function payloadText(bytes: Uint8Array): string {
   const text = decodeUtf8(bytes, 0, bytes.length);
-  if (text === undefined) throw new TypeError("the payload is not UTF-8");
-  return text;
+  if (text !== undefined) return text;
+  throw permanent(new TypeError("the payload is not UTF-8"));
 }
 
 function onlyChange(earlier: string | undefined, view: string): string {

@@ -1,7 +1,7 @@
 /** Runs a closure of the calling program on a batch. Records and answers are those of a function in its own process. */
 import { systemClock } from "../base/clock.ts";
 import { messageOf } from "../base/errors.ts";
-import { reasonToWait } from "../base/thrown_errors.ts";
+import { invalidOutput, reasonToWait } from "../base/thrown_errors.ts";
 import { BatchView } from "../data/batch_view.ts";
 import { ByteWriter } from "../data/byte_writer.ts";
 import { endAnswer, type Exception } from "../data/function_answer.ts";
@@ -33,11 +33,8 @@ export async function callClosure(
     try {
       let returned = codec.isNotice ? record : closure(record, context);
       if (returned instanceof Promise) returned = await returned;
-      const outputs = outputsOf(returned);
-      for (const output of outputs) {
-        codec.write(out, asFunctionOutput(output), record);
-      }
-      if (outputs.length !== 1) exceptions.push([tried, outputs.length]);
+      const count = writeOutputs(out, codec, returned, record);
+      if (count !== 1) exceptions.push([tried, count]);
     } catch (error) {
       out.length = start;
       const reason = reasonToWait(error);
@@ -53,4 +50,22 @@ export async function callClosure(
     if (systemClock.monotonicMs() >= endMs) break;
   }
   return endAnswer(out, tried, exceptions);
+}
+
+/** Returns the number of records. */
+function writeOutputs(
+  out: ByteWriter,
+  codec: RecordCodec,
+  returned: unknown,
+  origin: ViewedRecord,
+): number {
+  try {
+    const outputs = outputsOf(returned);
+    for (const output of outputs) {
+      codec.write(out, asFunctionOutput(output), origin);
+    }
+    return outputs.length;
+  } catch (error) {
+    throw invalidOutput(error, returned);
+  }
 }

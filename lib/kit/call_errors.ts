@@ -28,11 +28,12 @@ export function holdWaiting(
 
 /** Fails the call if a batch function has thrown an error whose code tells the caller what to do. */
 export function throwIfOfCall(error: unknown, acceptsNotTried: boolean): void {
+  if (acceptsNotTried && blamesRecord(error)) {
+    // The router then searches for the bad record, and the others pass.
+    throw new ConveyorError(Code.InvalidArgument, messageOf(error), {
+      cause: error,
+    });
+  }
   if (error instanceof ConveyorError) throw error;
   throwIfWaiting(error, acceptsNotTried);
-  if (!acceptsNotTried || !blamesRecord(error)) return;
-  // The router then searches for the bad record, and the others pass.
-  throw new ConveyorError(Code.InvalidArgument, messageOf(error), {
-    cause: error,
-  });
 }

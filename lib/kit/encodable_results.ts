@@ -31,6 +31,7 @@ export function encodableResults(
         originalId: result.originalId,
         status: TransformStatus.Error,
         errorMessage: (error as Error).message,
+        recordAtFault: true,
       };
     }
   };

@@ -15,7 +15,7 @@ import { lookupService } from "../../proto/services.ts";
 import { systemClock } from "../base/clock.ts";
 import { invalidArgument, messageOf, quote } from "../base/errors.ts";
 import { booleanOption, requiredFunction } from "../base/options.ts";
-import { blamesRecord } from "../base/thrown_errors.ts";
+import { blamesRecord, invalidOutput } from "../base/thrown_errors.ts";
 import { withViews } from "../data/plain_views.ts";
 import type { Handlers } from "../net/rpc/handler.ts";
 import { throwIfWaiting } from "./call_errors.ts";
@@ -62,9 +62,9 @@ export type ServedLookup<Json> = (
 /** The options of `serveLookup`. */
 export interface LookupOptions extends ConnectorOptions {
   /**
-   * Whether a `ConveyorError` with `InvalidArgument`, `OutOfRange` or `DataLoss` makes its record a
-   * dead letter at once, as in a transform. Otherwise, the router retries the record.
-   * @default false
+   * Whether an error that the function throws can make its record a dead letter, as in a transform.
+   * Set `false` if the function passes on the `InvalidArgument` of another service.
+   * @default true
    */
   readonly blamesRecords?: boolean | undefined;
 }
@@ -114,7 +114,7 @@ export async function serveLookup<Json = any>(
   const blamesRecords = booleanOption(
     "blamesRecords",
     options.blamesRecords,
-    false,
+    true,
   );
   const find = options.schema === undefined
     ? lookup
@@ -214,16 +214,28 @@ function answerOf(
     (error) => {
       throwIfWaiting(error, throwsOutage);
       const mayBlame = blamesRecords || error instanceof SchemaMismatch;
-      return answered({
-        status: LookupStatus.Error,
-        errorMessage: messageOf(error),
-        ...mayBlame && blamesRecord(error) && { recordAtFault: true },
-      });
+      return answered(failureOf(error, mayBlame));
     },
   );
 }
 
+function failureOf(error: unknown, mayBlame = true): Finding {
+  return {
+    status: LookupStatus.Error,
+    errorMessage: messageOf(error),
+    ...mayBlame && blamesRecord(error) && { recordAtFault: true },
+  };
+}
+
 function findingOf(found: unknown): Finding {
+  try {
+    return validFinding(found);
+  } catch (error) {
+    return failureOf(invalidOutput(error, found));
+  }
+}
+
+function validFinding(found: unknown): Finding {
   if (found === null || found === undefined) {
     return { status: LookupStatus.NotFound };
   }

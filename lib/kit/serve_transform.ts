@@ -21,7 +21,11 @@ import {
   requiredObject,
   requiredString,
 } from "../base/options.ts";
-import { blamesRecord } from "../base/thrown_errors.ts";
+import {
+  blamesRecord,
+  invalidOutput,
+  permanent,
+} from "../base/thrown_errors.ts";
 import type { EventDate } from "../data/event_date.ts";
 import type { PayloadViews } from "../data/payload_views.ts";
 import type { CallContext, Handlers } from "../net/rpc/handler.ts";
@@ -112,10 +116,10 @@ export interface TransformHandlers<
 > {
   /**
    * Returns one output for each record, in order. An `Error` fails its record. `notTried` means
-   * that the record was held back because an earlier record of the same key failed. A throw, or a
-   * wrong number of outputs, fails every record of the batch. A thrown `ConveyorError` fails the
-   * call, and its code decides what the router does. `InvalidArgument`: it sends the batch in
-   * halves until it has found the bad record. `Unavailable` or `ResourceExhausted`: it waits.
+   * that the record was held back because an earlier record of the same key failed. A throw fails
+   * every record of the batch. After `InvalidArgument`, an error with `permanent: true` or a wrong
+   * number of outputs, the router sends the batch in halves until it has found the bad record.
+   * After `Unavailable` or `ResourceExhausted`, it waits.
    */
   readonly transformBatch: (
     records: readonly R[],
@@ -150,7 +154,7 @@ export function serveTransform<In, Out = unknown>(
  * or the process gets a signal. If the function throws, its record failed. A `ConveyorError` with
  * `Unavailable` or `ResourceExhausted` means that the service cannot work now: the router
  * waits and tries again. With `InvalidArgument`, `OutOfRange` or `DataLoss`, the record becomes a
- * dead letter at once.
+ * dead letter at once. So does a record with an invalid output.
  *
  * Rejects with `InvalidArgument` for an invalid option and `Unavailable` if the address is in use.
  *
@@ -235,9 +239,12 @@ function workOf(
   requiredFunction("transform.transformBatch", transform.transformBatch);
   const counted: BatchFunction<Context> = async (records, context) => {
     const outputs = await transform.transformBatch(records, context);
-    if (outputs.length === records.length) return outputs;
-    throw new TypeError(
-      `the transform returned ${outputs.length} outputs for ${records.length} records`,
+    const count = outputs?.length ?? 0;
+    if (count === records.length) return outputs;
+    throw permanent(
+      new TypeError(
+        `the transform returned ${count} outputs for ${records.length} records`,
+      ),
     );
   };
   return together(schema?.guardBatch(counted) ?? counted);
@@ -360,7 +367,7 @@ function resultOf(
   try {
     return resultOfOutput(record, output, viewed, batch);
   } catch (error) {
-    return errorOf(record, error);
+    return errorOf(record, invalidOutput(error, output));
   }
 }
 

@@ -62,10 +62,7 @@ const services = {
     }, local),
   }),
   "a lookup": async ({ call }: Api) => ({
-    lookup: await serveLookup((record) => ({ text: call(record).text }), {
-      ...local,
-      blamesRecords: true,
-    }),
+    lookup: await serveLookup((record) => ({ text: call(record).text }), local),
   }),
 };
 

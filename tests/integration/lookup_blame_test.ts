@@ -25,7 +25,7 @@ for (const method of ["BatchLookup", "Lookup"]) {
         asked++;
         if (isMended || numberOf(record) > 80) return { city: "Ulm" };
         throw new ConveyorError(Code.InvalidArgument, "no postcode");
-      }, { address: "127.0.0.1:0", signals: false, blamesRecords: true }),
+      }, { address: "127.0.0.1:0", signals: false }),
     );
     if (method === "Lookup") {
       const client = setup.own(await LookupClient.connect(url, "cities"));

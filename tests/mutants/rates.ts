@@ -28,7 +28,7 @@ export const rateMutants: readonly Mutant[] = [{
     to: "Infinity",
   }],
 }, {
-  name: "a lookup of the kit blames records without blamesRecords",
+  name: "a lookup of the kit blames records despite blamesRecords: false",
   job: "lib/kit/serve_lookup",
   edits: [{
     file: "lib/kit/serve_lookup.ts",

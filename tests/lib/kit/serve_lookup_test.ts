@@ -90,8 +90,8 @@ Deno.test("serveLookup() reports its capabilities", async () => {
   });
 });
 
-Deno.test("serveLookup() blames a record only with blamesRecords, and only by its error's code", async () => {
-  for (const blamesRecords of [true, undefined]) {
+Deno.test("serveLookup() blames a record by its error's code, unless blamesRecords is false", async () => {
+  for (const blamesRecords of [false, undefined]) {
     await using server = await serveLookup(({ metadata }) => {
       const code = metadata.airport ? Code.Internal : Code.InvalidArgument;
       throw new ConveyorError(code, "no");
@@ -99,7 +99,7 @@ Deno.test("serveLookup() blames a record only with blamesRecords, and only by it
     await using client = await LookupClient.connect(server.url, "l");
     const { results } = await client.batchLookup([from(""), from("SEA", 2n)]);
     assertEquals(results.map((it) => it.recordAtFault), [
-      blamesRecords,
+      blamesRecords === false ? undefined : true,
       undefined,
     ]);
   }

@@ -1,4 +1,5 @@
 /** Serializes what a function has returned for a record, or the records of a page. */
+import { invalidOutput } from "../../../base/thrown_errors.ts";
 import type { ByteWriter } from "../../../data/byte_writer.ts";
 import { functionResultBytesMax } from "../limits.ts";
 import { outputsOf } from "../../../data/output_rules.ts";
@@ -12,13 +13,17 @@ export function writeOutputs(
   returned: unknown,
   origin: ViewedRecord,
 ): number {
-  const outputs = outputsOf(returned);
-  for (const output of outputs) {
-    codec.write(out, output, origin);
-    if (out.length <= functionResultBytesMax) continue;
-    throw new RangeError(
-      `a function must return at most ${functionResultBytesMax} bytes at a time`,
-    );
+  try {
+    const outputs = outputsOf(returned);
+    for (const output of outputs) {
+      codec.write(out, output, origin);
+      if (out.length <= functionResultBytesMax) continue;
+      throw new RangeError(
+        `a function must return at most ${functionResultBytesMax} bytes at a time`,
+      );
+    }
+    return outputs.length;
+  } catch (error) {
+    throw invalidOutput(error, returned);
   }
-  return outputs.length;
 }

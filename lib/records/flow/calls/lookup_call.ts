@@ -151,7 +151,7 @@ export class LookupCall implements StageCall {
         const { outputPrefix } = this.#settings.lookup;
         const found = view.metadata(result, outputPrefix);
         if (found !== undefined) return this.#learn(position, found, nowMs);
-        return batch.fail(position, RecordStatus.Failed, notText);
+        return batch.fail(position, RecordStatus.FailedForGood, notText);
       }
       case LookupStatus.NotFound:
         return this.#learn(position, "miss", nowMs);

@@ -240,10 +240,12 @@ export class TransformCall implements StageCall {
     const start = view.outputsStart(result);
     const end = isMade ? view.outputsEnd(result) : start;
     if (status === TransformStatus.Success && start === end) {
-      return batch.fail(position, RecordStatus.Failed, nothingMade);
+      return batch.fail(position, RecordStatus.FailedForGood, nothingMade);
     }
     const failure = failureIn(view, start, end);
-    if (failure) return batch.fail(position, RecordStatus.Failed, failure);
+    if (failure) {
+      return batch.fail(position, RecordStatus.FailedForGood, failure);
+    }
     this.#setOutputs(position, slots, start, end);
   }
 
