@@ -52,8 +52,7 @@ async function check(
   kind: Kind,
   policy: Policy,
 ): Promise<void> {
-  const file = `${Deno.cwd()}/${id}.db`;
-  const work = kind.stage({ api, file, service });
+  const work = kind.stage({ api, service });
   const isSink = work.sink !== undefined || work.connector !== undefined;
   const sinks: OnceStage[] = isSink
     ? []
@@ -61,8 +60,7 @@ async function check(
   const rows = rowsOf(id, policy);
   const good = rows.filter(({ times }) => times < always).map(({ n }) => n);
   const seen = api.seen(id);
-  const accepted = () => kind.read?.(file) ?? seen.accepted;
-  const arrived = () => isSink ? accepted() : seen.stored;
+  const arrived = () => isSink ? seen.accepted : seen.stored;
   const letters = await run({
     id,
     stages: [{ ...work, id: "work", retry, on_error: policy }, ...sinks],
@@ -84,7 +82,7 @@ async function check(
   assertEquals(dead, [bad, broken], "dead letters");
   if (policy === "test") return assertEquals(sorted(arrived()), good);
   assertEquals(arrived(), good, "arrived");
-  const inOrder = kind.isConcurrent ? sorted(accepted()) : accepted();
+  const inOrder = kind.isConcurrent ? sorted(seen.accepted) : seen.accepted;
   if (!kind.onlyReads) {
     assertEquals(inOrder, good, `accepted, after the requests ${seen.tried}`);
   }

@@ -28,6 +28,7 @@ import { problemMutants } from "./problems.ts";
 import { proxyMutants } from "./proxies.ts";
 import { raftMutants } from "./raft.ts";
 import { rateMutants } from "./rates.ts";
+import { refusalMutants } from "./refusals.ts";
 import { recordMutants } from "./records.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
@@ -50,6 +51,7 @@ export const mutants: readonly Mutant[] = [
   ...groupMutants,
   ...replicaMutants,
   ...rateMutants,
+  ...refusalMutants,
   ...handoverMutants,
   ...jsonBlockMutants,
   ...keptMutants,

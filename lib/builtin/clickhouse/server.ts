@@ -183,7 +183,11 @@ export function codeOfError(text: string): Code | undefined {
     return Code.InvalidArgument;
   }
   if (aboutServer.has(name)) return Code.Unavailable;
-  return aboutRow.has(name) || /^CANNOT_PARSE_|_FROM_TEXT$/.test(name)
+  // A conversion such as toInt32('') has the same error as a connection that was cut.
+  const isEmptyText = name === "ATTEMPT_TO_READ_AFTER_EOF" &&
+    text.includes("while executing 'FUNCTION ");
+  return isEmptyText || aboutRow.has(name) ||
+      /^CANNOT_PARSE_|_FROM_TEXT$/.test(name)
     ? Code.InvalidArgument
     : undefined;
 }

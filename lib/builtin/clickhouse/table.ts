@@ -4,6 +4,7 @@ import { unknownName } from "../../connector/option.ts";
 import type { ClickHouseOptions } from "./definition.ts";
 import type { ClickHouse } from "./server.ts";
 import type { Dialect } from "./value_checks.ts";
+import { WrongTarget } from "../../connector/names/wrong_target.ts";
 
 export interface Table {
   /** With its database, in quotes. */
@@ -35,8 +36,7 @@ export async function describeTable(
       "WHERE database = {database:String} AND name = {table:String}",
   );
   if (found === undefined) {
-    throw new ConveyorError(
-      Code.FailedPrecondition,
+    throw new WrongTarget(
       `The table ${name} does not exist, or the user has no right to it`,
     );
   }

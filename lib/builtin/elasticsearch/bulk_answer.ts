@@ -130,7 +130,7 @@ export function itemsOf(answer: Answer, count: number): readonly Item[] {
 
 /** Errors with status 400 that any document of the same index would get. */
 const aboutIndex =
-  /^(index_closed|invalid_index_name|validation)_exception|^illegal_argument_exception: (pipeline with id|no write index|only write ops|Validation Failed)/;
+  /^(index_closed|invalid_index_name|routing_missing|validation)_exception|^illegal_argument_exception: (pipeline with id|no write index|only write ops|Validation Failed)/;
 /** The words of an index that makes its own ids. */
 export const aboutGivenId = /_id must be unset|Document ID is not supported/;
 
@@ -157,6 +157,10 @@ function errorOf(
       unknownFault,
       `the index makes its own ids, so remove "id": ${words}`,
     );
+  }
+  // The processor "fail" of an ingest pipeline refuses a document with status 500.
+  if (error?.type === "fail_processor_exception") {
+    return answerError({ ...answer, status }, Code.InvalidArgument, words);
   }
   const code = aboutIndex.test(words) ? unknownFault : codeOfStatus(status);
   return answerError({ ...answer, status }, code, words);

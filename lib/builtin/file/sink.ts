@@ -23,7 +23,11 @@ import type {
   Writer,
 } from "../../connector/contract.ts";
 import { fileCompression } from "../../connector/files/format_options.ts";
-import { grantedPath, realPath } from "../../connector/files/granted_path.ts";
+import {
+  grantedPath,
+  realPath,
+  WrongPath,
+} from "../../connector/files/granted_path.ts";
 import {
   binaryFiles,
   type SinkFiles,
@@ -51,6 +55,7 @@ import { diskError, ifFound, readAt } from "./disk.ts";
 import { layoutOf } from "./file_header.ts";
 import type { ParquetFile } from "./parquet_file.ts";
 import { SinkFolder } from "./sink_folder.ts";
+import { WrongTarget } from "../../connector/names/wrong_target.ts";
 
 type WriteRows = (
   writer: RowWriter,
@@ -64,7 +69,7 @@ export const driver: SinkDriver<FileSinkOptions> = {
       const { folder, path } = options;
       const found = ifFound(() => Deno.statSync(folder ?? path!));
       if (found && !(folder ? found.isDirectory : found.isFile)) {
-        throw new Error(`it is not a ${folder ? "folder" : "file"}`);
+        throw new WrongPath(`it is not a ${folder ? "folder" : "file"}`);
       }
       const format = await writtenFormat(options);
       if (isBinary(format)) {
@@ -347,7 +352,10 @@ async function writing<T>(
     return await work();
   } catch (error) {
     if (isOutage(error)) throw error;
-    throw diskError(`write to "${folder ?? path}"`, error);
+    const fault = diskError(`write to "${folder ?? path}"`, error);
+    const isOfName = error instanceof WrongPath ||
+      ["ENOTDIR", "ENAMETOOLONG"].includes(Object(error).code);
+    throw isOfName ? new WrongTarget(fault.message, { cause: error }) : fault;
   }
 }
 

@@ -307,7 +307,7 @@ export class IdempotentProducer {
       backlog.chunks.unshift(chunk);
     } else if (meaning === "fatal" || backlog.isInDoubt || doubt) {
       const fault = this.#fault(backlog, error);
-      // A missing right for one topic must not stop the records of the others.
+      // After a missing right for one topic, the stage names the record that waits.
       const isOfOneTopic = this.#options.topicOf &&
         error.apiId === "TOPIC_AUTHORIZATION_FAILED";
       const isKnown = fault.code !== Code.Unavailable && !isOfOneTopic ||

@@ -7,6 +7,7 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { systemRandom } from "../../base/random.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import type { SessionCall } from "../../connector/connection/session_writer.ts";
+import { unknownFault } from "../../connector/sink/unknown_fault.ts";
 import { encodingFault } from "../../connector/sink/write_encoded.ts";
 import { wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
@@ -108,20 +109,24 @@ export class SinkTopics {
   }
 }
 
-/** Other records must not wait because one record has named a wrong topic. */
+/** The refusal of a record that names a wrong topic. Throws for a missing right, which is no fault of the record. */
 function refusalOf(
   name: string,
   topic: Topic | ProtocolError | undefined,
 ): Error | undefined {
+  const failed = `Cannot write to Kafka topic ${quote(name)}`;
+  if (topic instanceof Error && topic.apiId === "TOPIC_AUTHORIZATION_FAILED") {
+    throw new ConveyorError(unknownFault, `${failed}: ${wordsOf(topic)}`);
+  }
   const reason = topic instanceof Error
-    ? /INVALID_TOPIC|TOPIC_AUTHORIZATION/.test(topic.apiId) && wordsOf(topic)
+    ? topic.apiId.startsWith("INVALID_TOPIC") && wordsOf(topic)
     : topic === undefined
     ? "it does not exist. Create it, and replay the record"
     : topic.isInternal && "it belongs to Kafka itself";
   return reason
     ? new ConveyorError(
       Code.InvalidArgument,
-      `Cannot write to Kafka topic ${quote(name)}: ${reason}`,
+      `${failed}: ${reason}`,
     )
     : undefined;
 }

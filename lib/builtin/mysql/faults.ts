@@ -35,9 +35,27 @@ export function isTemporary({ errno, sqlState }: ServerError): boolean {
   return temporaryNumbers.has(errno) || temporaryStates.test(sqlState);
 }
 
-/** Values, constraints, and the SIGNAL of a trigger. */
-export const rowStates: RegExp = /^(21|22|23|45)/;
-const rowNumbers = [1118, 1265, 1364, 1366, 1526, 3819];
+/** A CASE without a branch, data, constraints, views, and the usual SIGNAL of a trigger. */
+export const rowStates: RegExp = /^(2[023]|4[45])/;
+/** The classes that MySQL, MariaDB and ProxySQL use. Any other class comes from a SIGNAL. */
+const serverStates =
+  /^(0[0-278AKLPZ]|2[0-58F]|3[5DF]|4[024]|70|HY|OP|S[1RU]|XA|Y0)/;
+/** The errors of a row whose SQLSTATE does not say so. */
+const rowNumbers = new Set([
+  ...[1118, 1301, 3751, 3905, 3906], // Too large for a row, a result or an index
+  ...[1265, 1300, 1366, 1411, 1525, 1977, 3854, 3988], // Conversions
+  ...[1364, 1423], // No value and no default
+  ...[1369, 1526, 3819], // The checks of views, partitions and tables
+  ...[1172, 1242, 1329, 1643], // A trigger finds several rows, or none.
+  ...[3548, 3643], // The SRID of a geometry
+  ...[4037, 4038, 4039, 4040], // MariaDB cannot parse a value as JSON.
+]);
+/** These errors have the SQLSTATE of a row, but every row would get them. */
+const exhaustedCounter = 167;
+const ambiguousColumn = 1052;
+/** The number of a SIGNAL that sets no MYSQL_ERRNO. */
+const signal = 1644;
+const generalState = "HY000";
 const missingGrants = [1044, 1142, 1143];
 
 /** False if a write that has this error must wait. */
@@ -46,7 +64,7 @@ export function mayBeOfRow(error: unknown): error is ServerError {
     !missingGrants.includes(error.errno);
 }
 
-/** With this error, the stage finds out by other records whether a row is the cause. */
+/** With this error, the stage searches for the first record that fails, and retries it. */
 export function unclearFault(
   options: ServerOptions,
   error: ServerError,
@@ -55,8 +73,12 @@ export function unclearFault(
   return new ConveyorError(Code.Aborted, message);
 }
 
+/** True if the values of a row or a key have caused the error. A SIGNAL with a state of the server keeps its meaning. */
 export function isOfRow({ errno, sqlState }: ServerError): boolean {
-  return rowStates.test(sqlState) || rowNumbers.includes(errno);
+  if (errno === exhaustedCounter || errno === ambiguousColumn) return false;
+  return rowStates.test(sqlState) || rowNumbers.has(errno) ||
+    /^\w{5}$/.test(sqlState) && !serverStates.test(sqlState) ||
+    errno === signal && sqlState === generalState;
 }
 
 export function serverOf({ url }: ServerOptions): string {

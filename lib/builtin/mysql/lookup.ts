@@ -16,7 +16,7 @@ import { parametersIn, subquery } from "../../connector/lookup/lookup_query.ts";
 import { zeroDateWarning } from "./changed_values.ts";
 import { type Connection, withConnection } from "./connection.ts";
 import type { LookupOptions } from "./definition.ts";
-import { isServerError, wordsOf } from "./faults.ts";
+import { isOfRow, mayBeOfRow, wordsOf } from "./faults.ts";
 import { mysqlLookupKeys, mysqlSetupTimeoutMs } from "./limits.ts";
 import { joinDatabase } from "./pool.ts";
 import {
@@ -57,6 +57,9 @@ export const driver: LookupDriver<LookupOptions> = {
 /** The server would compare "1x" as the number 1, so the session knows what each parameter takes. */
 type Kind = "number" | "time" | "text";
 
+/** The error for a key with a character that the charset of its column lacks. */
+const mixedCollations = 1267;
+
 class LookupSession {
   #kinds: readonly Kind[] | undefined;
   #columns: readonly ResultColumn[] = [];
@@ -93,12 +96,8 @@ class LookupSession {
     try {
       return await this.#rows(keys);
     } catch (error) {
-      // 1525 is a date that does not exist. The others are texts that the charset of a column lacks.
-      const isOfValue = [1267, 1525, 3854, 3988].includes(Object(error).errno);
-      if (
-        !isServerError(error) ||
-        !isOfValue && !/^(21|22|45)/.test(error.sqlState)
-      ) throw error;
+      if (!mayBeOfRow(error)) throw error;
+      if (!isOfRow(error) && error.errno !== mixedCollations) throw error;
       if (keys.length === 1) {
         return [
           new ConveyorError(

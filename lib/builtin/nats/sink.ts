@@ -33,7 +33,7 @@ import { checkPublishRights } from "./rights.ts";
 
 /** The error codes of JetStream for a message, and for headers, that are too large. */
 const tooLarge = [10054, 10097];
-/** A stream that is full or busy. A small message could pass, and that would prove nothing. */
+/** A stream that is full or busy. */
 const isBusy =
   /maximum (bytes|messages) exceeded|too many|temporarily|offline|in process/;
 
@@ -166,7 +166,7 @@ async function publishAll(
   throw faultOf(outages[0], options);
 }
 
-/** A right or a limit can apply to one subject only. Other records then show who is at fault. */
+/** A right or a limit can apply to one subject only. The stage then names the record that waits. */
 function faultOf(error: unknown, options: NatsSinkOptions): unknown {
   const denied = hasManySubjects(options) && deniedSubject(error);
   if (denied) {

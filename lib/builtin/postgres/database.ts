@@ -8,6 +8,8 @@ import { postgresLockTimeoutMs, postgresSetupTimeoutMs } from "./limits.ts";
 import { clientOf, disconnect } from "./login/client.ts";
 import { type Login, nodeTransport, type Transport } from "./login/greeting.ts";
 import { addressOf, loginPlanOf } from "./login/login_plan.ts";
+import { unknownFault } from "../../connector/sink/unknown_fault.ts";
+import { isOfValues, isRaised } from "./value_errors.ts";
 
 export { disconnect };
 
@@ -127,8 +129,6 @@ const temporary = /^(08|25|40|53|57|58|55006|55P03)/;
 const ofLock = /^(40001|40P01|55P03)/;
 const missingGrant = "42501";
 export const lockTimeout = "55P03";
-/** SQLSTATEs that a row causes: its values, constraints, sizes, and errors raised by triggers. */
-const ofRow = /^(21|22|23|44|54|P0)/;
 /** SQLSTATEs that a value can cause, but also a broken trigger or server. */
 const maybeOfValue = /^(0A000|4260[12]|XX000)/;
 /** Codes of the library and the runtime for a failed login or TLS handshake. */
@@ -171,9 +171,7 @@ export async function rowFault(
   convert: () => Promise<unknown>,
 ): Promise<ConveyorError | undefined> {
   if (!(error instanceof postgres.PostgresError)) return undefined;
-  // Row security has the same SQLSTATE as a missing grant.
-  const isOfRow = ofRow.test(error.code) ||
-    error.routine === "ExecWithCheckOptions" ||
+  const isOfRow = isOfValues(error) ||
     maybeOfValue.test(error.code) &&
       await convert().then(() => false, ({ code }) => code === error.code);
   return isOfRow
@@ -186,8 +184,7 @@ export async function rowFault(
 
 /**
  * Converts an error of a write that `rowFault` does not blame on a row. If the session was sound, a row
- * may still be the cause, so the stage finds out with other records. After `Aborted` it makes a dead
- * letter only if another record passes. After `Unknown` it also gives up a few that have no successor.
+ * may still be the cause, so the stage searches for the first record that fails.
  */
 export function writeFault(
   options: ServerOptions,
@@ -198,13 +195,12 @@ export function writeFault(
   ) {
     return serverFault(options, error);
   }
-  const isRaised = error.routine === "exec_stmt_raise";
-  const mustWait = isRaised
+  const mustWait = isRaised(error)
     ? ofLock.test(error.code)
     : isTemporary(error) || error.code === missingGrant;
   if (mustWait) return serverFault(options, error);
   return new ConveyorError(
-    isRaised && !isTemporary(error) ? Code.Unknown : Code.Aborted,
+    unknownFault,
     `Cannot write to ${serverOf(options)}: ${wordsOf(error)}`,
     { cause: error },
   );

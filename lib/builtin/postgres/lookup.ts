@@ -24,6 +24,7 @@ import {
 import type { LookupOptions } from "./definition.ts";
 import { postgresSetupTimeoutMs } from "./limits.ts";
 import { joinDatabase } from "./pool.ts";
+import { isOfValues } from "./value_errors.ts";
 
 export const driver: LookupDriver<LookupOptions> = {
   check: (options, { log }) =>
@@ -50,9 +51,6 @@ export const driver: LookupDriver<LookupOptions> = {
     };
   },
 };
-
-/** SQLSTATEs that a key can cause: several rows in a subquery, a bad value, or an error of a function. */
-const ofKey = /^(21|22|P0)/;
 
 interface Statements {
   /** Converts the keys to the types of the parameters. */
@@ -148,7 +146,7 @@ class LookupSession {
 }
 
 function isOfKey(error: unknown): boolean {
-  return error instanceof postgres.PostgresError && ofKey.test(error.code);
+  return error instanceof postgres.PostgresError && isOfValues(error);
 }
 
 async function statementsOf(sql: Sql, query: string): Promise<Statements> {

@@ -200,9 +200,22 @@ async function memoryMax(redis: Redis): Promise<number> {
   return Number((await serverInfo(redis))("maxmemory")) || Infinity;
 }
 
+/** The settings that limit the bytes of a command. A login without the right to CONFIG sees only `maxmemory`. */
+async function commandLimits(redis: Redis): Promise<[string, number][]> {
+  const limits: [string, number][] = [["maxmemory", await memoryMax(redis)]];
+  for (const name of ["proto-max-bulk-len", "client-query-buffer-limit"]) {
+    const answer = await redis.config("GET", name).catch((error) => {
+      if (!isReply(error)) throw error;
+    });
+    limits.push([name, Number((answer as string[])?.[1]) || Infinity]);
+  }
+  return limits;
+}
+
 /**
  * Redis closes the connection at a command above `proto-max-bulk-len` or `client-query-buffer-limit`,
- * and a command counts as used memory. So smaller batches and other records must show the cause.
+ * and a command counts as used memory. If a batch exceeds a limit that Redis tells, the stage halves it,
+ * and a single record is refused.
  */
 async function faultOf(
   connection: Connection,
@@ -218,7 +231,16 @@ async function faultOf(
     if (bytes <= await connection.use(memoryMax) / 2) return error;
     // Redis keeps the memory of the command for this connection.
     await connection.use(closeRedis);
+  } else if (words.startsWith("ERR Protocol")) {
+    // Redis closes this connection after its answer.
+    await connection.use(closeRedis);
   } else if (!words.startsWith("ERR")) return error;
+  const limits = await connection.use(commandLimits);
+  const exceeded = limits.find(([, bytesMax]) => bytes > bytesMax);
+  if (exceeded) {
+    const [name, bytesMax] = exceeded;
+    return refusal(`it has ${bytes} bytes, and "${name}" is ${bytesMax}`);
+  }
   const reason = isReply(error)
     ? words
     : 'it closed the connection or did not answer; its limits are "proto-max-bulk-len" and "client-query-buffer-limit"';

@@ -30,7 +30,7 @@ import {
 } from "../../sql/aggregate/tables.ts";
 import { identifier, namesOf } from "../../sql/clauses.ts";
 import { forgottenPagesMax } from "../../sql/limits.ts";
-import { Database, expressionFault, labelOf, rowFault } from "./database.ts";
+import { Database, labelOf, rowFault } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { exactNumber } from "./numbers.ts";
 import { tableNaming } from "./table_names.ts";
@@ -99,8 +99,7 @@ function storeOn(
         save(database, write, changes);
         return changes;
       }),
-    writeFault: (error) =>
-      rowFault(error) ?? database.fault(expressionFault(database, error)),
+    writeFault: (error) => rowFault(error) ?? database.fault(error),
   };
 }
 
@@ -161,13 +160,16 @@ function save(
   const updates = namesOf(columns.filter(isUpdated))
     .map((name) => `${name} = excluded.${name}`);
   // OR ABORT overrides a constraint that would skip or replace a row.
-  const putRow = database.prepared(
-    `insert or abort into ${totals} (${namesOf(columns)})
+  const rowSql = `insert or abort into ${totals} (${namesOf(columns)})
       values (${columns.map(() => "?")})
-      on conflict (${groupColumn}) do update set ${updates}`,
-  );
+      on conflict (${groupColumn}) do update set ${updates}`;
+  const putRow = database.prepared(rowSql);
   for (const { cells } of rows) {
-    putRow.run(...cells.map((cell, at) => bound(columns[at]!, cell)));
+    try {
+      putRow.run(...cells.map((cell, at) => bound(columns[at]!, cell)));
+    } catch (error) {
+      throw database.writeError(rowSql, error);
+    }
   }
   database.prepared(
     `delete from ${ledger} where page in

@@ -14,7 +14,6 @@ import { pause } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
 import type { StageContext } from "../../connector/contract.ts";
 import { grantedPath } from "../../connector/files/granted_path.ts";
-import { unknownFault } from "../../connector/sink/unknown_fault.ts";
 import { requireDistinct } from "../../sql/lookup_options.ts";
 import { floatText } from "../../sql/spelling.ts";
 import {
@@ -211,6 +210,17 @@ export class Database {
     return statement;
   }
 
+  /**
+   * Converts the error of a statement that writes rows. A broken trigger and a bad value, such as malformed
+   * JSON, have one code. But SQLite compiles triggers with their statement, so only a value fails later.
+   */
+  writeError(sql: string, error: unknown): unknown {
+    if (!isFailedExpression(error)) return error;
+    this.#statements.delete(sql);
+    this.prepared(sql);
+    return rowRefusal(error);
+  }
+
   /** Converts an error for which no record is to blame. */
   fault(error: unknown): ConveyorError {
     if (error instanceof ConveyorError) return error;
@@ -341,7 +351,10 @@ export function labelOf(path: string): string {
 
 /** The reason for a dead letter, if a row caused the error. */
 export function rowFault(error: unknown): ConveyorError | undefined {
-  if (!ofRow.includes(resultOf(error))) return undefined;
+  return ofRow.includes(resultOf(error)) ? rowRefusal(error) : undefined;
+}
+
+function rowRefusal(error: unknown): ConveyorError {
   return new ConveyorError(
     Code.InvalidArgument,
     `SQLite refused the row: ${messageOf(error)}`,
@@ -351,13 +364,6 @@ export function rowFault(error: unknown): ConveyorError | undefined {
 /** True if an expression has failed while a statement ran. A value can be the cause, or a broken trigger. */
 export function isFailedExpression(error: unknown): boolean {
   return resultOf(error) === failedExpression;
-}
-
-/** With this error for a failed expression, the stage finds out whether a record is the cause. Other errors stay. */
-export function expressionFault({ label }: Database, error: unknown): unknown {
-  if (!isFailedExpression(error)) return error;
-  const message = `Cannot write to ${label}: ${messageOf(error)}`;
-  return new ConveyorError(unknownFault, message, { cause: error });
 }
 
 /** The runtime gives the errors of `exec` no code. */

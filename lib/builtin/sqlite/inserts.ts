@@ -61,15 +61,18 @@ export class Inserts {
     count: number,
   ): number {
     if (from + count > run.length) return from;
-    const statement = this.#database.prepared(
-      this.#cells.deletes?.has(run[0]!)
-        ? deleteOf(given, this.#table)
-        : insertOf(given, this.#table, count),
-    );
+    const sql = this.#cells.deletes?.has(run[0]!)
+      ? deleteOf(given, this.#table)
+      : insertOf(given, this.#table, count);
+    const statement = this.#database.prepared(sql);
     const values = new Array<SQLInputValue>(count * given.length).fill(null);
     for (; from + count <= run.length; from += count) {
       this.#fill(values, given, run, from);
-      statement.run(...values);
+      try {
+        statement.run(...values);
+      } catch (error) {
+        throw this.#database.writeError(sql, error);
+      }
     }
     return from;
   }

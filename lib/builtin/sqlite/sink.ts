@@ -22,7 +22,7 @@ import type { Rows } from "../../sql/rows.ts";
 import { keyWarnings, type Table } from "../../sql/table.ts";
 import { TableChanged, TableKeeper } from "../../sql/table_keeper.ts";
 import { tableStore } from "./created_table.ts";
-import { Database, expressionFault, labelOf, rowFault } from "./database.ts";
+import { Database, isFailedExpression, labelOf, rowFault } from "./database.ts";
 import type { SinkOptions } from "./definition.ts";
 import { Inserts } from "./inserts.ts";
 import { insertLines, storedType } from "./inserted_lines.ts";
@@ -133,7 +133,8 @@ export class TableSession implements Session {
       );
     } catch (error) {
       if (error instanceof TableChanged || refusalOf(error)) return count;
-      throw expressionFault(this.#database, error);
+      if (isFailedExpression(error)) return count;
+      throw error;
     }
     call.committed(count);
     return 0;
@@ -167,7 +168,7 @@ export class TableSession implements Session {
       );
     } catch (error) {
       if (error instanceof TableChanged || refusalOf(error)) return false;
-      throw expressionFault(this.#database, error);
+      throw error;
     }
     for (const [i, refusal] of rows.refusals) call.refuse(i, refusal);
     return true;
@@ -186,7 +187,7 @@ export class TableSession implements Session {
         (inserts) => inserts.run(indexes),
       );
     } catch (error) {
-      if (!refusalOf(error)) throw expressionFault(this.#database, error);
+      if (!refusalOf(error)) throw error;
       await this.#writeEach(rows, indexes, call);
     }
   }
@@ -240,7 +241,7 @@ export class TableSession implements Session {
       call.written(indexes);
     } catch (error) {
       const refusal = refusalOf(error);
-      if (!refusal) throw expressionFault(this.#database, error);
+      if (!refusal) throw error;
       if (indexes.length === 1) return call.refuse(indexes[0]!, refusal);
       await nextTurn();
       const half = indexes.length >> 1;

@@ -11,6 +11,9 @@ import {
 import type { StageContext } from "../contract.ts";
 import { linksInPathMax } from "./limits.ts";
 
+/** A path leads to something that a connector must not open. */
+export class WrongPath extends Error {}
+
 export function isInside(folder: string, path: string): boolean {
   const way = relative(realPath(folder), realPath(path));
   return way.split(sep)[0] !== ".." && !isAbsolute(way);
@@ -26,7 +29,7 @@ export function grantedPath(
   if (dirs.some((folder) => isInside(folder, real))) return real;
   // `quote` would cut a long path, whose end names the folder.
   const whole = JSON.stringify(real);
-  throw new Error(
+  throw new WrongPath(
     `a link leads to ${whole}, which connectors may not use; ` +
       "remove the link, or add the folder to --connector-dirs",
   );

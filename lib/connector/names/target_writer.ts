@@ -19,6 +19,7 @@ import type {
   WriteCall,
   Writer,
 } from "../contract.ts";
+import { unknownFault } from "../sink/unknown_fault.ts";
 import { encodingFault, failureAt } from "../sink/write_encoded.ts";
 import type { SnapshotTable } from "../snapshot.ts";
 import {
@@ -36,6 +37,7 @@ import {
   type Naming,
 } from "./record_names.ts";
 import { hasPlaceholder } from "./template.ts";
+import { WrongTarget } from "./wrong_target.ts";
 
 export interface Targets<Options> {
   readonly naming: Naming;
@@ -113,7 +115,10 @@ export function withTargets<Options>(
         } catch (error) {
           if (!hasCode(error, Code.FailedPrecondition)) throw error;
           await targets.checkServer(options, stage);
-          throw new TargetRefusal(Code.InvalidArgument, messageOf(error));
+          // A missing right or a full disk is no fault of the records. The stage names the first that waits.
+          throw error instanceof WrongTarget
+            ? new TargetRefusal(Code.InvalidArgument, error.message)
+            : new ConveyorError(unknownFault, messageOf(error));
         }
       };
       const nameOf = namesFor(targets.template(options), targets.naming);
@@ -139,7 +144,7 @@ export function withTargets<Options>(
   };
 }
 
-/** The server works, but one target does not. Its records become dead letters, so that the others need not wait. */
+/** The server works, but has no such target. The records that name it become dead letters. */
 class TargetRefusal extends ConveyorError {}
 
 export function targetWrite(

@@ -1,6 +1,5 @@
 /** Goal: each database keeps the totals of `aggregate` alike. Method: its own SQL judges what the driver has written. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { shuffled } from "../../../lib/base/random.ts";
 import { forgottenPagesMax } from "../../../lib/sql/limits.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -226,7 +225,7 @@ const situations: Record<string, (db: Database) => Promise<void>> = {
     assertEquals(await db.rows("select orders from rebuilt"), ["3"]);
   },
 
-  async "the stage may look for the record behind an unclear error"(db) {
+  async "a trigger refuses an event with an error of its own"(db) {
     await using sink = await openTotals(db, "unclear");
     await sink.add({ id: 1 });
     const trigger = "create trigger odd before update on unclear for each row";
@@ -238,14 +237,8 @@ const situations: Record<string, (db: Database) => Promise<void>> = {
         sqlite: `${trigger} begin select json(new.shop); end`,
       }[db.connector],
     );
-    const { code } = await assertRejects(
-      () => sink.add({ id: 2 }),
-      ConveyorError,
-    );
-    assertEquals(
-      code,
-      db.connector === "postgres" ? Code.Unknown : Code.Aborted,
-    );
+    assertMatch(`${await sink.add({ id: 2 })}`, /refused the row/);
+    assertEquals(await db.rows("select orders from unclear"), ["1"]);
   },
 
   async "closed windows leave the ledger, and never open again"(db) {

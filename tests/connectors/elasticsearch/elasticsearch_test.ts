@@ -175,6 +175,10 @@ testOrSkip(openSearchMissing, "elasticsearch", async ({ step }) => {
     await server.ask("PUT", "a/_settings", { [full]: null });
     await server.ask("POST", "a/_close");
     await rejection(sink.write(["{}"]), Code.Aborted);
+    const mappings = { _routing: { required: true } };
+    await server.ask("PUT", "routed", { mappings });
+    await using routed = await openSink(driver, options("routed"));
+    await rejection(routed.write(["{}"]), Code.Aborted);
   });
 
   await step(

@@ -56,6 +56,23 @@ Deno.test("elasticsearch sink takes a conflict for a repeat only if the id exist
   assertMatch(stage.logged[0]!, /not stored.*other/s);
 });
 
+Deno.test("elasticsearch sink blames a document for the processor fail, but not for a missing routing", async () => {
+  const items = [
+    {
+      status: 500,
+      error: { type: "fail_processor_exception", reason: "no id" },
+    },
+    {
+      status: 400,
+      error: { type: "routing_missing_exception", reason: "required" },
+    },
+  ];
+  await using server = mockNode(() => items.shift()!);
+  await using sink = await sinkAt(server, { index: "a" });
+  assertMatch(`${await sink.write(["{}"])}`, /no id/);
+  await rejection(sink.write(["{}"]), Code.Aborted);
+});
+
 const sinkAt = ({ url }: MockNode, given: object, stage = stageOf()) =>
   openSink(driver, optionsOf(elasticsearchSink, { url, ...given }), stage);
 const checkAt = ({ url }: MockNode, given: object) =>

@@ -1,6 +1,8 @@
 /** Goal: each record reaches the SQLite table or the file that it names, and no other. Method: the drivers, with odd values. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { cpSync, readdirSync } from "node:fs";
+import { Code } from "../../../lib/base/errors.ts";
+import { rejection } from "../../fixtures/assertions/rejection.ts";
 import { fileSink } from "../../../lib/builtin/file/definition.ts";
 import { driver as fileDriver } from "../../../lib/builtin/file/sink_driver.ts";
 import { sqliteSink } from "../../../lib/builtin/sqlite/definition.ts";
@@ -81,3 +83,22 @@ Deno.test("file joins the parts that a crash has left, also if no record names t
     );
     assertEquals(crashed, live);
   }));
+
+Deno.test("a record waits for a table that does not fit, and is refused for a missing one", async () => {
+  using file = new SqliteFile();
+  file.exec(`create table t_a (n integer, "to" text)`);
+  const options = {
+    path: file.path,
+    table: "t_{{json.to}}",
+    on_conflict: "update",
+  };
+  await using sink = await openSink(
+    sqliteDriver,
+    optionsOf(sqliteSink, options),
+  );
+  assertMatch(`${await sink.write(recordsTo("b"))}`, /does not exist/);
+  await rejection(sink.write(recordsTo("a")), Code.Aborted);
+  file.exec("create unique index by_n on t_a (n)");
+  assertEquals(await sink.write(recordsTo("a")), ["ok"]);
+  assertEquals(file.values("select n from t_a"), [[0n]]);
+});

@@ -151,7 +151,7 @@ export const messageSituations: Situations = {
     ]]);
   },
 
-  "leaves a topic that it may not write to the stage's inquiry": async (
+  "blames no record for a topic that it may not write or see": async (
     server,
   ) => {
     const topic = "named.shut";
@@ -163,6 +163,13 @@ export const messageSituations: Situations = {
     await using sink = await sinkOf(server, { topic: "{{text}}" });
     const { message } = await rejection(sink.write([topic]), Code.Aborted);
     assertMatch(message, /"named.shut".*kafka-acls/);
+    const hidden = "named.hidden";
+    await server.createTopic(hidden);
+    await allowOnlyDescribe(server, hidden, "TOPIC", "User:other");
+    await until(() =>
+      checkSource(server, { topic: hidden }).then(() => false, () => true)
+    );
+    await rejection(sink.write([hidden]), Code.Aborted);
     assertEquals(await sink.write(["named"]), ["ok"]);
   },
 

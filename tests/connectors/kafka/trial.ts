@@ -83,13 +83,14 @@ export async function allowOnlyDescribe(
   { admin }: KafkaServer,
   resourceName: string,
   type: "TOPIC" | "GROUP" = "TOPIC",
+  principal = "User:*",
 ): Promise<void> {
   await admin.createAcls({
     creations: [{
       resourceType: ResourceTypes[type],
       resourceName,
       resourcePatternType: ResourcePatternTypes.LITERAL,
-      principal: "User:*",
+      principal,
       host: "*",
       operation: AclOperations.DESCRIBE,
       permissionType: AclPermissionTypes.ALLOW,

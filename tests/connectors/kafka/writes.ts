@@ -105,7 +105,7 @@ export const writeSituations: Situations = {
     assertEquals(payloadsOf(await reading.take(1)), ["next"]);
   },
 
-  "leaves a request that the broker cuts to the stage's inquiry": async (
+  "blames no record for a request that the broker cuts": async (
     server,
   ) => {
     await using drivers = new Drivers(server);

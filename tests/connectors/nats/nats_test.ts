@@ -282,7 +282,7 @@ test("nats source gives its records the type of the option", async (server) => {
   assertEquals((await readAfter(reader, undefined, 1))[0]!.recordType, "order");
 });
 
-test("nats sink leaves a limit of one subject to the stage's inquiry, and waits for a full stream", async (server) => {
+test("nats sink blames no record for a limit of one subject, or for a full stream", async (server) => {
   await addStream(server, {
     discard: "new",
     max_msgs: 3,

@@ -200,10 +200,19 @@ test("redis check names a missing right, and settings that lose records", async 
   );
 });
 
-test("redis sink leaves a batch above a limit of the server to the stage's inquiry", async (server) => {
+test("redis sink refuses a record above a limit of the server, and none that a full server refuses", async (server) => {
   await using sink = await openSink(sinkDriver, sinkOptions(server));
   await server.use((redis) => redis.config("SET", "maxmemory", "4mb"));
-  await rejection(sink.write(["x".repeat(5_000_000)]), Code.Aborted);
+  const [refusal] = await sink.write(["x".repeat(5_000_000)]);
+  assertMatch(refusal!, /"maxmemory" is 4194304/);
+  await rejection(sink.write(["x".repeat(3_500_000)]), Code.Aborted);
+  await server.use((redis) => redis.config("SET", "proto-max-bulk-len", "1mb"));
+  const large = "x".repeat(1_100_000);
+  assertMatch(
+    `${await sink.write([large])}`,
+    /"proto-max-bulk-len" is 1048576/,
+  );
+  await rejection(sink.write(["a", large]), Code.InvalidArgument);
   assertEquals(await sink.write(["a"]), ["ok"]);
 });
 

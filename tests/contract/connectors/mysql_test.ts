@@ -76,7 +76,7 @@ const subject: Subject<MySqlServer> = {
       await server.query(
         `create table ${name} (once varchar(300) collate utf8mb4_bin unique, arrival int auto_increment primary key, ${columns})`,
         `create trigger ${name} before insert on ${name} for each row
-          if new.n = -7 then signal sqlstate 'HY000' set message_text = 'odd row'; end if`,
+          if new.n = -7 then signal sqlstate '42000' set message_text = 'odd row'; end if`,
       );
       return {
         ...placeOf(server, {

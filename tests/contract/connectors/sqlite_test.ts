@@ -40,11 +40,12 @@ accept({
     },
   },
   sink: {
+    exempt: { "unknown failure": "each error of one row is a refusal" },
     open({ stack, name }) {
       const file = stack.use(new SqliteFile());
       file.exec(
         `create table ${name} (once text primary key, amount text, text text,
-        n integer check (n <> -13 and (n <> -7 or json('odd' || n))))`,
+        n integer check (n <> -13))`,
       );
       return {
         options: {
@@ -71,7 +72,6 @@ accept({
             )
           ),
         repeats: "dropped",
-        unexplained: { row: rowOf(-7), reason: /malformed JSON/ },
         bad: {
           record: { payload: bytesOf(rowOf(-13)) },
           reason: /CHECK constraint/,

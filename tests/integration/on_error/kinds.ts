@@ -1,5 +1,4 @@
 /** Each kind of stage, built so that it fails as its rows say. */
-import { DatabaseSync } from "node:sqlite";
 import type { OnceStage } from "@conveyor/grpc";
 import {
   serveLookup,
@@ -13,8 +12,6 @@ export type Service = "transform" | "lookup" | "sink" | "python" | "store";
 
 export interface Surroundings {
   readonly api: Api;
-  /** A free path. */
-  readonly file: string;
   readonly service: (name: Service) => string | { url: string };
 }
 
@@ -27,8 +24,6 @@ export interface Kind {
   readonly isConcurrent?: true;
   /** True for a lookup, which may ask ahead of a failed row, and again. */
   readonly onlyReads?: true;
-  /** Reads the accepted rows of a target that is not the API. */
-  readonly read?: (file: string) => number[];
 }
 
 /** A timeout is a failure too, and only the rows may cause one. */
@@ -70,22 +65,6 @@ export default async (record) => {
   return record;
 }`;
   return { function: { code, hosts: [api.host], concurrency: 4, timeout } };
-}
-
-function sqliteSink({ file }: Surroundings): OnceStage {
-  using database = new DatabaseSync(file);
-  database.exec(`
-    create table t (pipeline text, n integer, status integer check (status != 422), times integer);
-    create trigger broken before insert on t when new.status = 500 and new.times > 100
-    begin select json(new.pipeline); end`);
-  return { connector: { sqlite: { path: file, table: "t" } } };
-}
-
-function sqliteRows(file: string): number[] {
-  using database = new DatabaseSync(file);
-  database.exec("pragma busy_timeout = 60000");
-  const rows = database.prepare("select n from t order by rowid").all();
-  return rows.map(({ n }) => Number(n));
 }
 
 export const kinds: Readonly<Record<string, Kind>> = {
@@ -141,12 +120,6 @@ export const kinds: Readonly<Record<string, Kind>> = {
     }),
     failsWhole: true,
   },
-  "sqlite": {
-    form: "hosted",
-    stage: sqliteSink,
-    failsWhole: true,
-    read: sqliteRows,
-  },
 };
 
 /** Returns the URLs of the services. */
@@ -155,14 +128,13 @@ export async function startServices(
   stack: AsyncDisposableStack,
 ): Promise<Record<Service, string>> {
   const options = { address: "127.0.0.1:0", signals: false };
-  const blaming = { ...options, blamesRecords: true };
   const ask = asking(api);
   const transform = await serveTransform((record) => ask(record), options);
   const sink = await serveSink((record) => void ask(record), options);
   const lookup = await serveLookup((record) => {
     ask(record);
     return { found: "yes" };
-  }, blaming);
+  }, options);
   const store = await serveSink(({ json }) => {
     const { pipeline, n, tried } = json as Row & { tried?: number[] };
     const seen = api.seen(pipeline);

@@ -20,6 +20,7 @@ import type { SinkOptions } from "../definition.ts";
 import { chosenIn, sqlTypeOf } from "./column_types.ts";
 import { type Literal, literalFor } from "./literals.ts";
 import { partsOf } from "./table_names.ts";
+import { WrongTarget } from "../../../connector/names/wrong_target.ts";
 
 export interface MySqlColumn extends StoredColumn {
   readonly literal: Literal;
@@ -66,6 +67,9 @@ export function definitionIn(
   );
 }
 
+/** The database does not exist, or a name is invalid. */
+const wrongNames = [1049, 1059, 1102, 1103, 1300];
+
 /** Undefined if the table does not exist. The connection must take scripts. */
 export async function readCatalog(
   connection: Connection,
@@ -74,9 +78,11 @@ export async function readCatalog(
   const name = nameOf(options);
   const [created, shown = [], parts = []] = await connection.query(
     `show create table ${name}; show full columns from ${name}; show index from ${name}`,
-  ).catch((error) =>
-    error.errno === noSuchTable ? [] : Promise.reject(error)
-  ) as [object[]?, Shown[]?, KeyPart[]?];
+  ).catch((error) => {
+    if (error.errno === noSuchTable) return [];
+    if (!wrongNames.includes(error.errno)) throw error;
+    throw new WrongTarget(tableMisfit(options, error.message).message);
+  }) as [object[]?, Shown[]?, KeyPart[]?];
   if (!created) return undefined;
   const version = versionIn(created);
   if (!/^\) ENGINE=(InnoDB|RocksDB)/im.test(version)) {

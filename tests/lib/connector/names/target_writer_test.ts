@@ -11,6 +11,7 @@ import {
   stageOf,
   textOf,
 } from "../../../fixtures/drivers/direct_stage.ts";
+import { WrongTarget } from "../../../../lib/connector/names/wrong_target.ts";
 
 /** A server whose targets are lists. It refuses the row whose `n` is negative. */
 class Lists {
@@ -56,9 +57,10 @@ class Lists {
 
   #require(name: string): void {
     if (this.busy.has(name)) throw new ConveyorError(Code.Unavailable, "busy");
-    if (!this.isLockedOut && !this.missing.has(name)) return;
-    const words = this.isLockedOut ? "wrong password" : "missing";
-    throw new ConveyorError(Code.FailedPrecondition, words);
+    if (this.isLockedOut) {
+      throw new ConveyorError(Code.FailedPrecondition, "wrong password");
+    }
+    if (this.missing.has(name)) throw new WrongTarget("missing");
   }
 }
 

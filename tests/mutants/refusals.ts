@@ -1,0 +1,129 @@
+/** Bugs in how drivers and the kit tell a bad record from another failure. */
+import type { Mutant } from "./mutant.ts";
+
+export const refusalMutants: readonly Mutant[] = [{
+  name: "refusals: postgres retries a trigger's own code",
+  job: "connectors/sql/refusals",
+  filter: "postgres blames a row",
+  edits: [{
+    file: "lib/builtin/postgres/value_errors.ts",
+    from: "isRaised(error) && !serverClasses.test(code)",
+    to: "false",
+  }],
+}, {
+  name: "refusals: postgres blames rows for a used-up sequence",
+  job: "connectors/sql/refusals",
+  filter: "postgres blames a row",
+  edits: [{
+    file: "lib/builtin/postgres/value_errors.ts",
+    from: "code === exhaustedSequence || ",
+    to: "",
+  }],
+}, {
+  name: "refusals: postgres blames rows for a wraparound",
+  job: "lib/builtin/postgres/value_errors",
+  edits: [{
+    file: "lib/builtin/postgres/value_errors.ts",
+    from: " || capacityFiles.test(file)",
+    to: "",
+  }],
+}, {
+  name: "refusals: mysql blames rows for a broken trigger",
+  job: "connectors/sql/refusals",
+  filter: "by the number",
+  edits: [{
+    file: "lib/builtin/mysql/faults.ts",
+    from: "2[023]|4[45]",
+    to: "2[0-3]|4[45]",
+  }],
+}, {
+  name: "refusals: mysql retries a trigger's own state",
+  job: "connectors/sql/refusals",
+  filter: "by the number",
+  edits: [{
+    file: "lib/builtin/mysql/faults.ts",
+    from: "!serverStates.test(sqlState)",
+    to: "false",
+  }],
+}, {
+  name: "refusals: sqlite blames rows for a broken trigger",
+  job: "connectors/sql/refusals",
+  filter: "sqlite",
+  edits: [{
+    file: "lib/builtin/sqlite/database.ts",
+    from: "    this.prepared(sql);\n    return rowRefusal",
+    to: "    return rowRefusal",
+  }],
+}, {
+  name: "refusals: clickhouse retries an empty text",
+  job: "connectors/sql/refusals",
+  filter: "clickhouse",
+  edits: [{
+    file: "lib/builtin/clickhouse/server.ts",
+    from: "isEmptyText || ",
+    to: "",
+  }],
+}, {
+  name: "refusals: elasticsearch blames documents for a missing routing",
+  job: "connectors/elasticsearch/mock_server",
+  filter: "missing routing",
+  edits: [{
+    file: "lib/builtin/elasticsearch/bulk_answer.ts",
+    from: "routing_missing|",
+    to: "",
+  }],
+}, {
+  name: "refusals: redis retries a record that can never fit",
+  job: "connectors/redis/redis",
+  filter: "above a limit",
+  edits: [{
+    file: "lib/builtin/redis/sink.ts",
+    from: "if (exceeded) {",
+    to: "if (exceeded && false) {",
+  }],
+}, {
+  name: "refusals: records are blamed for a target that does not fit",
+  job: "connectors/hosting/local_placeholders",
+  filter: "does not fit",
+  edits: [{
+    file: "lib/connector/names/target_writer.ts",
+    from: "error instanceof WrongTarget",
+    to: "error instanceof Error",
+  }],
+}, {
+  name: "refusals: the kit retries an invalid output",
+  job: "integration/bad_outputs",
+  filter: "a transform of the kit refuses one record",
+  edits: [{
+    file: "lib/kit/serve_transform.ts",
+    from: "invalidOutput(error, output)",
+    to: "error",
+  }],
+}, {
+  name: "refusals: the kit retries a payload that is no JSON",
+  job: "integration/bad_outputs",
+  filter: "a transform of the kit refuses one record",
+  edits: [{
+    file: "lib/base/thrown_errors.ts",
+    from: "{ permanent: true });",
+    to: "{});",
+  }],
+}, {
+  name: "refusals: the kit retries the DataLoss of a batch",
+  job: "integration/bad_outputs",
+  filter: "a writeBatch refuses one record",
+  edits: [{
+    file: "lib/kit/call_errors.ts",
+    from: "acceptsNotTried && blamesRecord(error)",
+    to: "!(error instanceof ConveyorError) && blamesRecord(error)",
+  }],
+}, {
+  name: "refusals: check-service passes a service that retries a bad record",
+  job: "lib/command/services/check_service",
+  filter: "planted mistake",
+  edits: [{
+    file: "lib/command/services/answer_verdicts.ts",
+    from: "return result.isBad",
+    to: "return true",
+  }],
+}];
