@@ -28,6 +28,7 @@ const lineWidth = 80;
 const addedInputs: ReadonlySet<string> = new Set([
   ".conveyor.sink.WriteOptions.acceptsNotTried",
   ".conveyor.router.CreatePipelineRequest.replaces",
+  ".conveyor.router.DeadLetter.sentTo",
   ".conveyor.router.DisablePipelineResponse.warnings",
   ".conveyor.router.FunctionConfig.hosts",
   ".conveyor.router.FunctionConfig.concurrency",

@@ -132,12 +132,6 @@ groups:
         annotations:
           summary: A source sends records to router {{ $labels.instance }} that are malformed or too large. They are lost to the pipeline.
           action: Find the source in the log of the router, and correct what it sends.
-      - alert: ConveyorConditionFails
-        expr: conveyor:problem{kind="condition_failing"}
-        keep_firing_for: 1m
-        annotations:
-          summary: A condition behind stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} fails on records, and counts as false.
-          action: Correct the condition, so that it allows for records without the fields that it reads.
       - alert: ConveyorRouterOverloaded
         expr: conveyor_problem{kind="overloaded"}
         keep_firing_for: 1m
@@ -158,7 +152,7 @@ groups:
           action: Replace its files. The router reads them without a restart.
       # Every kind without a rule above, also those of later versions.
       - alert: ConveyorProblem
-        expr: conveyor:problem{kind!~"router_unreachable|no_leader|other_history|stage_waiting|stage_hanging|dead_letters_full|stage_slow|source_behind|records_old|source_failing|gap|dead_letters|dead_letters_expiring|records_rejected|records_never_taken|condition_failing|overloaded|calls_without_role|certificate"}
+        expr: conveyor:problem{kind!~"router_unreachable|no_leader|other_history|stage_waiting|stage_hanging|dead_letters_full|stage_slow|source_behind|records_old|source_failing|gap|dead_letters|dead_letters_expiring|records_rejected|records_never_taken|overloaded|calls_without_role|certificate"}
         for: 1m
         keep_firing_for: 1m
         annotations:

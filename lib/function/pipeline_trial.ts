@@ -38,7 +38,7 @@ import { trialWaitMs } from "./limits.ts";
 const { processBatch } = transformService.methods;
 const { writeBatch } = sinkService.methods;
 
-/** The end of a record at a stage. `undecided` is a condition that failed for some records. */
+/** The end of a record at a stage. */
 export type TrialEvent =
   & { readonly stage: string }
   & (
@@ -52,8 +52,6 @@ export type TrialEvent =
       readonly code: string;
       readonly reason: string;
     }
-    | { readonly kind: "undecided"; readonly reason: string }
-    | { readonly kind: "emptyAsZero"; readonly reason: string }
   );
 
 export interface TrialOptions extends Pick<FunctionHost, "readSecrets"> {
@@ -137,12 +135,6 @@ export class PipelineTrial implements AsyncDisposable {
     for (const index of this.#pipeline.order) {
       const { id: stage } = this.#pipeline.stages[index]!;
       const old = before.get(stage)!, now = after.get(stage)!;
-      if (now.conditionFailures > old.conditionFailures) {
-        yield { kind: "undecided", stage, reason: now.conditionFailure! };
-      }
-      if (now.emptyAsZero?.batches !== old.emptyAsZero?.batches) {
-        yield { kind: "emptyAsZero", stage, reason: now.emptyAsZero!.reason };
-      }
       yield* ended.get(stage) ?? [];
       const filtered = now.filtered + now.dropped - old.filtered - old.dropped;
       for (let n = 0; n < filtered; n++) yield { kind: "filtered", stage };

@@ -105,7 +105,7 @@ export function mirrorFaults(plan: Plan): readonly FieldViolation[] {
       if (!condition) return;
       faults.addDescription(
         `edges[${at}].condition`,
-        `must not be set ${why}, because a condition that fails would skip a change: drop rows in a function`,
+        `must not be set ${why}, because a condition would skip changes: drop rows in a function`,
       );
     });
     if (edges >= path.length || path.filter(isSource).length > 1) {

@@ -155,7 +155,6 @@ export async function startRecords(
     release: releaseBytes,
     // A router without ports sends no messages, and has no flag for their size.
     messageBytesMax: options.local ? Infinity : dial.messageBytesMax,
-    isOnce: options.local !== undefined,
     isClosure: (name) => options.local?.instances?.has(name) ?? false,
     spans: spans && started.add(spans),
   }, options.flow);

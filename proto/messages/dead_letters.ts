@@ -133,6 +133,11 @@ export interface DeadLetter {
    * it for a later replay from the source. List and Get leave it out.
    */
   sourceRecord?: Record | undefined;
+  /**
+   * Ids of the next stages that took the record, although the condition of
+   * another edge failed on it. A replay skips them. List and Get leave it out.
+   */
+  sentTo?: string[] | undefined;
 }
 
 /**

@@ -1210,12 +1210,9 @@ export interface StageStatus {
    * failure and the message. Empty if there is no problem.
    */
   trouble: string;
-  /**
-   * How often a condition after the stage failed on a record since the start of
-   * the router. It counted as false.
-   */
+  /** Not set. A record on which a condition fails becomes a dead letter. */
   conditionFailures: bigint;
-  /** The first condition that failed, and its error. Empty if none has. */
+  /** Not set. */
   conditionFailure: string;
   /**
    * How many of the finished records ended here without reaching a sink: they

@@ -25,7 +25,6 @@ const alertOfKind: Record<string, string> = {
   dead_letters_expiring: "DeadLettersExpire",
   records_rejected: "RecordsRejected",
   records_never_taken: "RecordsNeverTaken",
-  condition_failing: "ConditionFails",
   overloaded: "RouterOverloaded",
   calls_without_role: "CallsWithoutRole",
   certificate: "CertificateExpires",

@@ -31,7 +31,7 @@ Deno.test("once ends with 64 for a wrong file, and with 78 for a repair, also on
   }
 });
 
-Deno.test("once reports failed conditions, filters and all warnings, also on a later night", async () => {
+Deno.test("once reports filters and all warnings, also on a later night", async () => {
   using folder = shopIn(new OnceFolder());
   const query = "select name from people where id = $1";
   const find = {
@@ -48,12 +48,11 @@ Deno.test("once reports failed conditions, filters and all warnings, also on a l
   const first = await folder.once("--data-dir d");
   assertObjectMatch(first, {
     written: 1,
-    condition_failures: [{ stage: "read", failures: 1 }],
     filters: [{ stage: "read", count: 1 }],
   });
   assertMatch(
     `${first.warnings}`,
-    /Nothing uses.*Field has no column.*failed once.*late.*found nothing/,
+    /Nothing uses.*Field has no column.*found nothing/,
   );
   Deno.removeSync(`${folder.path}/in.csv`);
   const { warnings } = await folder.once("--data-dir d");

@@ -3,14 +3,18 @@ import type { Mutant } from "./mutant.ts";
 
 const times = "lib/records/pipeline/expression_times.ts";
 const timesJob = "lib/records/pipeline/expression_times";
-const expression = "lib/records/pipeline/expression.ts";
-const emptiesJob = "lib/records/pipeline/empty_texts";
+const values = "lib/records/pipeline/time_values.ts";
+const valuesJob = "lib/records/pipeline/time_values";
 const settings = "lib/cli/config_file.ts";
 const settingsJob = "lib/cli/config_file";
 
 export const conditionInputMutants: readonly Mutant[] = [{
   name: "inputs: a time with microseconds and an offset fails",
-  edits: [{ file: times, from: '"$1"', to: '"$&"' }],
+  edits: [{
+    file: values,
+    from: "(?:\\.\\d+)?(?:[Zz]",
+    to: "(?:\\.\\d{3})?(?:[Zz]",
+  }],
   job: timesJob,
   filter: "a long fraction",
 }, {
@@ -33,21 +37,35 @@ export const conditionInputMutants: readonly Mutant[] = [{
   job: timesJob,
   filter: "one formatter",
 }, {
-  name: "inputs: an empty cell is 0 without a warning",
+  name: "inputs: an empty cell is 0",
   edits: [{
-    file: expression,
-    from: "record.emptyAsZero = empties.found;",
+    file: "lib/records/pipeline/text_mismatch.ts",
+    from: 'if (values[0] === "") return new Error(empty);',
     to: "",
   }],
-  job: emptiesJob,
+  job: "lib/records/pipeline/text_mismatch",
 }, {
-  name: "inputs: a condition that tests for an empty cell has a warning",
+  name: "inputs: timestamp() guesses the form of a text",
   edits: [{
-    file: expression,
-    from: "empties.needsZero(() => program(record.variables))",
-    to: "true",
+    file: values,
+    from: "if (!timeForm.test(text)) {",
+    to:
+      "if (!timeForm.test(text)) { if (Date.parse(text)) return secondsTime(Date.parse(text) / 1000);",
   }],
-  job: emptiesJob,
+  job: valuesJob,
+}, {
+  name: "inputs: 30 February is a day",
+  edits: [{ file: values, from: "date.getUTCMonth() === month", to: "true" }],
+  job: valuesJob,
+}, {
+  name: "inputs: times within one millisecond are equal",
+  edits: [{
+    file: values,
+    from: "unit = Math.floor(unit / 10)",
+    to: "unit = unit > 1e6 ? unit / 10 : 0",
+  }],
+  job: timesJob,
+  filter: "keep nanoseconds",
 }, {
   name: "inputs: settings in UTF-16 are refused",
   edits: [{

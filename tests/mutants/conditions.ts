@@ -17,4 +17,70 @@ export const conditionMutants: readonly Mutant[] = [{
     to: "",
   }],
   job: "lib/records/pipeline/expression_steps",
+}, {
+  name: "conditions: a failure holds under not",
+  edits: [{
+    file: "lib/records/pipeline/condition.ts",
+    from: "? !result : result",
+    to: "? !result : true",
+  }],
+  job: "lib/records/pipeline/condition",
+}, {
+  name: "conditions: a later rule takes a record on which a rule fails",
+  edits: [{
+    file: "lib/records/pipeline/route.ts",
+    from: "while (holds === false &&",
+    to: "while (holds !== true &&",
+  }],
+  job: "lib/records/pipeline/route",
+}, {
+  name: "conditions: a missing field hides a failure",
+  edits: [{
+    file: "lib/records/pipeline/expression_steps.ts",
+    from: " || a === missing && b !== !decisive",
+    to: "",
+  }],
+  job: "lib/records/pipeline/expression",
+}, {
+  name: "conditions: a missing field hides a failure in a loop",
+  edits: [{
+    file: "lib/records/pipeline/expression_steps.ts",
+    from: "return failure ?? error;",
+    to: "return error;",
+  }],
+  job: "lib/records/pipeline/expression",
+}, {
+  name: "conditions: a payload that is not JSON is filtered",
+  edits: [{
+    file: "lib/records/pipeline/expression_steps.ts",
+    from: "? notJson : missing",
+    to: "? missing : missing",
+  }],
+  job: "lib/records/pipeline/expression",
+}, {
+  name: "conditions: a text that spells the number is filtered",
+  edits: [{
+    file: "lib/records/pipeline/text_mismatch.ts",
+    from: 'return error || node.op === "!=";',
+    to: 'return node.op === "!=";',
+  }],
+  job: "lib/records/pipeline/text_mismatch",
+}, {
+  name: "conditions: a replay repeats the record at the other edges",
+  edits: [{
+    file: "lib/records/dead_letters/letter_replay.ts",
+    from: "to: sentTo }",
+    to: "to: [] }",
+  }],
+  job: "integration/failed_conditions",
+  filter: "no other edge or pipeline",
+}, {
+  name: "conditions: a sidecar forgets which edges have the record",
+  edits: [{
+    file: "lib/sidecar/cluster_letters.ts",
+    from: "sentTo: [...sentTo],",
+    to: "",
+  }],
+  job: "integration/failed_conditions",
+  filter: "no other edge or pipeline",
 }];

@@ -183,8 +183,8 @@ export const replicaMutants: readonly Mutant[] = [{
   filter: "bound of a condition",
   edits: [{
     file: "lib/records/pipeline/condition.ts",
-    from: "record.excess ? undefined : false",
-    to: "false",
+    from: "test(expressionRecord) ?? false",
+    to: "test(expressionRecord) === true",
   }],
 }, {
   name: "a pull merges the records of two sources",

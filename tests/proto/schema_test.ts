@@ -102,6 +102,8 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.common.Record",
     // The tag that tells equal ids apart.
     "conveyor.common.RecordId",
+    // The stages that a replay skips.
+    "conveyor.router.DeadLetter",
     "conveyor.router.DeadLetterCount",
     "conveyor.router.DeadLetterFilter",
     "conveyor.router.DeadLetterStats",

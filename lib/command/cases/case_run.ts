@@ -171,15 +171,6 @@ function diffOf(given: Case, events: readonly TrialEvent[]): readonly string[] {
   );
   const diff = differences(given.deadLetters, letters, false);
   lines.push(...under("dead letters (- expected, + made):", diff));
-  for (const event of lines.length > 0 ? events : []) {
-    if (event.kind === "undecided") {
-      lines.push(
-        `A condition behind "${event.stage}" failed and counts as false: ${event.reason}`,
-      );
-    } else if (event.kind === "emptyAsZero") {
-      lines.push(`In a condition behind "${event.stage}", ${event.reason}`);
-    }
-  }
   return lines;
 }
 

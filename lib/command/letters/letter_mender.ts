@@ -12,7 +12,6 @@ import {
 } from "../../plan/replay_start.ts";
 import type { KeptLetter } from "../../records/dead_letters/letter.ts";
 import type { Mend } from "../../records/dead_letters/letter_replay.ts";
-import { isMismatch } from "../../base/released_texts.ts";
 import { sourceLineage } from "../../records/flow/lineage.ts";
 import type { FailedRecord } from "../../records/flow/ports.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
@@ -75,10 +74,7 @@ export class LetterMender {
       record: sourceRecord ?? letter.record,
       lineage: sourceLineage,
       stageId: runningId(plan, origin.stageId),
-      goal: {
-        stageId: letter.stageId,
-        hadMismatch: isMismatch(letter.errorMessage),
-      },
+      goal: letter.stageId,
     };
   }
 

@@ -96,7 +96,6 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
     reasons: reasons.first,
     filters: found.filters,
     ...run.skipped.length > 0 && { skipped: run.skipped },
-    condition_failures: found.conditions,
     warnings: [...warnings.all.keys()],
     ...problems.length > 0 && { problems },
     gaps: Object.entries(run.gaps).flatMap(([stage, { latest }]) =>

@@ -1,5 +1,5 @@
 // Pure: no I/O, no clock, no randomness.
-/** Finds what the counts of a run do not show: what has filtered records, and which conditions have failed. */
+/** Finds what the counts of a run do not show, such as what has filtered records. */
 import { quote } from "../../base/errors.ts";
 import { conditionText } from "../../plan/condition_text.ts";
 import type { Plan } from "../../plan/plan.ts";
@@ -14,11 +14,6 @@ import {
 
 export interface RunFindings {
   readonly filters: readonly { stage: string; count: number; by: string }[];
-  readonly conditions: readonly {
-    stage: string;
-    failures: number;
-    reason: string;
-  }[];
   readonly warnings: readonly string[];
 }
 
@@ -40,24 +35,7 @@ export function findingsOf(
       { count: counts.dropped, by: dropText(planned) },
     ].filter(({ count }) => count > 0).map((each) => ({ stage, ...each }))
   );
-  const conditions = stages.flatMap((each) =>
-    each.conditionFailure === undefined ? [] : [{
-      stage: each.stage,
-      failures: each.conditionFailures,
-      reason: each.conditionFailure,
-    }]
-  );
-  const warnings = conditions.map(({ stage, failures, reason }) =>
-    `Conditions behind ${quote(stage)} failed ${
-      failures === 1 ? "once" : `${failures} times`
-    }, and counted as false: ${reason}`
-  );
-  for (const { stage, emptyAsZero } of stages) {
-    if (emptyAsZero === undefined) continue;
-    warnings.push(
-      `In a condition behind ${quote(stage)}, ${emptyAsZero.reason}`,
-    );
-  }
+  const warnings: string[] = [];
   for (const { planned, stage, dropped, missed, processed } of stages) {
     if (dropped > 0 && dropsInOutage(planned)) {
       warnings.push(`Records dropped by ${dropText(planned)}: ${dropped}`);
@@ -74,7 +52,7 @@ export function findingsOf(
     const parts = filters.map(({ count, by }) => `${count} by ${by}`);
     warnings.push(`No record was written. Filtered: ${parts.join("; ")}`);
   }
-  return { filters, conditions, warnings };
+  return { filters, warnings };
 }
 
 function edgesText(

@@ -98,12 +98,6 @@ export interface OnceResult extends Omit<OnceProgress, "waiting"> {
   readonly filters: readonly { stage: string; count: number; by: string }[];
   /** The written records that each sink with `aggregate` did not count, because it knew their ids. Absent if there are none. */
   readonly skipped?: readonly { stage: string; count: number }[];
-  /** The conditions that failed, and counted as false. */
-  readonly condition_failures: readonly {
-    stage: string;
-    failures: number;
-    reason: string;
-  }[];
   /** The first warnings, including those that this process has logged during the run. */
   readonly warnings: readonly string[];
   /** The warnings and then the error, each with its kind, its stage and its advice. Absent if there are none. */

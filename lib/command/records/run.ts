@@ -56,14 +56,7 @@ export async function run(call: Call): Promise<void> {
       `Stage "${id}" needs a service or a database, so records pass it unchanged`,
     );
   }
-  const counts = {
-    read: 0,
-    arrived: 0,
-    filtered: 0,
-    failed: 0,
-    undecided: 0,
-    emptyAsZero: 0,
-  };
+  const counts = { read: 0, arrived: 0, filtered: 0, failed: 0 };
   let hasUnreadable = false;
   for await (const chunk of input) {
     hasUnreadable ||= chunk.some(({ error }) => error);
@@ -80,12 +73,6 @@ export async function run(call: Call): Promise<void> {
         note(
           `Line ${event.id.sequenceNumber} failed at "${event.stage}": ${event.reason}`,
         );
-      } else if (event.kind === "undecided") {
-        note(
-          `A condition behind "${event.stage}" failed and counts as false: ${event.reason}`,
-        );
-      } else if (event.kind === "emptyAsZero") {
-        note(`In a condition behind "${event.stage}", ${event.reason}`);
       }
     }
   }

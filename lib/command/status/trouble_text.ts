@@ -9,7 +9,6 @@ export function troubleText(
 ): string {
   return [
     fieldAt(form, "trouble") ||
-    conditionTrouble(form) ||
     lagTrouble(form) ||
     (fieldAt(form, "enabled") ? "" : "the pipeline is disabled"),
     fieldAt(form, "advice"),
@@ -26,15 +25,6 @@ function criticalText(form: Form, open: readonly ListedProblem[]): string {
     severity === "critical" && pipelineId === pipeline && stageId === stage
   );
   return problem ? `see the problem ${problem.kind} below` : "";
-}
-
-/** A condition that fails blocks its records, and only this note shows why. */
-function conditionTrouble(form: Form): string {
-  const failures = fieldAt(form, "condition_failures");
-  const reason = fieldAt(form, "condition_failure");
-  return reason
-    ? `condition counted as false ${failures} times: ${reason}`
-    : "";
 }
 
 function endedText(form: Form): string {

@@ -184,14 +184,6 @@ const kinds = {
     advice:
       'Run "conveyor letters --pipeline PIPELINE" to see the errors, then replay or discard them',
   },
-  condition_failing: {
-    severity: "warning",
-    advice: "Correct the condition, so that it allows for such records",
-  },
-  empty_as_zero: {
-    severity: "warning",
-    advice: "Let the condition test for an empty text before it converts it",
-  },
   file_refused: {
     severity: "warning",
     advice: "Correct the file. Without --watch, then send SIGHUP to the router",

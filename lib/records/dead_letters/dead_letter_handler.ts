@@ -227,6 +227,7 @@ export function letterOf(letter: DeadLetter): FailedRecord {
     record: recordCodec.encode(letter.record),
     ...letter.sourceRecord &&
       { sourceRecord: recordCodec.encode(letter.sourceRecord) },
+    ...letter.sentTo?.length && { sentTo: letter.sentTo },
     pipelineId: requiredString("letters.pipeline_id", letter.pipelineId),
     stageId: requiredString("letters.stage_id", letter.stageId),
     lineage: integerOption("letters.lineage", letter.lineage, 0, 0),

@@ -27,6 +27,8 @@ export interface KeptLetter extends LetterHead {
   readonly record: Uint8Array;
   /** As in `FailedRecord`. */
   readonly sourceRecord?: Uint8Array;
+  /** As in `FailedRecord`. */
+  readonly sentTo?: readonly string[];
   /** The node that stores it. */
   readonly nodeId: number;
 }

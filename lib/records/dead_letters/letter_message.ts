@@ -30,12 +30,13 @@ export function encodeLetter(
   });
 }
 
-/** The DeadLetter with the source's record, for a file. */
+/** The DeadLetter with all that a replay needs, for a file. */
 export function wholeLetter(letter: KeptLetter): DeadLetter {
-  const { sourceRecord } = letter;
+  const { sourceRecord, sentTo = [] } = letter;
   return {
     ...message.decode(encodeLetter(letter, Infinity)),
     ...sourceRecord && { sourceRecord: recordCodec.decode(sourceRecord) },
+    sentTo: [...sentTo],
   };
 }
 

@@ -312,7 +312,7 @@ export class LetterReplay {
 
 function replayOf(letter: MendedLetter, fromSource: boolean): Replay {
   const { id: letterId, pipelineId, attempts, firstFailureMs } = letter;
-  const { record, sourceRecord, lineage, stageId, goal } = letter;
+  const { record, sourceRecord, lineage, stageId, goal, sentTo } = letter;
   const history = { letterId, pipelineId, attempts, firstFailureMs };
   if (!fromSource) {
     return {
@@ -322,7 +322,10 @@ function replayOf(letter: MendedLetter, fromSource: boolean): Replay {
       stageId,
       ...sourceRecord && { sourceRecord },
       ...goal && { goal },
-      ...isUnrouted(letter.errorMessage) && { isUnrouted: true },
+      ...isUnrouted(letter.errorMessage) && {
+        isUnrouted: true,
+        ...sentTo && { sentOn: { from: goal ?? stageId, to: sentTo } },
+      },
     };
   }
   return {

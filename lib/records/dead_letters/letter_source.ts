@@ -1,8 +1,8 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Stores the source's record with a dead letter whose record was changed on its way. It is the last
- * field of the stored record, with a number that protobuf reserves, so no Record can ever have it.
- * A stored dead letter can lack that field.
+ * Stores what a replay needs beside the record of a dead letter: the stages that have the record, and then the source's
+ * record. They are the last fields of the stored record, with numbers that protobuf reserves, so no Record can ever
+ * have them. A stored dead letter can lack each of these fields.
  */
 import { FieldReader } from "../../../proto/field_reader.ts";
 import { WireError } from "../../../proto/wire.ts";
@@ -10,37 +10,57 @@ import { WireWriter } from "../../../proto/wire_writer.ts";
 import type { FailedRecord } from "../flow/ports.ts";
 
 /** The records of a dead letter. */
-export type LetterRecords = Pick<FailedRecord, "record" | "sourceRecord">;
+export type LetterRecords = Pick<
+  FailedRecord,
+  "record" | "sourceRecord" | "sentTo"
+>;
 
+const sentToTag = 19_998 << 3 | 2;
 const sourceTag = 19_999 << 3 | 2;
+const decoder = new TextDecoder();
 
 /** The bytes to store. */
 export function joinRecords(
-  { record, sourceRecord }: LetterRecords,
+  { record, sourceRecord, sentTo }: LetterRecords,
 ): Uint8Array {
-  if (sourceRecord === undefined) return record;
-  return new WireWriter(record.length + sourceRecord.length + 16).raw(record)
-    .uint32(sourceTag).bytes(sourceRecord).finish();
+  if (sourceRecord === undefined && sentTo === undefined) return record;
+  const bytes = record.length + (sourceRecord?.length ?? 0);
+  const writer = new WireWriter(bytes + 16).raw(record);
+  for (const id of sentTo ?? []) writer.uint32(sentToTag).string(id);
+  if (sourceRecord) writer.uint32(sourceTag).bytes(sourceRecord);
+  return writer.finish();
 }
 
 /** The records in stored bytes. They share no memory, as a replay frees its record. */
 export function splitRecords(stored: Uint8Array): LetterRecords {
   const reader = new FieldReader(stored);
+  const sentTo: string[] = [];
+  let sourceRecord: Uint8Array | undefined;
+  let end = 0;
   try {
     while (reader.pos < reader.end) {
-      const start = reader.pos;
       const tag = reader.field();
       if (tag === sourceTag && reader.valueEnd === reader.end) {
-        return {
-          record: stored.subarray(0, start),
-          sourceRecord: new Uint8Array(stored.subarray(reader.pos)),
-        };
+        sourceRecord = new Uint8Array(stored.subarray(reader.pos));
+        break;
       }
+      const start = reader.pos;
       reader.skipValue(tag);
+      if (tag === sentToTag) {
+        sentTo.push(decoder.decode(stored.subarray(start, reader.pos)));
+      } else {
+        end = reader.pos;
+        sentTo.length = 0;
+      }
     }
   } catch (error) {
     // The replay reports a malformed record.
     if (!(error instanceof WireError)) throw error;
+    return { record: stored };
   }
-  return { record: stored };
+  return {
+    record: stored.subarray(0, end),
+    ...sourceRecord && { sourceRecord },
+    ...sentTo.length > 0 && { sentTo },
+  };
 }

@@ -86,8 +86,8 @@ export function stopping(what: string): ConveyorError {
 /** The failure of a record that no stage takes. */
 export const noRoute: Failure = { code: "NOT_FOUND", message: letters.noRoute };
 
-/** The failure of such a record if a condition has met a bound, or has used a text as another value. */
-export function mismatchFailure(reason: string): Failure {
+/** The failure of a record on which a condition fails. */
+export function conditionFailure(reason: string): Failure {
   return { code: "INVALID_ARGUMENT", message: letters.undecided + reason };
 }
 

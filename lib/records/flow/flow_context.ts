@@ -3,7 +3,7 @@ import type {
   NoteTurnRequest,
   NoteTurnResponse,
 } from "../../../proto/messages/checkpoint.ts";
-import type { Goal } from "../pipeline/replay_routes.ts";
+import type { SentOn } from "../pipeline/replay_routes.ts";
 import type { CompiledStage, Effect } from "../pipeline/types.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -71,8 +71,6 @@ export interface FlowPorts {
   readonly release: (bytes: Uint8Array) => void;
   /** A larger record of a connector becomes a dead letter. @default no limit */
   readonly messageBytesMax?: number;
-  /** True under `once`. Its routes are strict (see Router), and no other router writes the keys of its records. */
-  readonly isOnce?: boolean;
   /** True for a transform that is a closure of the calling program. It answers as a function does. */
   readonly isClosure?: (serviceName: string) => boolean;
   /** The parts by which the target of a stage replaces records, if more is known than its `targetKey` says. */
@@ -112,7 +110,9 @@ export interface ReplayHistory {
   /** As in `FailedRecord`. */
   readonly sourceRecord?: Uint8Array | undefined;
   /** As in `Replay`. */
-  readonly goal?: Goal | undefined;
+  readonly goal?: string | undefined;
+  /** As in `Replay`. */
+  readonly sentOn?: SentOn | undefined;
   /** Why the replay failed. Undefined if it has not failed. */
   failure: Failure | undefined;
 }

@@ -206,6 +206,8 @@ export interface FailedRecord {
   readonly record: Uint8Array;
   /** The serialized Record as its source sent it. Only set if a stage has changed the record, and this process had it. */
   readonly sourceRecord?: Uint8Array;
+  /** The ids of the next stages that have the record. Only set if a condition has failed, and other edges took it. */
+  readonly sentTo?: readonly string[];
   /** Identifies the record among those that were made of the same source record. */
   readonly lineage: number;
   readonly pipelineId: string;

@@ -12,7 +12,7 @@ import type {
   Condition as ConditionMessage,
   MetadataMatch,
 } from "../../../proto/messages/router.ts";
-import { compileExpression } from "./expression.ts";
+import { compileExpression, type ExpressionFailure } from "./expression.ts";
 import type { RecordField } from "./expression_record.ts";
 import type { Faults } from "./faults.ts";
 import type { RecordReader } from "./record_reader.ts";
@@ -24,11 +24,10 @@ export interface Condition {
   /** The fields of a record that it may read. */
   readonly reads: ReadonlySet<RecordField>;
   /**
-   * True if the condition holds for the current record. An expression that fails counts as false,
-   * and the reader counts the failure.
-   * Undefined if the result depends on an expression for which the record is too large.
+   * True if the condition holds for the current record. An expression is false if it needs a field that is missing or
+   * null. If the result depends on an expression that fails on a value, it is that failure.
    */
-  readonly holds: (record: RecordReader) => boolean | undefined;
+  readonly holds: (record: RecordReader) => boolean | ExpressionFailure;
 }
 
 const nothing: ReadonlySet<RecordField> = new Set();
@@ -205,7 +204,8 @@ export class ConditionCompiler {
       );
       return never;
     }
-    const { reads, metadataKeys, test, hugeInteger } = result.expression;
+    const { reads, metadataKeys, test, hugeInteger, timeFault } =
+      result.expression;
     if (hugeInteger !== undefined) {
       this.#faults.addIfNew(
         path,
@@ -213,11 +213,14 @@ export class ConditionCompiler {
         source,
       );
     }
+    if (timeFault !== undefined) {
+      const rule = `must be a CEL expression over record: ${timeFault}`;
+      this.#faults.addIfNew(path, rule, source);
+    }
     for (const key of metadataKeys) this.#slot(key);
     return {
       reads,
-      holds: ({ expressionRecord: record }) =>
-        test(record) ?? (record.excess ? undefined : false),
+      holds: ({ expressionRecord }) => test(expressionRecord) ?? false,
     };
   }
 
@@ -252,7 +255,7 @@ export function allOf(conditions: readonly Condition[]): Condition {
   return joined(conditions, false);
 }
 
-/** The first test whose result equals `isAny` decides. */
+/** The first test whose result equals `isAny` decides, even if another one fails. */
 function joined(conditions: readonly Condition[], isAny: boolean): Condition {
   const [decisive, neutral] = isAny ? [always, never] : [never, always];
   if (conditions.includes(decisive)) return decisive;
@@ -262,21 +265,18 @@ function joined(conditions: readonly Condition[], isAny: boolean): Condition {
   return {
     reads: union(remaining),
     holds: (record) => {
-      let result: boolean | undefined = !isAny;
+      let result: boolean | ExpressionFailure = !isAny;
       for (let i = 0; i < tests.length; i++) {
         const holds = tests[i]!(record);
         if (holds === isAny) return isAny;
-        if (holds === undefined) result = undefined;
+        if (typeof result === "boolean") result = holds;
       }
       return result;
     },
   };
 }
 
-/**
- * Negates the result of a condition. An expression that fails counts as false, so its negation
- * holds.
- */
+/** A failure stays a failure. */
 function negated(condition: Condition): Condition {
   if (condition === always) return never;
   if (condition === never) return always;
@@ -285,7 +285,7 @@ function negated(condition: Condition): Condition {
     reads,
     holds: (record) => {
       const result = holds(record);
-      return result === undefined ? undefined : !result;
+      return typeof result === "boolean" ? !result : result;
     },
   };
 }

@@ -11,17 +11,18 @@ import {
   nestedLoopValuesMax,
   payloadValuesMax,
 } from "../limits.ts";
-import { EmptyTexts } from "./empty_texts.ts";
-import { environment, replacedPrefix } from "./expression_environment.ts";
-import {
-  ExpressionExcess,
-  type ExpressionFailure,
-  type ExpressionRecord,
-  type RecordField,
-} from "./expression_record.ts";
-import { installSteps } from "./expression_steps.ts";
+import { environment } from "./expression_environment.ts";
+import { replacedPrefix } from "./expression_library.ts";
+import type { ExpressionRecord, RecordField } from "./expression_record.ts";
+import { installSteps, missing } from "./expression_steps.ts";
 import { inspectExpression } from "./expression_tree.ts";
-import { TextMismatches } from "./text_mismatch.ts";
+import { watchTexts } from "./text_mismatch.ts";
+
+/** An expression that failed on a value of a record, with its error. */
+export interface ExpressionFailure {
+  readonly source: string;
+  readonly error: unknown;
+}
 
 /** A compiled expression. */
 export interface Expression {
@@ -31,13 +32,14 @@ export interface Expression {
   readonly metadataKeys: ReadonlySet<string>;
   /** An integer literal outside the range of int, if any. No value equals it. */
   readonly hugeInteger: bigint | undefined;
+  /** The reason why the literal of a time, a duration or a zone is invalid, if any. */
+  readonly timeFault: string | undefined;
   /** The depth of its nested loops. */
   readonly loops: number;
-  /**
-   * The value of the expression. Undefined if it fails on this record, or if its value is not a
-   * boolean. The record learns of each failure, and of each equality of a text and another value.
-   */
-  readonly test: (record: ExpressionRecord) => boolean | undefined;
+  /** Undefined if the expression has no value only because a field is missing or null. */
+  readonly test: (
+    record: ExpressionRecord,
+  ) => boolean | undefined | ExpressionFailure;
 }
 
 /** The expression, or the reason why it is invalid. */
@@ -75,51 +77,24 @@ function compile(source: string): ExpressionResult {
     nestedLoopValuesMax,
   ][tree.loops]!;
   installSteps(program.ast);
-  const texts = new TextMismatches(program.ast);
-  const empties = new EmptyTexts(program.ast);
-  const noteEmptyText = (record: ExpressionRecord): void => {
-    if (record.readsValues || record.emptyAsZero !== undefined) return;
-    const { excess } = record;
-    if (empties.needsZero(() => program(record.variables))) {
-      record.emptyAsZero = empties.found;
-    }
-    record.excess = excess;
-  };
-  const test = (record: ExpressionRecord): boolean | undefined => {
+  watchTexts(program.ast);
+  const test: Expression["test"] = (record) => {
     record.valuesMax = valuesMax;
-    record.excess = undefined;
-    texts.begin(record.readsValues);
-    empties.begin();
     let value: unknown;
     try {
       value = program(record.variables);
-      if (typeof value === "boolean" && !texts.isSilent) {
-        if (empties.found !== undefined) noteEmptyText(record);
-        return value;
-      }
     } catch (thrown) {
       value = thrown;
     }
-    const error = value instanceof Error ? value : notBoolean;
-    if (error !== notBoolean) {
-      // Of two errors in `a || b`, the library throws only one. So the record notes its own bounds.
-      if (error instanceof ExpressionExcess) record.excess = error;
-      if (record.excess) {
-        record.undecided = { source, error: record.excess };
-        return undefined;
-      }
-    }
-    record.failed({ source, error: texts.found ?? error }, !!texts.found);
-    return typeof value === "boolean" ? value : undefined;
+    if (typeof value === "boolean") return value;
+    return value === missing ? undefined : { source, error: value };
   };
-  const { reads, metadataKeys, hugeInteger, loops } = tree;
+  const { reads, metadataKeys, hugeInteger, timeFault, loops } = tree;
   return {
     kind: "compiled",
-    expression: { reads, metadataKeys, hugeInteger, loops, test },
+    expression: { reads, metadataKeys, hugeInteger, timeFault, loops, test },
   };
 }
-
-const notBoolean = new Error("its value is neither true nor false");
 
 /** Describes why an expression failed on a record. */
 export function failureText({ source, error }: ExpressionFailure): string {
@@ -144,8 +119,6 @@ function reasonOf(error: unknown): string {
   // Explains the most common mistake: partition and sequence are uint, but 3 is an int.
   const hint = /\buint\b.*\bint\b|\bint\b.*\buint\b/.test(summary)
     ? " (3u is a uint, 3 an int)"
-    : summary.includes("dyn<null>")
-    ? " (a field is null)"
     : "";
   return summary.replaceAll(replacedPrefix, "") + at + hint;
 }

@@ -6,20 +6,15 @@
 // The library is @marcbachmann/cel-js. It checks types when a pipeline is compiled, so a misspelt
 // field is an error of the pipeline and does not fail on every record. An evaluation takes 0.2 to
 // 0.9 us, compared to 1 to 4 us in @bufbuild/cel and 4 to 10 us in cel-js. It has no dependencies
-// and generates no code at run time. With the corrections below it passes 930 of the 989 applicable
-// tests of the CEL specification (@bufbuild/cel passes 982). The others test times finer than
-// milliseconds, overflow in conversions, and escapes in raw byte literals.
-import {
-  type Duration,
-  Environment,
-  type UnsignedInt,
-} from "@marcbachmann/cel-js/evaluator";
+// and generates no code at run time. The corrections below bring it close to the CEL specification.
+import { Environment, type UnsignedInt } from "@marcbachmann/cel-js/evaluator";
 import {
   expressionDepthMax,
   expressionElementsMax,
   expressionNodesMax,
   patternCharsMax,
 } from "../limits.ts";
+import { replacedPrefix } from "./expression_library.ts";
 import { registerJsonNumbers } from "./expression_numbers.ts";
 import {
   ExpressionExcess,
@@ -27,12 +22,7 @@ import {
   recordFields,
 } from "./expression_record.ts";
 import { textFunctionNames, textFunctions } from "./expression_texts.ts";
-import {
-  durationType as duration,
-  timeFunctionNames,
-  timeFunctions,
-  timestampType as timestamp,
-} from "./expression_times.ts";
+import { registerTimes, timeFunctionNames } from "./expression_times.ts";
 import { cachedRegex } from "./regex.ts";
 
 /** The functions and methods that an expression can call. */
@@ -49,12 +39,6 @@ export const functionNames: ReadonlySet<string> = new Set([
 export const loopNames: ReadonlySet<string> = new Set(
   "all exists exists_one map filter".split(" "),
 );
-
-/**
- * Prefix of functions that replace those of the library, because library functions cannot be
- * registered again.
- */
-export const replacedPrefix = "conveyor_";
 
 /**
  * Functions that are replaced. The library's `matches` uses JavaScript's regular expressions, which
@@ -84,7 +68,9 @@ function newEnvironment(): Environment {
       maxListElements: expressionElementsMax,
       maxMapEntries: expressionElementsMax,
     },
-  })
+  });
+  registerTimes(environment);
+  environment
     .registerType("Record", { ctor: ExpressionRecord, fields: recordFields })
     .registerVariable("record", "Record")
     .registerFunction(
@@ -98,10 +84,6 @@ function newEnvironment(): Environment {
       sync,
     )
     .registerFunction("int(uint): int", uintToInt, sync)
-    .registerFunction(`int(${timestamp}): int`, timestampSeconds, sync)
-    .registerFunction(`string(${timestamp}): string`, timestampText, sync)
-    .registerFunction(`string(${duration}): string`, durationText, sync)
-    .registerFunction(`duration(${duration}): ${duration}`, same, sync)
     .registerOperator("bytes < bytes", (a, b) => bytesOrder(a, b) < 0)
     .registerOperator("bytes <= bytes", (a, b) => bytesOrder(a, b) <= 0)
     .registerOperator("bytes > bytes", (a, b) => bytesOrder(a, b) > 0)
@@ -112,9 +94,6 @@ function newEnvironment(): Environment {
       call,
       sync,
     );
-  }
-  for (const [signature, call] of timeFunctions(replacedPrefix)) {
-    environment.registerFunction(signature, call, sync);
   }
   registerJsonNumbers(environment);
   return environment;
@@ -134,22 +113,6 @@ function matchesRegex(text: string, pattern: string): boolean {
 function uintToInt(value: UnsignedInt): bigint {
   if (value.value >= int64Max) throw new Error("int overflow");
   return value.value;
-}
-
-function timestampSeconds(time: { getTime(): number }): bigint {
-  return BigInt(Math.floor(time.getTime() / 1000));
-}
-
-function timestampText(time: { toISOString(): string }): string {
-  return time.toISOString().replace(/\.000Z$/, "Z");
-}
-
-function durationText(time: Duration): string {
-  return time.toString();
-}
-
-function same<T>(value: T): T {
-  return value;
 }
 
 /** Negative if `a` comes before `b`. */

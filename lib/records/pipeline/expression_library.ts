@@ -1,8 +1,11 @@
 /**
  * The parts of the CEL library that its types leave out. Its version is pinned, and
- * tests/releases/conditions_test.ts fails if they change.
+ * tests/update/conditions_test.ts fails if they change.
  */
 import type { ExpressionNode } from "./expression_environment.ts";
+
+/** Prefix of the names that replace those of the library, because a name cannot be registered again. */
+export const replacedPrefix = "conveyor_";
 
 /** Computes a node from the values of its operands. */
 // deno-lint-ignore no-explicit-any -- the arguments depend on the operator
@@ -31,9 +34,6 @@ export type CheckedNode = ExpressionNode & {
 };
 
 export interface Evaluator {
-  createError(code: string, message: string, node: ExpressionNode): Error;
-  /** The type with those of its elements. */
-  debugRuntimeType(value: unknown): CelType;
   debugType(value: unknown): CelType;
 }
 

@@ -5,19 +5,21 @@
  * is then false.
  */
 import { UnsignedInt } from "@marcbachmann/cel-js/evaluator";
+import { unreadableType } from "../../base/unreadable_type.ts";
 import { payloadValuesMax } from "../limits.ts";
 import { ExpressionMetadata } from "./expression_metadata.ts";
+import { timestampType } from "./expression_times.ts";
 import { type JsonValue, jsonValue } from "./json_value.ts";
 import { LazyJson, type LazyValue } from "./lazy_json.ts";
 import type { RecordReader } from "./record_reader.ts";
-import { timestampDate } from "./timestamp_date.ts";
+import { type Timestamp, wireTime } from "./time_values.ts";
 
 /** The fields that expressions can read, with their CEL types. */
 export const recordFields = {
   type: "string",
   key: "bytes",
   metadata: "map<string, string>",
-  event_time: "google.protobuf.Timestamp",
+  event_time: timestampType,
   source_id: "string",
   partition: "uint",
   sequence: "uint",
@@ -27,13 +29,7 @@ export const recordFields = {
 
 export type RecordField = keyof typeof recordFields;
 
-/** An expression that failed on a record, with its error. */
-export interface ExpressionFailure {
-  readonly source: string;
-  readonly error: unknown;
-}
-
-/** A record is above a bound of expressions. Unlike other failures, this does not count as false. */
+/** A record is above a bound of expressions. */
 export class ExpressionExcess extends Error {
   constructor(bound: string) {
     super(`${bound}. Test such records in a function`);
@@ -48,18 +44,6 @@ export class ExpressionRecord {
    * Maximum number of entries and values that the expression can read. Set before each evaluation.
    */
   valuesMax: number = payloadValuesMax;
-  /** The bound that the latest evaluation has met. */
-  excess: ExpressionExcess | undefined;
-  /** The latest expression that a bound has kept from a result. */
-  undecided: ExpressionFailure | undefined;
-  /** True to read a text as the number, boolean or time that it is compared with. */
-  readsValues = false;
-  /** The first failure of an expression since the batch was opened. A mismatch replaces another failure. */
-  failure: ExpressionFailure | undefined;
-  /** The first failure on the current record that a text caused. */
-  mismatch: ExpressionFailure | undefined;
-  /** Describes the first empty text since the batch was opened that has decided an expression as 0. */
-  emptyAsZero: string | undefined;
   readonly #reader: RecordReader;
   readonly #metadata: ExpressionMetadata;
   #payloadTurn = -1;
@@ -92,9 +76,9 @@ export class ExpressionRecord {
     return this.#metadata;
   }
 
-  get event_time(): object | undefined {
+  get event_time(): Timestamp | undefined {
     const time = this.#reader.view.eventTime(this.#reader.index);
-    return time && timestampDate(time);
+    return time && wireTime(time);
   }
 
   get source_id(): string {
@@ -143,12 +127,10 @@ export class ExpressionRecord {
     return this.#lazyBytes > bytesMax ? this.payload : this.#lazyPayload;
   }
 
-  /** Counts a failure. `isMismatch` is true if a text had the place of another value. */
-  failed(failure: ExpressionFailure, isMismatch: boolean): void {
-    if (this.readsValues) return;
-    this.#reader.failures++;
-    if (isMismatch) this.failure = this.mismatch ??= failure;
-    else this.failure ??= failure;
+  /** False if the payload is empty, or if its source has said that it is unreadable. */
+  get mustBeJson(): boolean {
+    const { pos, end } = this.#reader.payloadRange();
+    return end > pos && this.type !== unreadableType;
   }
 
   /** Releases the decoded values. */
@@ -157,14 +139,12 @@ export class ExpressionRecord {
     this.#metadata.forget();
     this.#json.close();
     this.#payload = this.#lazyPayload = undefined;
-    this.failure = this.mismatch = this.emptyAsZero = undefined;
   }
 
   #checkCount(field: string, count: number): void {
     if (count <= this.valuesMax) return;
-    this.excess = new ExpressionExcess(
+    throw new ExpressionExcess(
       `${field} has more than ${this.valuesMax} values`,
     );
-    throw this.excess;
   }
 }

@@ -3,11 +3,12 @@
  * The library's own walk needs a parsed payload. It also makes and throws an Error for each missing field, which
  * costs several times as much as routing the record.
  *
- * For `record.json.user.age > 17 || record.type == "a"` and the payload `{"user":{}}`:
+ * For `record.json.user.age > 17 || record.json.total > 9` and the payload `{"user":{},"total":"12"}`:
  * 1. `record.json` and `.user` give a `LazyHolder`, because only a field of them is read.
- * 2. `.age` returns the error "No such key: age", which is made once for all records.
- * 3. `>` passes that error on.
- * 4. `||` gives true if the type is "a", and otherwise the error.
+ * 2. `.age` returns `missing`, and `>` passes that on. It would also return `missing` for an age of null.
+ * 3. The second `>` returns an error, because a text is no number.
+ * 4. `||` returns that error, so the record becomes a dead letter. For a total of 5, it returns `missing`, and the
+ *    record does not match. For a total of 12, it returns true.
  */
 import type { ExpressionNode } from "./expression_environment.ts";
 import {
@@ -16,17 +17,24 @@ import {
   wrap,
 } from "./expression_library.ts";
 import { ExpressionRecord } from "./expression_record.ts";
-import { childrenOf } from "./expression_tree.ts";
+import { childrenOf, sourceOf } from "./expression_tree.ts";
 import { LazyHolder, parsed } from "./lazy_json.ts";
+import { textMismatch } from "./text_mismatch.ts";
+import { Duration, Timestamp } from "./time_values.ts";
 
 /** Gives the value of a node. If it fails, it returns or throws an Error. */
 type Step = (cel: Evaluator, scope: unknown) => unknown;
 
-const binaryOperators = new Set("== != < <= > >= + - * / %".split(" "));
+/** The error of a node that needs a field which is missing or null. Each other error is a failure on a value. */
+export const missing: Error = new Error("a field is missing or null");
 
-/** From now on, the checked expression can also return the Error with which it fails. */
+const binaryOperators = new Set("== != < <= > >= + - * / %".split(" "));
+/** The operators and functions for which null is a value. */
+const takingNull = new Set(["==", "!=", "type", "dyn"]);
+
+/** From now on, the checked expression gives a boolean. Otherwise it returns or throws an Error. */
 export function installSteps(root: ExpressionNode): void {
-  const step = stepOf(root);
+  const step = booleanStep(root);
   (root as CheckedNode).evaluate = (cel, _, scope) => step(cel, scope);
 }
 
@@ -47,10 +55,11 @@ function stepOf(expression: ExpressionNode, isLazy = false): Step {
     case "||":
       return logicalStep(node.op === "||", ...node.args);
     case "!_":
+      return unaryStep(node, booleanStep(node.args));
     case "-_":
       return unaryStep(node, stepOf(node.args));
     case "?:":
-      return choiceStep(node);
+      return choiceStep(...node.args);
     case "call":
       return node.args[0] === "has"
         ? hasStep(node.args[1][0]!)
@@ -69,19 +78,44 @@ function operandSteps(node: ExpressionNode): Step[] {
   return childrenOf(node).map((operand) => stepOf(operand));
 }
 
+/** Gives a boolean or an Error. */
+function booleanStep(node: ExpressionNode): Step {
+  const step = stepOf(node);
+  if (`${(node as CheckedNode).checkedType}` === "bool") return step;
+  return (cel, scope) => {
+    const value = step(cel, scope) ?? missing;
+    if (typeof value === "boolean" || value instanceof Error) return value;
+    return typeof value === "string"
+      ? textMismatch("boolean", node)
+      : new Error(`${sourceOf(node)} is neither true nor false`);
+  };
+}
+
+/** Returns what the step throws. */
+function attempt(step: Step, cel: Evaluator, scope: unknown): unknown {
+  try {
+    return step(cel, scope);
+  } catch (error) {
+    return error;
+  }
+}
+
 function unaryStep(node: CheckedNode, operand: Step): Step {
   return (cel, scope) => {
-    const value = operand(cel, scope);
+    const value = operand(cel, scope) ?? missing;
     return value instanceof Error ? value : node.handle(value, node, cel);
   };
 }
 
 function binaryStep(node: CheckedNode, left: Step, right: Step): Step {
+  const takesNull = takingNull.has(node.op);
   return (cel, scope) => {
     const a = left(cel, scope);
     if (a instanceof Error) return a;
     const b = right(cel, scope);
-    return b instanceof Error ? b : node.handle(a, b, node, cel);
+    if (b instanceof Error) return b;
+    if ((a === null || b === null) && !takesNull) return missing;
+    return node.handle(a, b, node, cel);
   };
 }
 
@@ -90,16 +124,15 @@ function fieldStep(
   isLazy: boolean,
 ): Step {
   const [left, right] = node.args, type = (left as CheckedNode).checkedType;
-  const missing = missingField(node);
   wrap(node, (handle) => (holder, key, _, cel) => {
     let value: unknown;
     if (typeof key === "string") {
       value = type.kind === "map"
         ? type.fieldLazy(holder, key, node, cel)
         : fieldOf(holder, key, isLazy, node, cel);
-      if (value === undefined) return missing(key, cel);
+      if (value === undefined) return absence(holder, key, left);
     } else {
-      value = elementOf(holder, key);
+      value = elementOf(holder, key, left);
       if (value === undefined) return handle(parsed(holder), key, node, cel);
     }
     return isLazy ? value : parsed(value);
@@ -109,7 +142,7 @@ function fieldStep(
     return binaryStep(node, holderStep, stepOf(right));
   }
   return (cel, scope) => {
-    const holder = holderStep(cel, scope);
+    const holder = holderStep(cel, scope) ?? missing;
     return holder instanceof Error
       ? holder
       : node.handle(holder, right, node, cel);
@@ -129,30 +162,47 @@ function fieldOf(
     if (name === "json" || name === "payload") return holder.lazyPayload;
     if (name === "metadata") return holder.metadata;
   }
+  // The library would show the members of these classes.
+  if (holder instanceof Timestamp || holder instanceof Duration) return;
   return cel.debugType(holder).fieldLazy(holder, name, node, cel);
 }
 
-/** Undefined if the library must decide. */
-function elementOf(holder: unknown, index: unknown): unknown {
-  const isNumber = typeof index === "bigint" || typeof index === "number";
-  return isNumber && holder instanceof LazyHolder
-    ? holder.member(Number(index))
-    : undefined;
+/** The error for a field that the holder lacks. Only the record and its objects can miss a field. */
+function absence(holder: unknown, name: string, node: ExpressionNode): Error {
+  if (holder instanceof LazyHolder ? holder.isObject : holder instanceof Map) {
+    return missing;
+  }
+  if (holder instanceof ExpressionRecord) {
+    const isPayload = name === "json" || name === "payload";
+    return isPayload && holder.mustBeJson ? notJson : missing;
+  }
+  const source = sourceOf(node);
+  return new Error(
+    node.op === "map"
+      ? `${source} lacks the key`
+      : `${source} is not an object, so it has no fields. Test for the field first, with has()`,
+  );
 }
 
-/** Keeps the latest error of one place in the expression. */
-function missingField(
+const notJson = new Error(
+  "the payload is not JSON. Test for that first, as in has(record.json) && …",
+);
+
+/** An element behind the end of a list of the record is missing. Undefined if the library must decide. */
+function elementOf(
+  holder: unknown,
+  key: unknown,
   node: ExpressionNode,
-): (name: string, cel: Evaluator) => Error {
-  let kept: { name: string; error: Error } | undefined;
-  return (name, cel) => {
-    if (kept?.name === name) return kept.error;
-    const error = cel.createError("no_such_key", `No such key: ${name}`, node);
-    // A stack would keep the callers and their batch in memory.
-    error.stack = "";
-    kept = { name, error };
-    return error;
-  };
+): unknown {
+  if (typeof key !== "bigint" && typeof key !== "number") return undefined;
+  const index = Number(key);
+  if (!Number.isInteger(index) || index < 0) return undefined;
+  if (holder instanceof LazyHolder && !holder.isObject) {
+    const element = holder.member(index);
+    return element === undefined ? missing : element;
+  }
+  const isBehind = Array.isArray(holder) && index >= holder.length;
+  return isBehind && node.op !== "list" ? missing : undefined;
 }
 
 function hasStep(path: ExpressionNode): Step {
@@ -163,16 +213,18 @@ function hasStep(path: ExpressionNode): Step {
   };
 }
 
-/** The path in `has(a.b.c)` has no handles. Only its last field may be missing. */
+/** The path in `has(a.b.c)` has no handles. Its last field is undefined if it is missing. */
 function pathStep(node: ExpressionNode, isLast: boolean): Step {
   if (node.op !== ".") return stepOf(node);
-  const before = pathStep(node.args[0], false), name = node.args[1];
-  const missing = missingField(node);
+  const [left, name] = node.args;
+  const before = pathStep(left, false);
   return (cel, scope) => {
     const holder = before(cel, scope);
     if (holder instanceof Error) return holder;
     const value = fieldOf(holder, name, true, node, cel);
-    return value !== undefined || isLast ? value : missing(name, cel);
+    if (value !== undefined || isLast) return value;
+    const isRecord = holder instanceof ExpressionRecord;
+    return isRecord ? absence(holder, name, left) : missing;
   };
 }
 
@@ -185,7 +237,7 @@ function membershipStep(
   return (cel, scope) => {
     const key = keyStep(cel, scope);
     if (key instanceof Error) return key;
-    const holder = holderStep(cel, scope);
+    const holder = holderStep(cel, scope) ?? missing;
     if (holder instanceof Error) return holder;
     const isName = typeof key === "string";
     return isName && holder instanceof LazyHolder && holder.isObject
@@ -194,79 +246,93 @@ function membershipStep(
   };
 }
 
-/** A side with the decisive value decides, even if the other side fails. Of two failures, the right one counts. */
+/** A side with the decisive value decides, even if the other side fails. A missing field hides no failure. */
 function logicalStep(
   decisive: boolean,
   left: ExpressionNode,
   right: ExpressionNode,
 ): Step {
-  const leftStep = stepOf(left), rightStep = stepOf(right);
+  const leftStep = booleanStep(left), rightStep = booleanStep(right);
   return (cel, scope) => {
-    let a: unknown;
-    try {
-      a = leftStep(cel, scope);
-    } catch (error) {
-      a = error;
-    }
+    const a = attempt(leftStep, cel, scope);
     if (a === decisive) return a;
-    const b = rightStep(cel, scope);
-    const value = b === !decisive ? a : b;
-    if (typeof value === "boolean" || value instanceof Error) return value;
-    const type = cel.debugRuntimeType(value);
-    return cel.createError(
-      "invalid_logical_operand",
-      `Logical operator requires bool operands, got '${type}'`,
-      left,
-    );
+    if (a === !decisive) return rightStep(cel, scope);
+    const b = attempt(rightStep, cel, scope);
+    return b === decisive || a === missing && b !== !decisive ? b : a;
   };
 }
 
-function choiceStep(node: CheckedNode): Step {
-  const [test, ifTrue, ifFalse] = operandSteps(node) as [Step, Step, Step];
+function choiceStep(
+  test: ExpressionNode,
+  ifTrue: ExpressionNode,
+  ifFalse: ExpressionNode,
+): Step {
+  const testStep = booleanStep(test);
+  const trueStep = stepOf(ifTrue), falseStep = stepOf(ifFalse);
   return (cel, scope) => {
-    const value = test(cel, scope);
-    if (value === true) return ifTrue(cel, scope);
-    if (value === false) return ifFalse(cel, scope);
-    return value instanceof Error ? value : node.handle(value, cel, node);
+    const value = testStep(cel, scope);
+    if (value === true) return trueStep(cel, scope);
+    return value === false ? falseStep(cel, scope) : value;
   };
 }
 
-/** The library begins with the last argument. */
-function callStep(node: CheckedNode): Step {
+/** The library begins with the last argument. A call with only literals is computed once. */
+function callStep(node: CheckedNode & { op: "call" | "rcall" }): Step {
   const steps = operandSteps(node);
-  return (cel, scope) => {
+  const takesNull = takingNull.has(node.args[0]);
+  const step: Step = (cel, scope) => {
     const values = new Array<unknown>(steps.length);
     for (let at = steps.length - 1; at >= 0; at--) {
       const value = values[at] = steps[at]!(cel, scope);
       if (value instanceof Error) return value;
+      if (value === null && !takesNull) return missing;
     }
     return node.op === "call"
       ? node.handle(values, node, cel)
       : node.handle(values, cel, node);
   };
+  if (childrenOf(node).some(({ op }) => op !== "value")) return step;
+  let constant: unknown;
+  return (cel, scope) => constant ??= step(cel, scope);
 }
 
+/** `all` and `exists` throw the error of the first element that has one. If that is `missing`, it can hide a failure. */
 function loopStep(node: CheckedNode & { op: "rcall" }): Step {
-  const loop = node.meta.alternate!, itemsStep = stepOf(node.args[1]);
-  node.args[2].slice(1).forEach(installThrowing);
+  const [name, items, [, ...bodies]] = node.args;
+  const loop = node.meta.alternate!, itemsStep = stepOf(items);
+  let failure: Error | undefined;
+  for (const body of bodies) {
+    const isTest = name !== "map" || body !== bodies.at(-1);
+    const step = isTest ? booleanStep(body) : stepOf(body);
+    installThrowing(body, (cel, scope) => {
+      const value = attempt(step, cel, scope);
+      if (value instanceof Error && value !== missing) failure ??= value;
+      return value;
+    });
+  }
   return (cel, scope) => {
-    const items = itemsStep(cel, scope);
+    const items = itemsStep(cel, scope) ?? missing;
     if (items instanceof Error) return items;
-    return loop.handle(items, loop.args, cel, scope);
+    try {
+      return loop.handle(items, loop.args, cel, scope);
+    } catch (error) {
+      return failure ?? error;
+    } finally {
+      failure = undefined;
+    }
   };
 }
 
 /** For a variable, and for the literal of a list or a map. */
 function libraryStep(node: CheckedNode): Step {
-  childrenOf(node).forEach(installThrowing);
+  for (const child of childrenOf(node)) installThrowing(child, stepOf(child));
   const meant = node.meta.alternate ?? node, { evaluate } = meant.meta;
   return (cel, scope) => evaluate(cel, meant, scope);
 }
 
 /** For a node that the library evaluates. It would take a returned Error for a value. */
-function installThrowing(node: ExpressionNode): void {
+function installThrowing(node: ExpressionNode, step: Step): void {
   if (node.op === "value") return;
-  const step = stepOf(node);
   (node as CheckedNode).evaluate = (cel, _, scope) => {
     const value = step(cel, scope);
     if (value instanceof Error) throw value;

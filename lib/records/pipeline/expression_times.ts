@@ -1,27 +1,34 @@
 /**
- * Functions for times that replace those of the library. Its `timestamp()` refuses microseconds with an offset.
- * Its getters make a formatter for each call, and parse the formatter's text in the machine's zone.
+ * The functions and operators of expressions for times and durations. They replace those of the library, which guesses
+ * the form of a text, keeps only milliseconds, and depends on the machine's zone.
  *
- * For `timestamp("2026-07-31T23:00:00.123456+00:00").getDate("Europe/Berlin")`:
- * 1. The fraction is cut to `.123`, because a Date has only milliseconds.
+ * For `timestamp("2026-07-31 23:00:00.123456").getDate("Europe/Berlin")`:
+ * 1. The text has no zone, so it is in UTC.
  * 2. The cached formatter of the zone prints "GMT+02:00" for this time.
  * 3. The time plus this offset is 1 August, 01:00 in UTC. So the result is 1.
  */
-import { EvaluationError } from "@marcbachmann/cel-js";
-import type { Duration } from "@marcbachmann/cel-js/evaluator";
+import type { Environment } from "@marcbachmann/cel-js/evaluator";
+import { messageOf } from "../../base/errors.ts";
 import { cachedZonesMax } from "../limits.ts";
-import { dateMsMax, dateMsMin } from "./timestamp_date.ts";
+import { replacedPrefix } from "./expression_library.ts";
+import {
+  Duration,
+  nanosPerMs,
+  nanosPerSecond,
+  secondsTime,
+  textDuration,
+  textTime,
+  Timestamp,
+} from "./time_values.ts";
 
 /** The names of the types in CEL. */
-export const timestampType = "google.protobuf.Timestamp";
-export const durationType = "google.protobuf.Duration";
+export const timestampType = "Timestamp";
+const durationType = "Duration";
+
+/** The names of the replaced functions. */
+export const timeFunctionNames: readonly string[] = ["timestamp", "duration"];
 
 const dayMs = 86_400_000;
-/** The lengths of the texts that `timestamp()` reads, after a long fraction is cut. */
-const timeCharsMin = 20;
-const timeCharsMax = 30;
-/** Python writes a time without a zone so if its fraction is 0. */
-const wholeSeconds = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d$/;
 
 const utcGetters: Readonly<Record<string, (time: Date) => number>> = {
   getFullYear: (time) => time.getUTCFullYear(),
@@ -34,87 +41,124 @@ const utcGetters: Readonly<Record<string, (time: Date) => number>> = {
   getHours: (time) => time.getUTCHours(),
   getMinutes: (time) => time.getUTCMinutes(),
   getSeconds: (time) => time.getUTCSeconds(),
+  getMilliseconds: (time) => time.getUTCMilliseconds(),
 };
 
-/** A duration has getters of the same names, so they are replaced too. */
-const unitSeconds = { getHours: 3_600n, getMinutes: 60n, getSeconds: 1n };
+/** The getters of a duration give its whole length in their unit. */
+const getterNanos = {
+  getHours: 3_600n * nanosPerSecond,
+  getMinutes: 60n * nanosPerSecond,
+  getSeconds: nanosPerSecond,
+  getMilliseconds: nanosPerMs,
+};
 
-/** The names of the replaced functions. */
-export const timeFunctionNames: readonly string[] = [
-  "timestamp",
-  ...Object.keys(utcGetters),
-];
+type TimeValue = Timestamp | Duration;
+
+const comparisons: Record<string, (a: TimeValue, b: TimeValue) => boolean> = {
+  "==": (a, b) => a.nanos === b.nanos,
+  "<": (a, b) => a.nanos < b.nanos,
+  "<=": (a, b) => a.nanos <= b.nanos,
+  ">": (a, b) => a.nanos > b.nanos,
+  ">=": (a, b) => a.nanos >= b.nanos,
+};
+
+export function registerTimes(environment: Environment): void {
+  environment
+    .registerType(timestampType, Timestamp)
+    .registerType(durationType, Duration);
+  for (const [signature, call] of [...conversions(), ...getters()]) {
+    environment.registerFunction(signature, call, { async: false });
+  }
+  for (const [signature, call] of operators()) {
+    environment.registerOperator(signature, call);
+  }
+  // It replaces the constant that names the types, as in `type(x) == google.protobuf.Duration`.
+  const types = environment.evaluate(`{
+    "Timestamp": type(${replacedPrefix}timestamp(0)),
+    "Duration": type(${replacedPrefix}duration("0s"))
+  }`);
+  environment.registerConstant(
+    `${replacedPrefix}google`,
+    "map<string, map<string, type>>",
+    { protobuf: types },
+  );
+}
 
 // deno-lint-ignore no-explicit-any -- the library calls it with values of the types that it states
 type Overload = [signature: string, call: (...args: any[]) => unknown];
 
-/** The functions, with `prefix` before each name. */
-export function timeFunctions(prefix: string): Overload[] {
-  const overloads: Overload[] = [
-    [`${prefix}timestamp(string): ${timestampType}`, textDate],
-    [`${prefix}timestamp(int): ${timestampType}`, wholeSecondsDate],
-    [`${prefix}timestamp(double): ${timestampType}`, secondsDate],
-    [`${prefix}timestamp(${timestampType}): ${timestampType}`, (time) => time],
+function conversions(): Overload[] {
+  const timestamp = `${replacedPrefix}timestamp`;
+  const duration = `${replacedPrefix}duration`;
+  return [
+    [`${timestamp}(string): ${timestampType}`, textTime],
+    [`${timestamp}(int): ${timestampType}`, secondsTime],
+    [`${timestamp}(double): ${timestampType}`, secondsTime],
+    [`${timestamp}(${timestampType}): ${timestampType}`, (time) => time],
+    [`${duration}(string): ${durationType}`, textDuration],
+    [`${duration}(${durationType}): ${durationType}`, (time) => time],
+    [`int(${timestampType}): int`, ({ ms }) => BigInt(Math.floor(ms / 1_000))],
+    [`string(${timestampType}): string`, String],
+    [`string(${durationType}): string`, String],
   ];
+}
+
+function* getters(): Iterable<Overload> {
   for (const [name, get] of Object.entries(utcGetters)) {
-    const method = `${timestampType}.${prefix}${name}`;
-    const inUtc = (time: Date): bigint => BigInt(get(time));
-    const inZone = (time: Date, zone: string): bigint =>
-      // Only this getter takes an empty zone for UTC. Pipelines can rely on that result.
-      inUtc(
-        zone === "" && name === "getDayOfYear" ? time : shifted(time, zone),
-      );
-    overloads.push([`${method}(): int`, inUtc]);
-    overloads.push([`${method}(string): int`, inZone]);
+    yield [
+      `${timestampType}.${name}(): int`,
+      ({ ms }: Timestamp) => BigInt(get(new Date(ms))),
+    ];
+    yield [
+      `${timestampType}.${name}(string): int`,
+      ({ ms }: Timestamp, zone: string) => BigInt(get(shifted(ms, zone))),
+    ];
   }
-  for (const [name, seconds] of Object.entries(unitSeconds)) {
-    overloads.push([
-      `${durationType}.${prefix}${name}(): int`,
-      (duration: Duration) => duration.seconds / seconds,
-    ]);
+  for (const [name, unit] of Object.entries(getterNanos)) {
+    yield [`${durationType}.${name}(): int`, ({ nanos }) => nanos / unit];
   }
-  return overloads;
 }
 
-function textDate(text: string): Date {
-  const short = text.length > timeCharsMax
-    ? text.replace(/(:\d\d\.\d{3})\d+/, "$1")
-    : text;
-  const isLongEnough = short.length >= timeCharsMin || wholeSeconds.test(short);
-  if (isLongEnough && short.length <= timeCharsMax) {
-    const date = new Date(short);
-    if (isInRange(date)) return date;
+function* operators(): Iterable<Overload> {
+  const time = timestampType;
+  const span = durationType;
+  for (const [operator, compare] of Object.entries(comparisons)) {
+    yield [`${time} ${operator} ${time}`, compare];
+    yield [`${span} ${operator} ${span}`, compare];
   }
-  throw new EvaluationError("timestamp() requires a string in ISO 8601 format");
+  const sum = (a: TimeValue, b: TimeValue): bigint => a.nanos + b.nanos;
+  const gap = (a: TimeValue, b: TimeValue): bigint => a.nanos - b.nanos;
+  yield [`${time} + ${span}: ${time}`, (a, b) => new Timestamp(sum(a, b))];
+  yield [`${span} + ${time}: ${time}`, (a, b) => new Timestamp(sum(a, b))];
+  yield [`${span} + ${span}: ${span}`, (a, b) => new Duration(sum(a, b))];
+  yield [`${time} - ${span}: ${time}`, (a, b) => new Timestamp(gap(a, b))];
+  yield [`${time} - ${time}: ${span}`, (a, b) => new Duration(gap(a, b))];
+  yield [`${span} - ${span}: ${span}`, (a, b) => new Duration(gap(a, b))];
 }
 
-function wholeSecondsDate(seconds: bigint): Date {
-  const date = new Date(Number(seconds) * 1000);
-  if (isInRange(date)) return date;
-  throw new EvaluationError(
-    "timestamp() requires a valid integer unix timestamp",
-  );
+/** The reason why the function `name` fails on this literal, if it reads a time, a duration or a zone. */
+export function timeLiteralFault(
+  name: string,
+  literal: string,
+): string | undefined {
+  try {
+    if (name === "timestamp") textTime(literal);
+    else if (name === "duration") textDuration(literal);
+    else if (Object.hasOwn(utcGetters, name)) formatterOf(literal);
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
 }
 
-/** Converts seconds since the epoch, as in JSON, to a date. */
-function secondsDate(seconds: number): Date {
-  const date = new Date(seconds * 1000);
-  if (isInRange(date)) return date;
-  throw new Error("timestamp out of range");
-}
-
-function isInRange(date: Date): boolean {
-  return date.getTime() >= dateMsMin && date.getTime() <= dateMsMax;
-}
-
-/** The date whose parts in UTC are those of `time` in the zone. */
-function shifted(time: Date, zone: string): Date {
-  const text = formatterOf(zone).format(time);
+/** The date whose parts in UTC are those of the time in the zone. */
+function shifted(ms: number, zone: string): Date {
+  const text = formatterOf(zone).format(ms);
   // The offset can be missing if it is 0. Old offsets have seconds.
   const [, sign, hours = 0, minutes = 0, seconds = 0] =
     /GMT(?:([+-])(\d+):(\d+)(?::(\d+))?)?$/.exec(text)!;
   const offset = Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds);
-  return new Date(time.getTime() + (sign === "-" ? -offset : offset) * 1000);
+  return new Date(ms + (sign === "-" ? -offset : offset) * 1000);
 }
 
 const formatters = new Map<string, Intl.DateTimeFormat>();

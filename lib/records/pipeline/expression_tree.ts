@@ -10,9 +10,10 @@ import {
   functionNames,
   loopNames,
   replacedNames,
-  replacedPrefix,
 } from "./expression_environment.ts";
+import { replacedPrefix } from "./expression_library.ts";
 import { type RecordField, recordFields } from "./expression_record.ts";
+import { timeLiteralFault } from "./expression_times.ts";
 import { compileRegex } from "./regex.ts";
 
 /** The result of an inspection. */
@@ -24,6 +25,8 @@ export interface ExpressionTree {
   readonly loops: number;
   /** An integer literal outside the range of int, if any. */
   readonly hugeInteger: bigint | undefined;
+  /** The reason why the literal of a time, a duration or a zone is invalid, if any. */
+  readonly timeFault: string | undefined;
   /** The reason why the expression is invalid, if any. */
   readonly fault: string | undefined;
 }
@@ -34,16 +37,21 @@ export function inspectExpression(root: ExpressionNode): ExpressionTree {
   const metadataKeys = new Set<string>();
   let loops = 0;
   let fault: string | undefined;
+  let timeFault: string | undefined;
   let hugeInteger: bigint | undefined;
   const visit = (node: ExpressionNode, depth: number): void => {
     loops = Math.max(loops, depth);
     if (node.op === "call" || node.op === "rcall") {
+      timeFault ??= checkTime(node);
       fault ??= checkCall(node);
       if (node.op === "rcall" && loopNames.has(node.args[0])) {
         visit(node.args[1], depth);
         for (const arg of node.args[2]) visit(arg, depth + 1);
         return;
       }
+    }
+    if (node.op === "id" && node.args === "google") {
+      Object.assign(node, { args: replacedPrefix + node.args });
     }
     if (node.op === "value" && node.args instanceof Uint8Array) {
       Object.assign(node, { args: utf8Literal(node, node.args) });
@@ -67,7 +75,7 @@ export function inspectExpression(root: ExpressionNode): ExpressionTree {
   };
   visit(root, 0);
   if (reads.has("json")) reads.add("payload");
-  return { reads, metadataKeys, loops, hugeInteger, fault };
+  return { reads, metadataKeys, loops, hugeInteger, timeFault, fault };
 }
 
 /** Encodes a byte literal as UTF-8. The library takes only the lower byte of each character. */
@@ -86,6 +94,15 @@ function utf8Literal(
   );
   if (escaped === literal) return bytes;
   return environment.parse(escaped).ast.args as Uint8Array;
+}
+
+function checkTime(
+  node: ExpressionNode & { op: "call" | "rcall" },
+): string | undefined {
+  const [first] = node.op === "call" ? node.args[1] : node.args[2];
+  const literal = first && textOf(first);
+  if (literal === undefined) return undefined;
+  return timeLiteralFault(node.args[0], literal);
 }
 
 /** The reason why a call is invalid, if any. */

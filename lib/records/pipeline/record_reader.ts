@@ -14,8 +14,6 @@ const payloadTag = 0x22;
 export class RecordReader {
   /** The current record, for expressions. */
   readonly expressionRecord: ExpressionRecord = new ExpressionRecord(this);
-  /** Number of failed expressions since the batch was opened. */
-  failures = 0;
   /** Number of the current record. Values that were decoded under another number are stale. */
   turn = 0;
   #view: RecordView | undefined;
@@ -40,7 +38,6 @@ export class RecordReader {
   /** Opens a batch. */
   open(view: RecordView): void {
     this.#view = view;
-    this.failures = 0;
   }
 
   /** Releases the batch, so that its buffer can be freed. */
@@ -54,7 +51,6 @@ export class RecordReader {
   seek(i: number): void {
     this.#index = i;
     this.turn++;
-    this.expressionRecord.mismatch = undefined;
   }
 
   /** The current batch. */

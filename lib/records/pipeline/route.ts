@@ -2,9 +2,9 @@
  * Selects the next stages for the records of a batch. The result is a list of records for each
  * stage, not a list of stages for each record. If a stage has no conditions, no record is read.
  */
-import type { ExpressionFailure, RecordField } from "./expression_record.ts";
+import type { RecordField } from "./expression_record.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
-import { failureText } from "./expression.ts";
+import { type ExpressionFailure, failureText } from "./expression.ts";
 import { always } from "./condition.ts";
 import { IndexList, noRecords, type Selection } from "./index_list.ts";
 import { RecordReader } from "./record_reader.ts";
@@ -20,18 +20,12 @@ import { withoutUnreadable } from "./unreadable_routes.ts";
 export interface Routed {
   /** Every stage that gets records, with these records. */
   readonly targets: readonly RouteTarget[];
-  /** Records that match no edge and no rule, or are above a bound of a condition. The latter can be in `targets` too. */
+  /** Records that match no edge and no rule, or on which a condition fails. The latter can be in `targets` too. */
   readonly unrouted: Selection;
   /** Unreadable records that no stage asks for. They are not in `unrouted`. */
   readonly unreadable?: Uint32Array;
-  /** The reason for each unrouted record that is above a bound, or that met a mismatch of a text in a strict router. */
-  readonly mismatches?: ReadonlyMap<number, string>;
-  /** Number of expressions that failed on a record. They counted as false. */
-  readonly failures: number;
-  /** The reason of one of these failures. */
-  readonly failure?: string | undefined;
-  /** Describes an empty text that an expression has read as 0. That is no failure. */
-  readonly emptyAsZero?: string;
+  /** The reason for each record on which a condition fails. */
+  readonly failures?: ReadonlyMap<number, string>;
 }
 
 /** The records for the stage with index `stage`. There is at least one. */
@@ -47,16 +41,10 @@ export class Router {
   /** One list for each possible next stage. All batches reuse them. */
   readonly #lists: IndexList[] = [];
   readonly #unrouted: IndexList = new IndexList();
-  readonly #isStrict: boolean;
-  #mismatches: Map<number, string> | undefined;
+  #failures: Map<number, string> | undefined;
 
-  /**
-   * If a condition uses a text as another value, a strict router tests it again with the value that the
-   * text spells. A record takes the edge or the rule only if both tests agree.
-   */
-  constructor(pipeline: CompiledPipeline, isStrict = false) {
+  constructor(pipeline: CompiledPipeline) {
     this.#pipeline = pipeline;
-    this.#isStrict = isStrict;
     this.#reader = new RecordReader(pipeline.metadataKeys);
   }
 
@@ -71,32 +59,27 @@ export class Router {
 
   #follow(routes: StageRoutes, view: RecordView, records: Selection): Routed {
     const count = records === "all" ? view.count : records.length;
-    if (count === 0) return { targets: [], unrouted: noRecords, failures: 0 };
+    if (count === 0) return { targets: [], unrouted: noRecords };
     if (routes.kind === "fixed") {
       const unrouted = routes.targets.length === 0 ? records : noRecords;
       const targets = routes.targets.map((target) => ({
         stage: target,
         records,
       }));
-      return { targets, unrouted, failures: 0 };
+      return { targets, unrouted };
     }
     this.#reader.open(view);
     this.#unrouted.clear(count);
     const targets = routes.kind === "edges"
       ? this.#followEdges(routes.edges, records, count)
       : this.#followRules(routes.rules, records, count);
-    const { failures, expressionRecord: { failure, emptyAsZero } } =
-      this.#reader;
-    const mismatches = this.#mismatches;
-    this.#mismatches = undefined;
+    const failures = this.#failures;
+    this.#failures = undefined;
     this.#reader.close();
     return {
-      ...mismatches && { mismatches },
-      ...emptyAsZero && { emptyAsZero },
+      ...failures && { failures },
       targets: targets.filter(({ records }) => records !== noRecords),
       unrouted: this.#unrouted.take(records, count),
-      failures,
-      failure: failure && failureText(failure),
     };
   }
 
@@ -114,17 +97,15 @@ export class Router {
       const i = records === "all" ? n : records[n]!;
       reader.seek(i);
       let routed = hasPlainEdge;
-      let undecided: ExpressionFailure | undefined;
+      let failure: ExpressionFailure | undefined;
       for (let edge = 0; edge < tests.length; edge++) {
-        const test = tests[edge]!;
-        const holds = test(reader) &&
-          (!this.#isStrict || this.#byValues(test, true));
-        if (holds === undefined) undecided = reader.expressionRecord.undecided;
-        if (!holds) continue;
-        lists[edge]!.add(i);
-        routed = true;
+        const holds = tests[edge]!(reader);
+        if (holds === true) {
+          lists[edge]!.add(i);
+          routed = true;
+        } else if (holds !== false) failure ??= holds;
       }
-      if (!routed || undecided) this.#leave(i, undecided);
+      if (!routed || failure) this.#leave(i, failure);
     }
     let next = 0;
     return edges.map(({ target, condition }) => ({
@@ -147,25 +128,16 @@ export class Router {
     const listsOf = rules.map(({ targets }) =>
       targets.map((target) => lists[stages.indexOf(target)]!)
     );
-    const ruleOf = (record: RecordReader): number | undefined => {
-      for (let rule = 0; rule < tests.length; rule++) {
-        const holds = tests[rule]!(record);
-        if (holds !== false) return holds && rule;
-      }
-      return tests.length;
-    };
     for (let n = 0; n < count; n++) {
       const i = records === "all" ? n : records[n]!;
       reader.seek(i);
-      const rule = ruleOf(reader);
-      if (rule === undefined) {
-        this.#leave(i, reader.expressionRecord.undecided);
-        continue;
+      let rule = 0;
+      let holds: boolean | ExpressionFailure = false;
+      while (holds === false && rule < tests.length) {
+        holds = tests[rule++]!(reader);
       }
-      const isLeft = rule === tests.length ||
-        this.#isStrict && this.#byValues(ruleOf, rule) !== rule;
-      if (isLeft) this.#leave(i);
-      else for (const list of listsOf[rule]!) list.add(i);
+      if (holds !== true) this.#leave(i, holds || undefined);
+      else for (const list of listsOf[rule - 1]!) list.add(i);
     }
     return stages.map((stage, at) => ({
       stage,
@@ -173,24 +145,10 @@ export class Router {
     }));
   }
 
-  /** The result of a test with texts as values. Without a mismatch it is `byTexts`. */
-  #byValues<Result>(
-    test: (record: RecordReader) => Result,
-    byTexts: Result,
-  ): Result {
-    const record = this.#reader.expressionRecord;
-    if (record.mismatch === undefined) return byTexts;
-    record.readsValues = true;
-    const result = test(this.#reader);
-    record.readsValues = false;
-    return result;
-  }
-
-  /** Adds the current record, which has the index `i`, to the unrouted ones. */
-  #leave(i: number, cause?: ExpressionFailure): void {
+  /** Adds the record with the index `i` to the unrouted ones. */
+  #leave(i: number, failure: ExpressionFailure | undefined): void {
     this.#unrouted.add(i);
-    if (this.#isStrict) cause ??= this.#reader.expressionRecord.mismatch;
-    if (cause) (this.#mismatches ??= new Map()).set(i, failureText(cause));
+    if (failure) (this.#failures ??= new Map()).set(i, failureText(failure));
   }
 
   #emptyLists(length: number, capacity: number): readonly IndexList[] {

@@ -1,185 +1,159 @@
 /**
- * Notices when an expression uses a text as a number, a boolean or a time. CEL then fails, or finds
- * `"1" == 1` false, and the condition looks like a filter. Each cell of CSV is such a text.
+ * Makes an expression fail if it uses a text as a number, a boolean or a time, and says how to convert the text.
+ * CEL alone finds `"1" == 1` false, so the condition would look like a filter. Each cell of CSV is such a text.
+ *
+ * For `record.json.n == 1`:
+ * - "1" fails, because it is equal as a number, and differs as a text.
+ * - "2" is false in both ways.
+ * - "1,0" fails, because its number is unknown.
  */
-import { type ExpressionNode, loopNames } from "./expression_environment.ts";
+import type { ExpressionNode } from "./expression_environment.ts";
 import { wrap } from "./expression_library.ts";
 import { childrenOf, sourceOf } from "./expression_tree.ts";
+import { Timestamp } from "./time_values.ts";
 
 type Kind = "number" | "boolean" | "time";
+type Sides = readonly [ExpressionNode, ExpressionNode];
+
+/** Compares a text with a value of another type. The result is never true. */
+type Equals = (text: string, other: unknown, sides: Sides) => false | Error;
 
 const orders = new Set(["<", "<=", ">", ">=", "+"]);
 const arithmetic = new Set(["-", "*", "/", "%"]);
 const conversions = new Set(["int", "uint", "double"]);
-/** It is thrown for each record of a file, so it is made once. */
-const mismatched = new Error("a text has the place of another value");
 
-/** Watches the evaluations of one expression. */
-export class TextMismatches {
-  /** Describes the first mismatch since `begin`. */
-  found: string | undefined;
-  /** True if a comparison has met a mismatch, and has given a value all the same. */
-  isSilent = false;
-  #readsValues = false;
-  /** The literals of the expression, as JSON. */
-  readonly #literals = new Set<string>();
-
-  /** The tree must have passed the check of its types. */
-  constructor(root: ExpressionNode) {
-    const nodes = [root];
-    for (const node of nodes) nodes.push(...childrenOf(node));
-    for (const node of nodes) this.#watch(node);
-    for (const node of [root, ...nodes.flatMap(booleanOperands)]) {
-      this.#watchBoolean(node);
-    }
-  }
-
-  /** Starts an evaluation. With `readsValues`, a text such as "12" counts as the value that it spells. */
-  begin(readsValues: boolean): void {
-    this.found = undefined;
-    this.isSilent = false;
-    this.#readsValues = readsValues;
-  }
-
-  #watch(node: ExpressionNode): void {
-    const { op } = node, operands = childrenOf(node);
-    if (op === "value") {
-      const { args } = node;
-      this.#literals.add(typeof args === "string" ? `"${args}"` : `${args}`);
-    } else if (op === "==" || op === "!=") this.#watchEquality(node, operands);
-    else if (op === "in") this.#watchMembership(node, operands);
+/** Lets the nodes return these errors. The tree must have passed the check of its types. */
+export function watchTexts(root: ExpressionNode): void {
+  const nodes = [root];
+  for (const node of nodes) nodes.push(...childrenOf(node));
+  const equals = equalsAmong(nodes);
+  for (const node of nodes) {
+    const { op } = node;
+    const sides = childrenOf(node) as unknown as Sides;
+    if (op === "==" || op === "!=") watchEquality(node, sides, equals);
+    else if (op === "in") watchMembership(node, sides, equals);
     else if (orders.has(op) || arithmetic.has(op) || op === "-_") {
-      this.#watchOperator(node, operands);
-      if (/[<>]/.test(op)) this.#watchOrder(node, operands);
+      watchOperator(node, sides);
+      if (/[<>]/.test(op) && sides.every(isCell)) watchOrder(node, sides);
     } else if (node.op === "call" && conversions.has(node.args[0])) {
-      this.#watchConversion(node, operands[0]!);
+      watchConversion(node, node.args[0], sides[0]);
     }
   }
+}
 
-  #watchEquality(node: ExpressionNode, sides: ExpressionNode[]): void {
-    wrap(node, (handle) => (a, b, c, d) => {
-      if (typeof a !== "string" && typeof b !== "string") {
-        return handle(a, b, c, d);
-      }
-      if (typeof a === typeof b) return (a === b) === (node.op === "==");
-      const at = typeof a === "string" ? 0 : 1;
-      const [text, other] = at === 0 ? [a, b] : [b, a];
-      const isEqual = this.#equals(text, other, sides[at]!, sides[1 - at]!);
-      return isEqual === (node.op === "==");
-    });
-  }
-
-  /** A list with texts and other values is meant for both. */
-  #watchMembership(node: ExpressionNode, sides: ExpressionNode[]): void {
-    const [left, right] = sides as [ExpressionNode, ExpressionNode];
-    wrap(node, (handle) => (value, list, c, d) => {
-      const isText = typeof value === "string";
-      const isMeant = !Array.isArray(list) ||
-        list.some((each) =>
-          (typeof each === "string") === isText && each !== null
-        );
-      if (isMeant) return handle(value, list, c, d);
-      const items = right.op === "list" ? right.args : [];
-      return list.some((each, at) =>
-        isText
-          ? this.#equals(value, each, left, items[at] ?? right)
-          : each !== null &&
-              this.#equals(each, value, items[at] ?? right, left) ||
-            each === value
-      );
-    });
-  }
-
-  /** Compares a text with another value. `x == "n/a"` and `x == 1 || x == "1"` are meant for mixed values. */
-  #equals(
-    text: string,
-    other: unknown,
-    textNode: ExpressionNode,
-    otherNode: ExpressionNode,
-  ): boolean {
+/** `x == "n/a"` and `x == 1 || x == "1"` are meant for mixed values. */
+function equalsAmong(nodes: readonly ExpressionNode[]): Equals {
+  const literals = new Set(
+    nodes.filter(({ op }) => op === "value")
+      .map(({ args }) => typeof args === "string" ? `"${args}"` : `${args}`),
+  );
+  return (text, other, [textNode, otherNode]) => {
     const kind = kindOf(other);
     if (kind === undefined) return false;
-    const isMeant = textNode.op === "value"
-      ? valueOf(text, kind) === undefined || this.#literals.has(text)
-      : otherNode.op === "value" && this.#literals.has(`"${other}"`);
-    if (isMeant) return false;
-    this.isSilent = true;
-    this.found ??= reasonOf(kind, textNode, otherNode);
-    return this.#readsValues &&
-      Number(valueOf(text, kind)) === Number(other?.valueOf());
-  }
+    const spelt = numberOf(text, kind);
+    if (spelt !== undefined && spelt !== Number(other)) return false;
+    const isMeant = textNode.op === "value" && kind !== "time"
+      ? spelt === undefined || literals.has(text)
+      : otherNode.op === "value" && literals.has(`"${other}"`);
+    return !isMeant && textMismatch(kind, textNode, otherNode);
+  };
+}
 
-  #watchOperator(node: ExpressionNode, sides: ExpressionNode[]): void {
-    const needs = orders.has(node.op) ? undefined : "number";
-    const operand = (value: unknown, other: unknown, at: number): unknown => {
-      const kind = typeof value === "string" && (kindOf(other) ?? needs);
-      return kind ? this.#use(value, kind, sides[at]!, sides[1 - at]) : value;
-    };
-    wrap(
-      node,
-      (handle) => (a, b, c, d) =>
-        typeof a === "string" || typeof b === "string"
-          ? handle(operand(a, b, 0), operand(b, a, 1), c, d)
-          : handle(a, b, c, d),
+function watchEquality(
+  node: ExpressionNode,
+  [left, right]: Sides,
+  equals: Equals,
+): void {
+  wrap(node, (handle) => (a, b, c, d) => {
+    if (typeof a !== "string" && typeof b !== "string") {
+      return handle(a, b, c, d);
+    }
+    if (typeof a === typeof b) return (a === b) === (node.op === "==");
+    const error = typeof a === "string"
+      ? equals(a, b, [left, right])
+      : equals(b, a, [right, left]);
+    return error || node.op === "!=";
+  });
+}
+
+/** A list with texts and other values is meant for both. */
+function watchMembership(
+  node: ExpressionNode,
+  [left, right]: Sides,
+  equals: Equals,
+): void {
+  const items = right.op === "list" ? right.args : [];
+  wrap(node, (handle) => (value, list, c, d) => {
+    if (!Array.isArray(list)) return handle(value, list, c, d);
+    if (value === null) return list.includes(null);
+    const isText = typeof value === "string";
+    const isMeant = list.some((each) =>
+      (typeof each === "string") === isText && each !== null
     );
-  }
+    if (isMeant) return handle(value, list, c, d);
+    for (const [at, each] of list.entries()) {
+      const item = items[at] ?? right;
+      const error = isText
+        ? equals(value, each, [left, item])
+        : each !== null && equals(each, value, [item, left]);
+      if (error) return error;
+    }
+    return false;
+  });
+}
 
-  /** Two cells compare as texts, so "9" is above "10". A literal in quotes asks for that order. */
-  #watchOrder(node: ExpressionNode, sides: ExpressionNode[]): void {
-    if (!sides.every(isCell)) return;
-    wrap(node, (handle) => (a, b, c, d) => {
-      const byTexts = handle(a, b, c, d);
-      if (typeof a !== "string" || typeof b !== "string") return byTexts;
-      const x = valueOf(a, "number"), y = valueOf(b, "number");
-      if (x === undefined || y === undefined) return byTexts;
-      const byNumbers = handle(x, y, c, d);
-      // Long ids can differ in digits that a double lacks.
-      if (byNumbers === byTexts || x === y && a.length > 15) return byTexts;
-      this.isSilent = true;
-      this.found ??= reasonOf("number", sides[0]!);
-      return this.#readsValues ? byNumbers : byTexts;
-    });
-  }
+function watchOperator(node: ExpressionNode, sides: Sides): void {
+  const needs = orders.has(node.op) ? undefined : "number";
+  const mismatch = (value: unknown, other: unknown, at: 0 | 1) => {
+    const kind = typeof value === "string" && (kindOf(other) ?? needs);
+    return kind && textMismatch(kind, sides[at], sides[1 - at]);
+  };
+  wrap(node, (handle) => (a, b, c, d) => {
+    const hasText = typeof a === "string" || typeof b === "string";
+    const error = hasText && (mismatch(a, b, 0) || mismatch(b, a, 1));
+    return error || handle(a, b, c, d);
+  });
+}
 
-  #watchBoolean(node: ExpressionNode): void {
-    if (node.op !== "." && node.op !== "[]") return;
-    wrap(node, (handle) => (a, b, c, d) => {
-      const value = handle(a, b, c, d);
-      return typeof value === "string"
-        ? this.#use(value, "boolean", node)
-        : value;
-    });
-  }
+/** Two cells compare as texts, so "9" is above "10". `string()` or a literal in quotes asks for that order. */
+function watchOrder(node: ExpressionNode, [left]: Sides): void {
+  wrap(node, (handle) => (a, b, c, d) => {
+    const byTexts = handle(a, b, c, d);
+    if (typeof a !== "string" || typeof b !== "string") return byTexts;
+    const x = numberOf(a, "number"), y = numberOf(b, "number");
+    if (x === undefined || y === undefined) return byTexts;
+    // Long ids can differ in digits that a double lacks.
+    const isClear = handle(x, y, c, d) === byTexts || x === y && a.length > 15;
+    if (isClear) return byTexts;
+    const { message } = textMismatch("number", left);
+    return new Error(
+      `${message}. For the order of texts, write string(${sourceOf(left)})`,
+    );
+  });
+}
 
-  /** `int("19.99")` fails too. A text without a digit is like a missing field. */
-  #watchConversion(node: ExpressionNode, operand: ExpressionNode): void {
-    wrap(node, (handle) => (values, b, c, d) => {
-      try {
-        return handle(values, b, c, d);
-      } catch (error) {
-        const [text] = values;
-        if (typeof text !== "string" || !/\d/.test(text)) throw error;
-        this.found ??= `${sourceOf(operand)} is text that ${
-          sourceOf(node).split("(")[0]
-        }() cannot read. Use double() for a fraction, or give the column a type with "types" at the source`;
-        if (this.#readsValues) return valueOf(text, "number");
-        throw error;
-      }
-    });
-  }
-
-  /** Returns the value that takes the place of a text, or throws. */
-  #use(
-    text: string,
-    kind: Kind,
-    node: ExpressionNode,
-    other?: ExpressionNode,
-  ): unknown {
-    this.found ??= reasonOf(kind, node, other);
-    const value = this.#readsValues ? valueOf(text, kind) : undefined;
-    if (value === undefined) throw mismatched;
-    return value;
-  }
+/** The library reads an empty text as the integer 0. */
+function watchConversion(
+  node: ExpressionNode,
+  name: string,
+  operand: ExpressionNode,
+): void {
+  const source = sourceOf(operand);
+  const empty =
+    `${source} is empty, so ${name}() cannot read it. Test for that first, as in ${source} != '' && …`;
+  const wayOut = name === "double"
+    ? "Give the column"
+    : "Use double() for a fraction, or give the column";
+  const unreadable =
+    `${source} is text that ${name}() cannot read. ${wayOut} a type with "types" at the source`;
+  wrap(node, (handle) => (values, b, c, d) => {
+    if (values[0] === "") return new Error(empty);
+    try {
+      return handle(values, b, c, d);
+    } catch (error) {
+      return typeof values[0] === "string" ? new Error(unreadable) : error;
+    }
+  });
 }
 
 /** True for a field of the payload. Its type is not known before. */
@@ -188,46 +162,41 @@ function isCell(node: ExpressionNode): boolean {
     /^record\.(payload|json)/.test(sourceOf(node));
 }
 
-function booleanOperands(node: ExpressionNode): readonly ExpressionNode[] {
-  if (["&&", "||", "!_"].includes(node.op)) return childrenOf(node);
-  if (node.op === "?:") return [node.args[0]];
-  const isTest = node.op === "rcall" && loopNames.has(node.args[0]) &&
-    node.args[0] !== "map";
-  return isTest ? node.args[2].slice(1) : [];
-}
-
 function kindOf(value: unknown): Kind | undefined {
-  if (value instanceof Date) return "time";
+  if (value instanceof Timestamp) return "time";
   // A uint is an object around a bigint.
   const type = typeof value?.valueOf();
   if (type === "number" || type === "bigint") return "number";
   return type === "boolean" ? "boolean" : undefined;
 }
 
-/** Undefined if the text spells no such value. */
-function valueOf(text: string, kind: Kind): unknown {
-  if (kind === "boolean") {
-    return /^(true|false)$/i.test(text) ? /^t/i.test(text) : undefined;
-  }
-  const value = kind === "time" ? new Date(text) : Number(text);
-  return text.trim() === "" || Number.isNaN(Number(value)) ? undefined : value;
+/** The number that a text spells. A boolean is 1 or 0. Undefined if it spells none. */
+function numberOf(text: string, kind: Kind): number | undefined {
+  if (kind === "time" || text.trim() === "") return undefined;
+  const value = kind === "number"
+    ? Number(text)
+    : ["false", "true"].indexOf(text.toLowerCase());
+  const isSpelt = kind === "number" ? !Number.isNaN(value) : value >= 0;
+  return isSpelt ? value : undefined;
 }
 
 const converters = { number: "double", boolean: "bool", time: "timestamp" };
 
 /** It has no value of a record, so all records of a file have the same reason. */
-function reasonOf(
+export function textMismatch(
   kind: Kind,
   text: ExpressionNode,
   other?: ExpressionNode,
-): string {
+): Error {
   const name = sourceOf(text), converted = `${converters[kind]}(${name})`;
-  if (other && (text.op === "value" || text.op === "list")) {
+  if (other && kind !== "time" && (text.op === "value" || text.op === "list")) {
     const value = sourceOf(other);
-    return `${value} is a ${kind}, not text. Write ${name} without quotes, or compare it with string(${value})`;
+    return new Error(
+      `${value} is a ${kind}, not text. Write ${name} without quotes, or compare it with string(${value})`,
+    );
   }
   const wayOut = kind === "time" || name.startsWith("record.metadata")
     ? `Write ${converted}`
     : `Cells of CSV are text unless the source has "types": add "types: infer" or a type for this column, or write ${converted}`;
-  return `${name} is text, not a ${kind}. ${wayOut}`;
+  return new Error(`${name} is text, not a ${kind}. ${wayOut}`);
 }

@@ -221,8 +221,7 @@ async function graphOf(
   const open = problems.get(shown.pipelineId) ?? [];
   const rows = shape.stages.map((stage) => {
     const traffic = stages.get(stored.stage(stage.id)) ?? idleStage;
-    const { figures, errors, troubles, conditionFailure, lags, lagError } =
-      traffic;
+    const { figures, errors, troubles, lags, lagError } = traffic;
     const isSink = stage.type === "sink" && !stage.id.endsWith(writerSuffix);
     return {
       ...stage,
@@ -234,7 +233,6 @@ async function graphOf(
       callMs: traffic.callMs,
       lags,
       lagError,
-      conditionFailure,
       deadLetters: letterCount(
         letters.filter((each) => each.stage === stage.id),
       ),

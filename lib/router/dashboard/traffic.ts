@@ -32,7 +32,6 @@ export class StageTraffic extends Series {
   filtered = 0;
   /** The average duration of a call, at the slowest process. */
   callMs = 0;
-  conditionFailure = "";
   lagError = "";
   /** Why a source could not read, as the surveys saw it. The flow does not know these errors. */
   sourceErrors: RecentErrors | undefined;
@@ -50,7 +49,7 @@ export class StageTraffic extends Series {
       this.filtered =
       this.callMs =
         0;
-    this.conditionFailure = this.lagError = "";
+    this.lagError = "";
     this.troubles.clear();
     this.limits.clear();
     this.edgeRates.clear();
@@ -147,7 +146,6 @@ export class Traffic {
       stage.filtered += Number(recordsFiltered);
       stage.callMs = Math.max(stage.callMs, status.avgLatencyMs);
       stage.errors += Number(status.errors);
-      stage.conditionFailure ||= status.conditionFailure;
       const { trouble, limit } = status;
       if (trouble !== "") addPlace(stage.troubles, trouble, place);
       if (

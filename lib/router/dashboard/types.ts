@@ -166,8 +166,6 @@ export interface StageRow extends Figures, Totals {
   readonly troubles: readonly Reason[];
   /** Empty unless the stage limits its pipeline. */
   readonly limits: readonly Reason[];
-  /** The first condition behind the stage that failed on a record. Empty if none has. */
-  readonly conditionFailure: string;
 }
 
 /** Why a stage waits or is no faster, and at which routers and sidecars. */

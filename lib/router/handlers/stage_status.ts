@@ -20,8 +20,8 @@ export function statusOf(stage: StageReport, skipped = 0): StageStatus {
     errors: BigInt(stage.errors),
     avgLatencyMs: stage.avgLatencyMs,
     trouble: textOf(stage.trouble),
-    conditionFailures: BigInt(stage.conditionFailures),
-    conditionFailure: stage.conditionFailure ?? "",
+    conditionFailures: 0n,
+    conditionFailure: "",
     recordsFiltered: BigInt(stage.filtered + stage.dropped),
     recordsDeadLettered: BigInt(stage.deadLettered),
     oldestMs: BigInt(Math.round(stage.oldestMs)),
@@ -105,7 +105,6 @@ export function sumOf(
     avgLatencyMs: latencyOf(a, b),
     oldestMs: a.oldestMs > b.oldestMs ? a.oldestMs : b.oldestMs,
     trouble: [...troubles].join("; "),
-    conditionFailure: a.conditionFailure || b.conditionFailure,
   };
 }
 

@@ -33,8 +33,6 @@ export function stageFinder(
   clock: Clock,
 ): Finder {
   const attempts = new Growth(clock, idleFailureMs);
-  const conditions = new Growth(clock, eventLastsMs);
-  const empties = new Growth(clock, eventLastsMs);
   const letters = new Growth(clock, eventLastsMs);
   const drops = new Growth(clock, eventLastsMs);
   // Only the next record can show that a service is back, and an idle night has none.
@@ -49,12 +47,6 @@ export function stageFinder(
     for (const run of runs) {
       for (const stage of run.stages) {
         const { trouble, counters } = stage;
-        if (conditions.isRecent(stage, stage.conditionFailures)) {
-          yield failedCondition(stage);
-        }
-        if (empties.isRecent(stage, stage.emptyAsZero?.batches ?? 0)) {
-          yield emptyAsZero(stage);
-        }
         if (letters.isRecent(counters, counters.deadLettered)) {
           yield* sentLetters(stage);
         }
@@ -128,29 +120,6 @@ function failureAt(
     problem: { stage: ids.stage, ...lasts && { kind: "needs_repair" } },
   };
   return { ...ids, ...explained(trouble), line };
-}
-
-function failedCondition(stage: StageRun): Finding {
-  const ids = idsOf(stage), reason = stage.conditionFailure;
-  return {
-    ...ids,
-    kind: "condition_failing",
-    text: "A condition fails on records, and counts as false",
-    detail: reason,
-    line: {
-      message: "Condition failed on a record and counts as false",
-      fields: { ...ids, reason },
-    },
-  };
-}
-
-function emptyAsZero(stage: StageRun): Finding {
-  return {
-    ...idsOf(stage),
-    kind: "empty_as_zero",
-    text: "A condition reads an empty text as 0",
-    detail: stage.emptyAsZero?.reason,
-  };
 }
 
 /** Stored dead letters are found in their store. */

@@ -114,13 +114,13 @@ export const troubles: readonly Trouble[] = [{
     return () => add("price", "-1");
   },
 }, {
-  id: "renamed-field",
-  alert: "ConditionFails",
+  id: "text-price",
+  alert: "DeadLetters",
   stage: "in",
   async prepare(site, id) {
-    const condition = { expression: 'record.json.price != "0"' };
+    const condition = { expression: "double(record.json.price) > 0" };
     const { add } = await fromStream(site, id, nowhere, { condition });
-    return () => add("cost");
+    return () => add("price", "free");
   },
 }, {
   id: "mirror",

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { isMismatch, isUnrouted } from "../../../lib/base/released_texts.ts";
+import { isUnrouted } from "../../../lib/base/released_texts.ts";
 
 Deno.test("the reasons in stored dead letters are known", () => {
   const reasons = [
@@ -8,5 +8,4 @@ Deno.test("the reasons in stored dead letters are known", () => {
     "the lookup found nothing for the record",
   ];
   assertEquals(reasons.map(isUnrouted), [true, true, false]);
-  assertEquals(reasons.map(isMismatch), [false, true, false]);
 });

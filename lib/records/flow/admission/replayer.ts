@@ -7,7 +7,8 @@
  * the third starts d. If the sink of a is down, b still gets its outcome.
  */
 import { readerSuffix } from "../../pipeline/buffer_stages.ts";
-import type { Goal } from "../../pipeline/replay_routes.ts";
+import type { SentOn } from "../../pipeline/replay_routes.ts";
+import { targetsOf } from "../../pipeline/route.ts";
 import { SourceAccount } from "../acks/budget.ts";
 import { Outcome } from "../acks/inbound_batch.ts";
 import { type Failure, stopping } from "../failure.ts";
@@ -29,14 +30,16 @@ export interface Replay {
   readonly record: Uint8Array;
   /** As in `FailedRecord`. It stays with the dead letter if the record fails again. */
   readonly sourceRecord?: Uint8Array;
-  /** True if the record had passed its stage, and no edge or rule took it. */
+  /** True if the record had passed its stage, and then no edge or rule took it, or a condition failed. */
   readonly isUnrouted?: boolean;
   readonly lineage: number;
   readonly pipelineId: string;
   /** The stage at which the record continues. Undefined for the start of the pipeline. */
   readonly stageId: string | undefined;
-  /** A later stage. The record skips the branches that do not lead there. */
-  readonly goal?: Goal;
+  /** The id of a later stage. The record skips the branches that do not lead there. */
+  readonly goal?: string;
+  /** The record skips these stages. */
+  readonly sentOn?: SentOn;
   readonly attempts: number;
   /** In ms since the epoch. */
   readonly firstFailureMs: number;
@@ -150,8 +153,8 @@ export class Replayer {
       : stageOf(run, replay.stageId);
     views.records.give(view);
     if (stage === undefined) return gone(replay);
-    const { id, kind, stopsAtFailure } = run.pipeline.stages[stage]!;
-    if (stopsAtFailure) return beforeMirror(id);
+    const { id, kind } = run.pipeline.stages[stage]!;
+    if (reachesMirror(run, stage, replay)) return beforeMirror(id);
     const hasPassed = replay.isUnrouted === true && kind === "transform";
     return { run, stage, hasPassed };
   }
@@ -212,7 +215,7 @@ export class Replayer {
 }
 
 function runningOf(
-  { letterId, attempts, firstFailureMs, sourceRecord, goal }: Replay,
+  { letterId, attempts, firstFailureMs, sourceRecord, goal, sentOn }: Replay,
   { run, stage, hasPassed }: Start,
   resolve: Running["resolve"],
 ): Running {
@@ -222,6 +225,7 @@ function runningOf(
     firstFailureMs,
     sourceRecord,
     goal,
+    sentOn,
     failure: undefined,
     run,
     stage,
@@ -266,6 +270,19 @@ function gone({ pipelineId, stageId }: Replay): ConveyorError {
     Code.NotFound,
     `Cannot replay dead letter: no ${what} is enabled`,
   );
+}
+
+/** False also if the record leaves the way to the mirror at once, because that way has had it. A lookup would run again. */
+function reachesMirror(
+  { pipeline: { stages } }: PipelineRun,
+  stage: number,
+  { sentOn }: Replay,
+): boolean {
+  const { id, kind, routes, stopsAtFailure } = stages[stage]!;
+  if (!stopsAtFailure) return false;
+  if (sentOn?.from !== id || kind === "lookup" || kind === "sink") return true;
+  return targetsOf(routes).map((next) => stages[next]!)
+    .some((next) => next.stopsAtFailure && !sentOn.to.includes(next.id));
 }
 
 /** The mirror would stop at the record for good, or would take it for a new change. */

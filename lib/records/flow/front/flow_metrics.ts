@@ -59,12 +59,6 @@ const stageMetrics: readonly (readonly [
     ({ repeated }) => repeated,
   ],
   [
-    "condition_failures_total",
-    "counter",
-    "Conditions behind a stage that failed on a record and counted as false.",
-    ({ conditionFailures }) => conditionFailures,
-  ],
-  [
     "waiting_records",
     "gauge",
     "Records that wait at a stage or are in flight.",

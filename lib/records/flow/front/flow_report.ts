@@ -28,11 +28,6 @@ export interface StageReport {
   readonly dropped: number;
   readonly repeated: number;
   readonly missed: number;
-  readonly conditionFailures: number;
-  /** Why the first condition failed. Undefined if none failed. */
-  readonly conditionFailure: string | undefined;
-  /** Defined if a condition has read an empty text as 0. */
-  readonly emptyAsZero?: StageRun["emptyAsZero"];
   /** Average duration of the answered calls. */
   readonly avgLatencyMs: number;
   /** As in StageCounters. */
@@ -92,10 +87,6 @@ function sum(
     dropped,
     repeated: counters.repeated,
     missed: counters.missed,
-    conditionFailures: (before?.conditionFailures ?? 0) +
-      stage.conditionFailures,
-    conditionFailure: before?.conditionFailure ?? stage.conditionFailure,
-    emptyAsZero: before?.emptyAsZero ?? stage.emptyAsZero,
     avgLatencyMs: counters.calls === 0 ? 0 : counters.callMs / counters.calls,
     latency: counters.latency,
     sent: counters.sent,

@@ -3,14 +3,13 @@
  * branch for each place in the pipeline where it, or an output made of it, is in flight.
  */
 import { replayLingerMsMax } from "../../limits.ts";
-import { mismatchFailure, noRoute } from "../failure.ts";
 import { firstPositions } from "../calls/lane_batch.ts";
 import { takenBy } from "./repair_routes.ts";
 import { RestartRepeats } from "./restart_repeats.ts";
 import { tooLargeFailure, unreadableFailure } from "./source_failures.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { RegisteredSource } from "../ports.ts";
-import { towardGoals } from "../../pipeline/replay_routes.ts";
+import { endUnrouted, replayRoutes, unsent } from "./unrouted_records.ts";
 import { type Routed, Router } from "../../pipeline/route.ts";
 import type {
   CompiledPipeline,
@@ -66,7 +65,7 @@ export class PipelineRun implements PipelineScope {
     this.pipeline = pipeline;
     this.hasLinger = pipeline.stages.some(({ batch }) => batch.lingerMs > 0);
     this.repeats = new RestartRepeats(context.tracker, pipeline);
-    this.#router = new Router(pipeline, context.ports.isOnce);
+    this.#router = new Router(pipeline);
     const known = countersForVersion(counters, pipeline.stages);
     this.stages = pipeline.stages.map((stage, at) =>
       new StageRun(this, stage, known[at]!)
@@ -218,29 +217,30 @@ export class PipelineRun implements PipelineScope {
 
   forward(stage: number, buffer: RecordBuffer, records: Records): void {
     this.#tap(stage, buffer, records);
-    const routed = this.#route(stage, buffer, records);
-    const { targets, unrouted, unreadable, failures, failure } = routed;
-    if (failures > 0) this.stages[stage]!.conditionsFailed(failures, failure!);
-    if (routed.emptyAsZero) this.stages[stage]!.readAsZero(routed.emptyAsZero);
+    const found = this.#router.route(stage, buffer.view, records);
+    const hasReplays = this.context.replays.size > 0;
+    const from = this.stages[stage]!;
+    const routed = hasReplays ? replayRoutes(from, buffer, found) : found;
+    const { targets, unrouted, unreadable } = routed;
     const loose = buffer.countOf(unrouted);
     if (targets.length !== 1 || loose > 0) {
       if (targets.length > 0) this.#branch(buffer, records, routed);
     }
-    const { counters, deadLetters } = this.stages[stage]!;
+    const { counters, deadLetters } = from;
     unreadable?.forEach((i) =>
       deadLetters.add(buffer, i, unreadableFailure(buffer.view, i))
     );
     for (const target of targets) {
       const next = this.stages[target.stage]!;
-      const sent = this.context.tracker.repairs === 0
-        ? target.records
-        : takenBy(next, buffer, target.records);
+      let sent = target.records;
+      if (hasReplays) sent = unsent(from, next, buffer, sent);
+      if (this.context.tracker.repairs > 0) sent = takenBy(next, buffer, sent);
       counters.countSent(next.settings.id, buffer.countOf(sent));
       if (!this.repeats.isEmpty) this.#countRepeats(stage, next, buffer, sent);
       if (next.settings.kind === "sink") this.#tap(target.stage, buffer, sent);
       next.add(buffer, sent);
     }
-    if (loose > 0) this.#endUnrouted(stage, buffer, routed);
+    if (loose > 0) endUnrouted(from, buffer, unrouted, found);
   }
 
   addBranches(slot: number, branches: number): void {
@@ -334,19 +334,6 @@ export class PipelineRun implements PipelineScope {
     for (const stage of this.stages) stage.servicesChanged();
   }
 
-  #route(
-    stage: number,
-    { view, slots }: RecordBuffer,
-    records: Records,
-  ): Routed {
-    const { replays, ports } = this.context;
-    const routed = this.#router.route(stage, view, records);
-    // Only a router without ports gives its replays a goal.
-    if (!ports.isOnce || replays.size === 0) return routed;
-    const goalOf = (i: number) => replays.get(slots[i]!)?.goal;
-    return towardGoals(this.pipeline, stage, routed, view.count, goalOf);
-  }
-
   #countRepeats(
     from: number,
     { settings, counters }: StageRun,
@@ -415,24 +402,6 @@ export class PipelineRun implements PipelineScope {
     forEach(buffer, unrouted, (i) => this.addBranches(slots[i]!, 1));
     unreadable?.forEach((i) => this.addBranches(slots[i]!, 1));
     forEach(buffer, records, (i) => this.addBranches(slots[i]!, -1));
-  }
-
-  #endUnrouted(stage: number, buffer: RecordBuffer, routed: Routed): void {
-    const { unrouted, mismatches } = routed;
-    const { counters, deadLetters } = this.stages[stage]!;
-    const isFilter = this.pipeline.unrouted === "filter";
-    const slots = new Uint32Array(buffer.countOf(unrouted));
-    this.context.counters.unrouted += slots.length;
-    let filtered = 0;
-    forEach(buffer, unrouted, (i) => {
-      const reason = mismatches?.get(i);
-      if (reason) deadLetters.add(buffer, i, mismatchFailure(reason));
-      else if (isFilter) slots[filtered++] = buffer.slots[i]!;
-      else deadLetters.add(buffer, i, noRoute);
-    });
-    counters.filtered += filtered;
-    counters.unrouted += filtered;
-    if (filtered > 0) this.settle(slots.subarray(0, filtered));
   }
 }
 

@@ -87,7 +87,7 @@ export class DeadLetterQueue {
   add(
     buffer: RecordBuffer,
     i: number,
-    failure: Failure,
+    failure: Failure & Pick<FailedRecord, "sentTo">,
     tried?: Tried,
   ): void {
     const { attempts = 0, firstFailureMs } = tried ?? {};
@@ -108,6 +108,7 @@ export class DeadLetterQueue {
     const deadLetter: FailedRecord = {
       record: buffer.view.record(i),
       ...sourceRecord && { sourceRecord },
+      ...failure.sentTo && { sentTo: failure.sentTo },
       lineage,
       pipelineId: run.pipeline.id,
       stageId: settings.id,

@@ -36,14 +36,6 @@ export class StageRun implements LaneStage {
   readonly makesOutputs: boolean;
   readonly hasTimeout: boolean;
   readonly isCached: Workers["isCached"];
-  /** The first reason why a condition behind the stage failed. Undefined if none failed. */
-  conditionFailure: string | undefined;
-  /** Failed conditions of this version. A newer version may have corrected them. */
-  conditionFailures = 0;
-  /** The batches in which a condition behind the stage has read an empty text as 0, and the latest reason. */
-  emptyAsZero:
-    | { readonly batches: number; readonly reason: string }
-    | undefined;
   /** True while the stage must begin no new batch. Call `wake` after clearing it. */
   isHeld = false;
   /** True if the source of its next records had no room for outputs. Other sources can free that room. */
@@ -284,18 +276,6 @@ export class StageRun implements LaneStage {
   servicesChanged(): void {
     this.#service?.lookAgain();
     this.wake(true);
-  }
-
-  /** Counts failed conditions behind the stage. `reason` is that of one of them. */
-  conditionsFailed(failures: number, reason: string): void {
-    this.conditionFailure ??= reason;
-    this.conditionFailures += failures;
-  }
-
-  /** Counts a batch in which a condition behind the stage has read an empty text as 0. */
-  readAsZero(reason: string): void {
-    const batches = (this.emptyAsZero?.batches ?? 0) + 1;
-    this.emptyAsZero = { batches, reason };
   }
 
   /** The queues that wait for more records. */

@@ -148,7 +148,7 @@ function stageBox(
       ? "Causes the wait"
       : deadLetters > 0
       ? plural(deadLetters, "dead letter")
-      : stage.conditionFailure && "A condition fails");
+      : "");
   const isWorking = !problem && (stage.rate > 0 || isLimit);
   const tone = stage.severity
     ? severityTones[stage.severity]

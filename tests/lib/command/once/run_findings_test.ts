@@ -45,15 +45,13 @@ Deno.test("a run that filters all its records says by what", () => {
   );
 });
 
-Deno.test("a run that writes records still warns of failed conditions, of drops, and of a lookup without any answer", () => {
+Deno.test("a run that writes records still warns of drops, and of a lookup without any answer", () => {
   assertEquals(
     warningsOf({
-      in: { conditionFailures: 4, conditionFailure: "no n" },
       find: { processed: 3, missed: 3 },
       out: { dropped: 2 },
     }),
     [
-      'Conditions behind "in" failed 4 times, and counted as false: no n',
       'The lookup "find" found nothing for any record. Check its "key_fields" and its query',
       'Records dropped by "on_unavailable" of "out": 2',
     ],

@@ -26,14 +26,14 @@ Deno.test("status --check fails while a problem is open, and its history survive
   // An open producer would dial during the restart, and grpc-js keeps a timer after a refused dial.
   await source.close();
   const { code, stdout } = await run("status", "--check");
-  assertMatch(stdout, /^Problem at line\/numbers on router 1 \(warning, cond/m);
+  assertMatch(stdout, /^Problem at line\/numbers on router 1 \(warning, dead/m);
   assertEquals([code, (await run("status")).code], [1, 0]);
 
-  await run("disable", "line");
+  await run("letters", "discard", "--pipeline", "line");
   assertEquals((await run("status", "--check")).code, 0);
   await setup.router.close();
   await setup.boot(new URL(setup.url).host);
-  assertMatch((await run("problems")).stdout, /Z .*Z .*condition_failing/);
+  assertMatch((await run("problems")).stdout, /Z .*Z .*dead_letters/);
 });
 
 Deno.test("a sidecar that does not answer is a problem", async () => {

@@ -65,34 +65,6 @@ Deno.test("status shows the number of a stage type that only a newer router know
   assertEquals(table[1]!.slice(0, 3), ["orders", "in", "99"]);
 });
 
-Deno.test("status shows a condition that fails on records", async () => {
-  const config = pipelineConfig({ id: "orders" });
-  const failed = {
-    ...stage,
-    recordsProcessed: 20n,
-    conditionFailures: 20n,
-    conditionFailure: '"record.payload.name / 60 > 5" failed: no such overload',
-  };
-  const table = await tableOf({
-    config,
-    status: {
-      enabled: true,
-      stageStatuses: { in: failed },
-      sidecarStatuses: {},
-      mirrors: {},
-      lags: {},
-      lagWarnings: [],
-      excludedRouters: [],
-      deadLetters: {},
-      gaps: {},
-    },
-  });
-  assertEquals(
-    table[1]!.at(-1),
-    'condition counted as false 20 times: "record.payload.name / 60 > 5" failed: no such overload',
-  );
-});
-
 Deno.test("status counts filtered records and dead letters separately from forwarded ones", async () => {
   const config = pipelineConfig({ id: "orders" });
   const table = await tableOf({

@@ -24,6 +24,14 @@ Deno.test("splitRecords() returns the joined records in separate memory", () => 
   ]);
 });
 
+Deno.test("splitRecords() returns the stages that have the record", () => {
+  const sentTo = ["archive", "é"];
+  for (const more of [{}, { sourceRecord: record }]) {
+    const records = { record, sentTo, ...more };
+    assertEquals(splitRecords(joinRecords(records)), records);
+  }
+});
+
 Deno.test("splitRecords() leaves a single record and malformed bytes as they are", () => {
   assertEquals(splitRecords(joinRecords({ record })), { record });
   assertEquals(splitRecords(record.subarray(0, 3)), {

@@ -1,8 +1,9 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import {
   loopValuesMax,
   patternCharsMax,
 } from "../../../../lib/records/limits.ts";
+import { withStages } from "../../../../lib/records/pipeline/pipeline.ts";
 import {
   batches,
   straight,
@@ -73,15 +74,8 @@ Deno.test("Flow sends a record along every edge whose condition is true, and ack
       12,
     ],
   );
-  const { conditionFailures, conditionFailure } = world.flow.report("orders")!
-    .stages.get("orders")!;
-  assertEquals(
-    [conditionFailures, conditionFailure],
-    [
-      1,
-      '"record.payload.delay > 15" failed: No such key: payload at character 8',
-    ],
-  );
+  assertEquals(world.deadSequences, [12]);
+  assertMatch(world.letters[0]!.errorMessage, /15" failed: the payload is not/);
   world.serve("vip", writesAll);
   world.flow.servicesChanged();
   world.time.pass(10);
@@ -233,6 +227,46 @@ Deno.test("Flow sends a whole batch above a bound along the other edges, and mak
   world.time.pass(100);
   assertEquals(sinks.map((id) => got(world, id)), [[], [1], [1]]);
   assertEquals([world.letters.length, world.flow.inFlight.bytes], [1, 0]);
+  world.flow.close();
+});
+
+Deno.test("Flow gives a mirror the change on which another edge fails, and replays it only past the mirror", async () => {
+  const world = new FlowWorld();
+  for (const sink of ["large", "mirror"]) world.serve(sink, writesAll);
+  const setCondition = (expression: string) =>
+    world.flow.setPipeline(withStages(
+      validPipeline({
+        stages: [
+          stage("orders", "source"),
+          stage("large", "sink"),
+          stage("mirror", "sink"),
+        ],
+        edges: [
+          edge("orders", "large", { expression }),
+          edge("orders", "mirror"),
+        ],
+      }),
+      (each) => each.id === "large" ? each : { ...each, stopsAtFailure: true },
+    ));
+  setCondition("record.json > 10");
+  world.source().push([order(1, { payload: json("50") })]);
+  world.time.pass(100);
+  const [letter] = world.letters;
+  assertEquals([got(world, "mirror"), letter!.sentTo], [[1], ["mirror"]]);
+
+  setCondition("double(record.json) > 10");
+  const replay = (to: readonly string[]) =>
+    world.replayOne({
+      ...letter!,
+      letterId: "a",
+      sentOn: { from: "orders", to },
+    });
+  await assertRejects(() => replay([]), Error, "would reach a mirror");
+  const outcome = replay(letter!.sentTo!);
+  world.time.pass(100);
+  assertEquals(await outcome, { kind: "settled" });
+  assertEquals([got(world, "mirror"), got(world, "large")], [[1], [1]]);
+  assertEquals(world.flow.inFlight.bytes, 0);
   world.flow.close();
 });
 

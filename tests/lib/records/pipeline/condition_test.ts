@@ -29,16 +29,16 @@ function compile(message: Message): { condition: Condition; keys: string[] } {
   return { condition, keys: [...compiler.metadataKeys] };
 }
 
-/** Which of the records above match the condition, and how many expressions failed. */
+/** Which of the records above match the condition. On "!", it fails. */
 function holding(message: Message): string {
   const { condition, keys } = compile(message);
   const reader = new RecordReader(keys);
   reader.open(viewOf(records));
   const held = records.map((_, i) => {
     reader.seek(i);
-    return condition.holds(reader) ? "+" : "-";
+    return { true: "+", false: "-" }[`${condition.holds(reader)}`] ?? "!";
   });
-  return held.join("") + (reader.failures > 0 ? ` ${reader.failures}` : "");
+  return held.join("");
 }
 
 function faultsIn(message: Message): string[] {
@@ -76,14 +76,14 @@ Deno.test("Condition matches by metadata, and never without the entry", () => {
   assertEquals(match("nope", "*"), "---");
 });
 
-Deno.test("Condition matches by expression, and a failed expression counts as false", () => {
+Deno.test("Condition matches by expression, and a missing field is no match", () => {
   assertEquals(holding({ expression: "record.type == 'order.paid'" }), "-+-");
-  assertEquals(holding({ expression: "record.metadata.tier == '1'" }), "+-- 2");
+  assertEquals(holding({ expression: "record.metadata.tier == '1'" }), "+--");
   assertEquals(
     holding({
       not: { condition: { expression: "record.metadata.tier == '1'" } },
     }),
-    "-++ 2",
+    "-++",
   );
 });
 
@@ -99,6 +99,32 @@ Deno.test("Condition combines others with and, or and not", () => {
     "+--",
   );
   assertEquals(holding({ and: of({ or: of(tier, order) }, order) }), "++-");
+});
+
+Deno.test("Condition fails if its result depends on an expression that fails", () => {
+  const failing = { expression: "int(record.metadata.region) > 1" };
+  const not = (condition: Message) => ({ not: { condition } });
+  assertEquals(holding(failing), "!!-");
+  assertEquals(holding(not(failing)), "!!+");
+  for (const conditions of [[failing, tier], [tier, failing]]) {
+    assertEquals(holding({ and: { conditions } }), "!--");
+    assertEquals(holding({ or: { conditions } }), "+!-");
+    assertEquals(holding(not({ or: { conditions } })), "-!+");
+  }
+});
+
+Deno.test("ConditionCompiler.compile() refuses a bad time, duration or zone, unless the pipeline is stored", () => {
+  const expressions = [
+    "record.event_time > timestamp('2026-06-01')",
+    "record.event_time > timestamp(0) + duration('1d')",
+    "record.event_time.getHours('Mars/Olympus') > 1",
+  ];
+  for (const expression of expressions) {
+    assertEquals(faultsIn({ expression }).length, 1, expression);
+    const stored = new Faults(true);
+    new ConditionCompiler(stored).compile({ expression }, "condition");
+    assert(stored.none, expression);
+  }
 });
 
 Deno.test("Condition is constant if it does not depend on the record", () => {

@@ -65,7 +65,8 @@ Deno.test("expressions read metadata as a map", () => {
     "int(record.metadata.n) > 5",
     "record.metadata.exists(k, k.startsWith('re'))",
   ]);
-  check("fails", ["record.metadata['x'] == 'a'", "int('x') > 5"]);
+  check("missing", ["record.metadata['x'] == 'a'"]);
+  check("fails", ["int('x') > 5", "int('') < 5", "uint('') < 5u"]);
 });
 
 Deno.test("expressions do not fail if the other side of && or || decides", () => {
@@ -117,10 +118,12 @@ Deno.test("expressions read a JSON payload", () => {
     "has(record.payload)",
     "record.payload.flag",
   ]);
-  check("fails", [
+  check("missing", [
     "record.payload.missing == 1",
     "record.payload.items[2].sku == 'b'",
     "has(record.payload.deep.x.y)",
+  ]);
+  check("fails", [
     "record.payload.name + 1 == 4",
     "record.payload.name",
   ]);

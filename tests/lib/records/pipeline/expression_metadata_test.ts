@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { ConditionCompiler } from "../../../../lib/records/pipeline/condition.ts";
+import { compileExpression } from "../../../../lib/records/pipeline/expression.ts";
 import { Faults } from "../../../../lib/records/pipeline/faults.ts";
 import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";
 import { viewOf } from "../../../fixtures/flow/pipelines.ts";
@@ -12,14 +13,15 @@ const records = [
 ];
 
 /**
- * Which records match ("!": the expression failed), and how often the metadata of a record was fully
+ * Which records match ("!": the entry is missing), and how often the metadata of a record was fully
  * decoded.
  */
 function outcome(source: string): string {
   const faults = new Faults();
   const compiler = new ConditionCompiler(faults);
-  const { holds } = compiler.compile({ expression: source }, "condition");
+  compiler.compile({ expression: source }, "condition");
   assertEquals(faults.list(), [], source);
+  const { expression } = compileExpression(source);
   const reader = new RecordReader(compiler.metadataKeys);
   const view = viewOf(records);
   const all = view.metadata.bind(view);
@@ -31,8 +33,8 @@ function outcome(source: string): string {
   reader.open(view);
   const held = records.map((_, i) => {
     reader.seek(i);
-    const { failures } = reader;
-    return holds(reader) ? "+" : reader.failures > failures ? "!" : "-";
+    const value = expression.test(reader.expressionRecord);
+    return { true: "+", false: "-", undefined: "!" }[`${value}`];
   });
   return `${held.join("")} ${whole}`;
 }

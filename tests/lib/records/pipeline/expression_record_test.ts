@@ -32,7 +32,7 @@ Deno.test("ExpressionRecord has every field of the record", () => {
   assertEquals(record.type, "order");
   assertEquals([...record.key], [107]);
   assertEquals([...record.metadata], [["region", "eu"]]);
-  assertEquals(record.event_time?.valueOf(), 5_006);
+  assertEquals(record.event_time?.nanos, 5_006_000_000n);
   assertEquals(record.source_id, "s");
   assertEquals(record.partition.value, 4_294_967_295n);
   assertEquals(record.sequence.value, 2n ** 64n - 1n);

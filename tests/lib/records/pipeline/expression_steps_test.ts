@@ -1,11 +1,9 @@
-import {
-  assert,
-  assertEquals,
-  assertStrictEquals,
-  assertThrows,
-} from "@std/assert";
+import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { environment } from "../../../../lib/records/pipeline/expression_environment.ts";
-import { installSteps } from "../../../../lib/records/pipeline/expression_steps.ts";
+import {
+  installSteps,
+  missing,
+} from "../../../../lib/records/pipeline/expression_steps.ts";
 import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";
 import { viewOf } from "../../../fixtures/flow/pipelines.ts";
 
@@ -33,15 +31,15 @@ Deno.test("a missing field gives all records one error, without a throw", () => 
     "record.json.x.exists(each, each == 1)",
   ];
   for (const source of sources) {
-    const [first, second] = resultsOf(source);
-    assert(`${first}`.includes("No such key: x"), source);
-    assertStrictEquals(first, second, source);
+    for (const result of resultsOf(source)) {
+      assertStrictEquals(result, missing, source);
+    }
   }
 });
 
 Deno.test("a missing field is no value in a loop", () => {
   const source = "[0, 1].map(n, n == 0 ? 1 : record.json.x)[0] == 1";
-  assertThrows(() => resultsOf(source), Error, "No such key: x");
+  assertStrictEquals(resultsOf(source)[0], missing);
 });
 
 Deno.test("an expression parses no object or list on the way to a field", () => {

@@ -26,11 +26,12 @@ function reasonFor(source: string): string {
   return result.reason;
 }
 
-function testOn(payload: string, source: string): boolean | undefined {
+function testOn(payload: string, source: string) {
   const reader = new RecordReader([]);
   reader.open(viewOf([{ payload: new TextEncoder().encode(payload) }]));
   reader.seek(0);
-  return compiled(source).test(reader.expressionRecord);
+  const value = compiled(source).test(reader.expressionRecord) ?? "missing";
+  return typeof value === "object" ? "fails" : value;
 }
 
 Deno.test("compileExpression() says what is wrong, and where", () => {
@@ -82,23 +83,105 @@ Deno.test("compileExpression() returns an expression that lists the fields it re
   assertEquals(reads("has(record.payload.a.b)"), ["payload"]);
 });
 
-Deno.test("Expression.test() is undefined unless the result is true or false", () => {
-  assertEquals(testOn('{"a": true}', "record.payload.a"), true);
-  assertEquals(testOn('{"a": 1}', "record.payload.a"), undefined);
-  assertEquals(testOn("{}", "record.payload.a == 1"), undefined);
-  assertEquals(testOn("not JSON", "record.payload.a == 1"), undefined);
-  assertEquals(testOn("not JSON", "has(record.payload)"), false);
+/** `X` is the payload. */
+function assertEach(payload: string, expected: unknown, texts: string[]): void {
+  for (const text of texts) {
+    const source = text.replaceAll("X", "record.json");
+    assertEquals(testOn(payload, source), expected, `${text} of ${payload}`);
+  }
+}
+
+Deno.test("Expression.test() has no value if it needs a field that is missing or null", () => {
+  const texts = [
+    "X.a",
+    "!X.a",
+    "X.a > 1",
+    "-X.a < 1",
+    "1 + X.a > 1",
+    "'a' < X.a",
+    "X.a && true",
+    "false || X.a",
+    "X.a ? true : false",
+    "X.a.b == 1",
+    "X.a[0] == 1",
+    "X.list[X.a] == 1",
+    "X.list[1] == 1",
+    "(X.list + [1])[2] == 1",
+    "1 in X.a",
+    "size(X.a) > 0",
+    "int(X.a) > 0",
+    "X.a.startsWith('a')",
+    "'a'.contains(X.a)",
+    "timestamp(X.a) > timestamp(0)",
+    "X.a.all(x, x > 0)",
+    "X.list.exists(x, X.a)",
+    "X.list.filter(x, X.a > x) == []",
+    "[X.a][0] > 1",
+    "(1 / 0 == 1 || true) && X.a",
+  ];
+  assertEach('{"list":[1]}', "missing", texts);
+  assertEach('{"list":[1],"a":null}', "missing", texts);
+  assertEach('{"a":null}', true, ["X.a == null", "X.a != 1", "X.a in [null]"]);
+  assertEach("", "missing", ["X.a > 1", "has(X.a)"]);
 });
 
-Deno.test("Expression.test() is undefined if a loop would handle too many values", () => {
+Deno.test("Expression.test() fails on a value, also beside a missing field", () => {
+  assertEach('{"n":1,"text":"a","list":[{},{"n":"a"}],"nil":null}', "fails", [
+    "X.n",
+    "!X.n",
+    "X.n && true",
+    "X.list > 1",
+    "!(X.text > 1)",
+    "X.n.startsWith('a')",
+    "X.n.all(x, true)",
+    "X.text.a == 1",
+    "X.list.n == 1",
+    "X[0] == 1",
+    "X.list[-1] == 1",
+    "[1][X.n] == 1",
+    "{'b': 1}[X.text] == 1",
+    "timestamp(0).nanos == 0",
+    "X.no || X.text > 1",
+    "X.text > 1 || X.no",
+    "X.nil && X.text > 1",
+    "X.text > 1 && X.nil",
+    "X.text > 1 || [X.no][0]",
+    "X.nil != null || X.list > 1",
+    "X.list.exists(x, x.n > 1)",
+    "X.list.all(x, x.n)",
+  ]);
+});
+
+Deno.test("Expression.test() has a value if the failure does not decide", () => {
+  assertEach('{"text":"a","list":["a",2]}', true, [
+    "true || X.text > 1",
+    "X.text > 1 || true",
+    "!(X.text > 1 && false)",
+    "X.text == 1 || true",
+    "X.list.exists(x, x > 1)",
+    "!has(X.text.a)",
+  ]);
+});
+
+Deno.test("Expression.test() fails on a payload that is not JSON, unless it tests for that", () => {
+  assertEach('{"a": 1', "fails", [
+    "X.a == 1",
+    "X == 1",
+    "has(X.a)",
+    "'a' in X",
+  ]);
+  assertEach('{"a": 1', false, ["has(X)", "has(X) && X.a == 1"]);
+});
+
+Deno.test("Expression.test() fails if a loop would handle too many values", () => {
   const numbers = (count: number): string =>
     JSON.stringify(Array(count).fill(1));
   const once = "record.payload.all(x, x == 1)";
   assertEquals(testOn(numbers(loopValuesMax - 1), once), true);
-  assertEquals(testOn(numbers(loopValuesMax), once), undefined);
+  assertEquals(testOn(numbers(loopValuesMax), once), "fails");
   const twice = "record.payload.all(x, record.payload.exists(y, x == y))";
   assertEquals(testOn(numbers(nestedLoopValuesMax - 1), twice), true);
-  assertEquals(testOn(numbers(nestedLoopValuesMax), twice), undefined);
+  assertEquals(testOn(numbers(nestedLoopValuesMax), twice), "fails");
   // Without a loop, the number of values does not matter.
   assertEquals(testOn(numbers(loopValuesMax), "record.payload[7] == 1"), true);
 });

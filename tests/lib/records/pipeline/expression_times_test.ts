@@ -4,13 +4,12 @@ import { environment } from "../../../../lib/records/pipeline/expression_environ
 import { inspectExpression } from "../../../../lib/records/pipeline/expression_tree.ts";
 import { checkExpressions as check } from "../../../fixtures/flow/expressions.ts";
 
-/** The value or the error of an expression. With `isReplaced` false, the library's own functions give it. */
-function valueOf(source: string, isReplaced = true): string {
+/** The value or the error of an expression. */
+function valueOf(source: string): string {
   const program = environment.parse(source);
-  if (isReplaced) inspectExpression(program.ast);
+  inspectExpression(program.ast);
   try {
-    const value = program();
-    return value instanceof Date ? value.toISOString() : `${value}`;
+    return `${program()}`;
   } catch (error) {
     return (error as Error).message;
   }
@@ -93,65 +92,58 @@ Deno.test("no getter of times depends on the machine's zone", () => {
   }
 });
 
-Deno.test("the functions for times keep the library's values and errors", () => {
-  const time = "timestamp('2026-07-31T23:00:00Z')";
-  const operands = [
-    ..."0 -1 253402300799 253402300800 -62135596801 9223372036854775807"
-      .split(" "),
-    "'2026-06-01'",
-    "'2026-06-01T00:00'",
-    "'2026-07-31T08:00:00.123456789Z'",
-    "'2026-07-31 08:00:00.123456+02'",
-    "'Fri, 31 Jul 2026 08:00:00 GMT'",
-    "'2026-07-31T08:00:00.123456 is no time'",
-    "'0000-01-01T00:00:00Z'",
-  ];
-  const sources = [
-    ...operands.map((operand) => `timestamp(${operand})`),
-    ...Object.keys(getters).flatMap((name) =>
-      ["''", "'Mars/Olympus'", "'02:00'", "'europe/berlin'", "dyn('CET')"]
-        .map((zone) => `dyn(${time}).${name}(${zone})`)
-    ),
-    ...["Hours", "Minutes", "Seconds", "Milliseconds"].flatMap((unit) =>
-      ["3723.5s", "-3723.5s"].map((text) => `duration('${text}').get${unit}()`)
-    ),
-  ];
-  onMachineIn("UTC", () => {
-    for (const source of sources) {
-      assertEquals(valueOf(source), valueOf(source, false), source);
-    }
-  });
+Deno.test("the getters fail on an unknown zone, and give the whole length of a duration", () => {
+  for (const name of Object.keys(getters)) {
+    const inZone = (zone: string) =>
+      `timestamp(0).${name}(dyn('${zone}')) >= 0`;
+    check("fails", ["", "Mars/Olympus", "02:00"].map(inZone));
+    check(true, ["europe/berlin", "CET"].map(inZone));
+  }
+  const lengthsOf = (text: string) =>
+    ["Hours", "Minutes", "Seconds", "Milliseconds"]
+      .map((unit) => valueOf(`duration('${text}').get${unit}()`)).join();
+  assertEquals(lengthsOf("3723.5s"), "1,62,3723,3723500");
+  assertEquals(lengthsOf("-3723.5s"), "-1,-62,-3723,-3723500");
 });
 
-Deno.test("timestamp() reads a long fraction with an offset, and keeps milliseconds", () => {
+Deno.test("timestamp() reads a long fraction with an offset", () => {
   const texts = [
-    "2026-07-31T08:00:00.012999+00:00",
-    "2026-07-31T08:00:00.01299+00:00",
-    "2026-07-31T10:00:00.012999999+02:00",
-    "2026-07-31T01:00:00.0120000-07:00",
-    "2026-07-31 13:30:00.012345+05:30",
-    "2026-07-31T10:00:00.012345+0200",
+    "2026-07-31T08:00:00.012345678+00:00",
+    "2026-07-31T10:00:00.012345678+02:00",
+    "2026-07-31T01:00:00.012345678-07:00",
+    "2026-07-31 13:30:00.012345678+05:30",
+    "2026-07-31 10:00:00.012345678+02",
     "2026-07-31T08:00:00.012345678901Z",
   ];
-  const expected = "timestamp('2026-07-31T08:00:00.012Z')";
+  const expected = "'2026-07-31T08:00:00.012345678Z'";
   onMachineIn("Europe/Berlin", () =>
     check(
       true,
       texts.flatMap((text) => [
-        `timestamp('${text}') == ${expected}`,
-        `['${text}'].all(x, timestamp(dyn(x)) == ${expected})`,
+        `string(timestamp('${text}')) == ${expected}`,
+        `['${text}'].all(x, timestamp(dyn(x)) == timestamp(${expected}))`,
       ]),
     ));
 });
 
-Deno.test("timestamp() has the limits that the manual states", () => {
-  check("fails", ["timestamp('2026-06-01') < record.event_time"]);
-  check(true, ["timestamp('2026-06-01T00:00:00Z') > record.event_time"]);
-  onMachineIn("Europe/Berlin", () =>
-    assertEquals(
-      valueOf("timestamp('01/08/2026 08:00:00.000')"),
-      "2026-01-08T07:00:00.000Z",
-    ));
+Deno.test("comparisons and differences of times keep nanoseconds", () => {
+  const early = "timestamp('2026-07-31T08:00:00Z')";
+  const late = "timestamp('2026-07-31T08:00:00.000000001Z')";
+  const year = "duration('8760h')";
+  check(true, [
+    `${early} < ${late} && ${late} > ${early} && ${early} != ${late}`,
+    `!(${early} >= ${late} || ${late} <= ${early} || ${early} in [${late}])`,
+    `${late} - ${early} == duration('1ns')`,
+    `${early} - ${late} == duration('-1ns')`,
+    `${early} + duration('1ns') == ${late}`,
+    `duration('1ns') + ${early} == ${late}`,
+    `${late} - duration('1ns') == ${early}`,
+    `${late} + ${year} - ${early} > ${year}`,
+    "duration('-0.5s') + duration('0.25s') == duration('0s') - duration('0.25s')",
+    `type(${early}) == google.protobuf.Timestamp`,
+    `type(${year}) == google.protobuf.Duration`,
+  ]);
+  check("fails", [`timestamp('9999-12-31T00:00:00Z') + ${year} > ${early}`]);
 });
 
 /** The number of formatters that `getHours` makes for these zones. */
@@ -184,11 +176,11 @@ Deno.test("a zone has one formatter, until there are too many zones", () => {
   assertEquals(formattersFor(["Asia/Tokyo"]), 1);
 });
 
-Deno.test("timestamp() reads a time without a zone alike with and without a fraction", () => {
+Deno.test("timestamp() reads a time without a zone as UTC", () => {
   onMachineIn("Europe/Berlin", () => {
     for (const time of ["T08:00:00", " 08:00:00", "T08:00:00.000000"]) {
       const value = valueOf(`timestamp("2026-07-31${time}")`);
-      assertEquals(value, "2026-07-31T06:00:00.000Z");
+      assertEquals(value, "2026-07-31T08:00:00Z");
     }
   });
 });

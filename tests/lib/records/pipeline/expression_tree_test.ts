@@ -1,8 +1,6 @@
 import { assertEquals } from "@std/assert";
-import {
-  environment,
-  replacedPrefix,
-} from "../../../../lib/records/pipeline/expression_environment.ts";
+import { environment } from "../../../../lib/records/pipeline/expression_environment.ts";
+import { replacedPrefix } from "../../../../lib/records/pipeline/expression_library.ts";
 import {
   type ExpressionTree,
   inspectExpression,

@@ -22,21 +22,10 @@ Deno.test("towardGoals keeps a replayed record from the branches that have had i
     0,
     new Router(pipeline).route(0, view),
     view.count,
-    (i) => records[i]![1] && { stageId: records[i]![1], hadMismatch: false },
+    (i) => records[i]![1],
   );
   assertEquals(
     [...targets.map(({ records }) => `${records}`), `${unrouted}`],
     ["0,2,5", "0,1,5", "3", "4"],
   );
-});
-
-Deno.test("towardGoals lets a record take the edges that a mismatch may have closed", () => {
-  const big = { expression: "record.payload > 1" };
-  const pipeline = fanOut([undefined, big, { recordType: "*" }, big]);
-  const view = viewOf([{ payload: new TextEncoder().encode("2") }]);
-  const routed = new Router(pipeline).route(0, view);
-  const sinksOf = (hadMismatch: boolean) =>
-    towardGoals(pipeline, 0, routed, 1, () => ({ stageId: "3", hadMismatch }))
-      .targets.map(({ stage }) => pipeline.stages[stage]!.id);
-  assertEquals([sinksOf(false), sinksOf(true)], [["3"], ["1", "3"]]);
 });

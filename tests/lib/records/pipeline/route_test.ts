@@ -128,17 +128,24 @@ Deno.test("Router.route() reads no record if the first rule always matches", () 
   assertEquals(routed(pipeline), ["2: all", "unrouted: "]);
 });
 
-Deno.test("Router.route() counts failed expressions separately for each batch", () => {
-  const router = new Router(fanOut([{
-    expression: "record.metadata.x == 'y' || record.type == 'b'",
-  }]));
+const failsOnA = {
+  expression:
+    "record.type == 'a' ? int(record.type) > 1 : record.metadata.x == 'y'",
+};
+
+Deno.test("Router.route() names the records on which a condition fails, separately for each batch", () => {
+  const router = new Router(fanOut([failsOnA, type("a")]));
   const first = router.route(0, view);
-  assertEquals([first.failures, ...shown(first)], [
-    4,
-    "1: 1",
-    "unrouted: 0 2 3 4",
+  assertEquals(shown(first), ["2: 0 3", "unrouted: all"]);
+  assertEquals([...first.failures!.keys()], [0, 3]);
+  assertEquals(router.route(0, view, Uint32Array.of(1)).failures, undefined);
+});
+
+Deno.test("Router.route() lets no later rule take a record on which a rule fails", () => {
+  assertEquals(routed(byRules([9, ["1"], failsOnA], [8, ["2"], type("*")])), [
+    "2: 1 2 4",
+    "unrouted: 0 3",
   ]);
-  assertEquals(router.route(0, view, Uint32Array.of(1)).failures, 0);
 });
 
 Deno.test("Router.route() returns lists that later batches do not change", () => {

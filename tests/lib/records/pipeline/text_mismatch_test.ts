@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { environment } from "../../../../lib/records/pipeline/expression_environment.ts";
+import { inspectExpression } from "../../../../lib/records/pipeline/expression_tree.ts";
 import { RecordReader } from "../../../../lib/records/pipeline/record_reader.ts";
 import { Router } from "../../../../lib/records/pipeline/route.ts";
 import type { CompiledPipeline } from "../../../../lib/records/pipeline/types.ts";
@@ -23,9 +24,8 @@ function viewWith(x: unknown) {
 }
 
 function fateOf(pipeline: CompiledPipeline, x: unknown): string {
-  const { targets, mismatches } = new Router(pipeline, true)
-    .route(0, viewWith(x));
-  return targets.length > 0 ? "taken" : mismatches?.get(0) ?? "filtered";
+  const { targets, failures } = new Router(pipeline).route(0, viewWith(x));
+  return failures?.get(0) ?? (targets.length > 0 ? "taken" : "filtered");
 }
 
 const cases: readonly [string, unknown, RegExp][] = [
@@ -40,7 +40,13 @@ const cases: readonly [string, unknown, RegExp][] = [
   ["X[0] < X[1]", ["10", "20"], /taken/],
   ["X > '10'", "9", /taken/],
   ["X == 1", "1", /x is text/],
-  ["X == 1u", "2", /x is text/],
+  ["X == 1u", "1", /x is text/],
+  ["X == 1u", "2", /filtered/],
+  ["X == 1000", "1,000", /x is text/],
+  ["X == true", "yes", /not a boolean/],
+  ["X == true", "false", /filtered/],
+  ["X == timestamp(0)", "1970-01-01T00:00:00Z", /not a time/],
+  ["string(X[0]) > string(X[1])", ["9", "10"], /taken/],
   ["X != 0", "0.0", /x is text/],
   ["X != 0", "1", /taken/],
   ["!(X == 0)", "0", /x is text/],
@@ -58,6 +64,10 @@ const cases: readonly [string, unknown, RegExp][] = [
   ["X ? true : false", "true", /not a boolean/],
   ["X > timestamp(0)", "2026-01-01T00:00:00Z", /not a time. Write timestamp/],
   ["int(X) > 10", "19.99", /int\(\) cannot read/],
+  ["double(X) > 10", "n/a", /double\(\) cannot read/],
+  ["int(X) < 10", "", /x is empty/],
+  ["X != '' && int(X) < 10", "", /filtered/],
+  ["int(X) < 10 && X != ''", "", /filtered/],
   ["X > 1 || record.payload.y > 1", "5", /x is text/],
   ["X == '7'", 7, /x is a number, not text. Write '7' without quotes/],
   ["X in ['7', '8']", 7, /x is a number/],
@@ -65,7 +75,6 @@ const cases: readonly [string, unknown, RegExp][] = [
   ["record.payload.y > 10", "50", /filtered/],
   ["X > 10", null, /filtered/],
   ["X == null", "1", /filtered/],
-  ["double(X) > 10", "n/a", /filtered/],
   ["double(X) > 10", "5", /filtered/],
   ["X != '' && X > 10", 5, /filtered/],
   ["X == 1 || X == '1'", "2", /filtered/],
@@ -75,39 +84,33 @@ const cases: readonly [string, unknown, RegExp][] = [
   ["X + 'a' == 'ba'", "b", /taken/],
 ];
 
-Deno.test("a strict Router names each use of a text as another value, and no other failure", () => {
+Deno.test("a Router names each use of a text as another value", () => {
   for (const [text, x, fate] of cases) {
     assertMatch(fateOf(fanOut([where(text)]), x), fate, `${text} of ${x}`);
   }
 });
 
-Deno.test("any other Router takes the records for which CEL says true, and counts each mismatch", () => {
+Deno.test("unless a condition fails, a Router takes the records for which CEL says true", () => {
   const values = [...cases.map(([, x]) => x), true, 1, {}, [1], [null], []];
-  for (const [text, own, fate] of cases) {
+  for (const [text] of cases) {
     const condition = where(text), router = new Router(fanOut([condition]));
     const program = environment.parse(condition.expression);
+    inspectExpression(program.ast);
     for (const x of values) {
       const reader = new RecordReader([]);
       reader.open(viewWith(x));
       let holds = false;
       try {
         holds = program(reader.expressionRecord.variables) === true;
-      } catch { /* A failure counts as false. */ }
-      const { targets, mismatches } = router.route(0, viewWith(x));
-      assertEquals([text, x, targets.length > 0], [text, x, holds]);
-      assertEquals(mismatches, undefined);
+      } catch { /* A field is missing, or the router fails too. */ }
+      const { targets, failures } = router.route(0, viewWith(x));
+      const expected = holds && !failures;
+      assertEquals([text, x, targets.length > 0], [text, x, expected]);
     }
-    if (/taken|filtered/.test(fate.source)) continue;
-    assertMatch(router.route(0, viewWith(own)).failure!, fate);
   }
 });
 
-Deno.test("a Router says that a condition has failed on a null", () => {
-  const router = new Router(fanOut([where("X > 10")]));
-  assertMatch(router.route(0, viewWith(null)).failure!, /a field is null/);
-});
-
-Deno.test("a strict Router does not let `not` or a later rule take what a mismatch has kept from its edge", () => {
+Deno.test("a Router does not let `not` or a later rule take what a mismatch has kept from its edge", () => {
   const big = where("X > 10");
   const edges = fanOut([big, { not: { condition: big } }]);
   const routingRules = [rule(1, ["big"], big), rule(0, ["small"])];
@@ -121,7 +124,6 @@ Deno.test("a strict Router does not let `not` or a later rule take what a mismat
   });
   for (const pipeline of [edges, rules]) {
     assertMatch(fateOf(pipeline, "50"), /x is text/);
-    assertEquals(fateOf(pipeline, "5"), "taken");
+    assertEquals(fateOf(pipeline, 5), "taken");
   }
-  assertEquals(fateOf(fanOut([big, undefined]), "50"), "taken");
 });

@@ -10,9 +10,10 @@ import {
   viewOf,
 } from "../../../fixtures/flow/pipelines.ts";
 
-const view = viewOf(
-  ["a", unreadableType, "b"].map((recordType) => ({ recordType })),
-);
+const view = viewOf(["a", unreadableType, "b"].map((recordType) => ({
+  recordType,
+  payload: new TextEncoder().encode(recordType === unreadableType ? "{" : "1"),
+})));
 const isUnreadable = { recordType: unreadableType };
 const isReadable = { not: { condition: isUnreadable } };
 const file = {
@@ -45,6 +46,12 @@ Deno.test("an unreadable record of a connector takes only the edges that ask for
   assertEquals(routed([isReadable, isReadable]), "0,2 | 0,2 |  | 1");
   const isA = { recordType: "a" };
   assertEquals(routed([isA, isA]), "0 | 0 | 2 | 1");
+});
+
+Deno.test("an unreadable record has no fields, so a condition on its JSON does not fail", () => {
+  const isOne = { expression: "record.json == 1" };
+  assertEquals(routed([isOne, isUnreadable]), "0,2 | 1 |  | ");
+  assertEquals(routed([isOne, isOne]), "0,2 | 0,2 |  | 1");
 });
 
 Deno.test("an unreadable record follows the rules if one of them names its type", () => {

@@ -17,7 +17,6 @@ Deno.test("sumOf() adds the counts of two processes, and keeps the troubles of b
     recordsFiltered: 3n,
     avgLatencyMs: 8,
     trouble: "b is away",
-    conditionFailure: "no such field",
   };
   assertEquals(sumOf(one, other), {
     ...idleStatus,
@@ -25,7 +24,6 @@ Deno.test("sumOf() adds the counts of two processes, and keeps the troubles of b
     recordsFiltered: 3n,
     avgLatencyMs: 7,
     trouble: "a is away; b is away",
-    conditionFailure: "no such field",
   });
   assertEquals([sumOf(one, undefined), sumOf(undefined, one)], [one, one]);
 });

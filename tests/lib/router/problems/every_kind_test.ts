@@ -129,22 +129,6 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
     is.expiry.expiring.set("orders", { firstMs: 1 });
   },
   dead_letters: ({ is }) => is.counts = [{ ...source, count: 200 }],
-  condition_failing: (world) => {
-    const edges = [
-      edge("orders", "archive", { expression: "record.payload.a > 1" }),
-    ];
-    world.flow.setPipeline(straight({}, { edges }));
-    world.time.after(5 * minuteMs, () => world.source().push(orders(1, 1)));
-  },
-  empty_as_zero: (world) => {
-    const edges = [
-      edge("orders", "archive", {
-        expression: "int(record.type.substring(0, 0)) > 1",
-      }),
-    ];
-    world.flow.setPipeline(straight({}, { edges }));
-    world.time.after(5 * minuteMs, () => world.source().push(orders(1, 1)));
-  },
   file_refused: ({ is }) => is.errors = secret,
   stage_slow: (world) => {
     slowSink(world, 20_000, 20);
