@@ -10,7 +10,7 @@ export interface Allowance {
   readonly now: Readonly<Record<string, string | null>>;
 }
 
-function differing(old: Results, own: Results): string[] {
+export function differing(old: Results, own: Results): string[] {
   return [...new Set([...old.keys(), ...own.keys()])]
     .filter((name) => old.get(name) !== own.get(name));
 }
