@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "b7bdd02ea5c910453b3323dc63c68c209deaa02127dffeba1639827335b3b711";
+  "c5a324460b3d9793b9ab04b0a82dba40ca81fd0ff9ba832303c1626900fbe495";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

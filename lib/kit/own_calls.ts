@@ -29,18 +29,11 @@ export class OwnCalls implements ServiceHost {
   readonly #server: ServiceHost;
   readonly #name: string;
   readonly #encodedName: string;
-  readonly #registeredId: () => string | undefined;
 
-  /** `registeredId` returns the id of the service while it is registered. */
-  constructor(
-    server: ServiceHost,
-    name: string,
-    registeredId: () => string | undefined,
-  ) {
+  constructor(server: ServiceHost, name: string) {
     this.#server = server;
     this.#name = name;
     this.#encodedName = encodedName(name);
-    this.#registeredId = registeredId;
   }
 
   /** A missing method checks the header too, because a router believes UNIMPLEMENTED. */
@@ -76,7 +69,7 @@ export class OwnCalls implements ServiceHost {
   #check({ metadata }: CallContext): void {
     const called = metadata[serviceHeader]?.[0];
     if (called === undefined || called === this.#encodedName) return;
-    throw callForOther({ name: this.#name, serviceId: this.#registeredId() });
+    throw callForOther(this.#name);
   }
 }
 

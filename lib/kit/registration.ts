@@ -71,12 +71,6 @@ export class Registration {
     );
   }
 
-  /** The id of the service. Undefined while it is not registered. */
-  get registeredId(): string | undefined {
-    const { serviceId } = this.#options.service;
-    return this.#registrationId === "" ? undefined : serviceId;
-  }
-
   /** Waits for the router and registers, then sends heartbeats. Rejects if the router refuses. */
   async start(): Promise<void> {
     const registry = await waitForRouter(

@@ -193,11 +193,7 @@ export async function serveHandlers<
     validTokens && tokenGate(validTokens, report),
   );
   let registration: Registration | undefined;
-  const ownCalls = register && new OwnCalls(
-    server,
-    register.service.name,
-    () => registration?.registeredId,
-  );
+  const ownCalls = register && new OwnCalls(server, register.service.name);
   const host: ServiceHost = ownCalls ?? server;
   host.add(service, drainable(service, handlers, draining.signal, running));
   health.addTo(host);

@@ -45,8 +45,6 @@ interface Connection {
 export interface CalledService {
   /** The headers that name it. */
   readonly metadata: Readonly<Record<string, string>> | undefined;
-  /** Notes that a call with these headers has got an answer. */
-  answered(sent: CalledService["metadata"]): void;
   /** The error to throw for a failed call. It differs if another service has turned the call away. */
   errorFor(url: string, thrown: unknown): unknown;
 }
@@ -117,7 +115,6 @@ export class ChannelPool implements AsyncDisposable {
         ...timeoutMs === undefined ? {} : { timeoutMs },
         ...metadata ? { metadata } : {},
       });
-      service?.answered(metadata);
       return message;
     } catch (thrown) {
       const error = service?.errorFor(url, thrown) ?? thrown;
@@ -142,14 +139,10 @@ export class ChannelPool implements AsyncDisposable {
     const channel = await abortable(this.#channel(url, method), signal);
     const metadata = secret ? authorizationOf(secret) : service?.metadata;
     try {
-      const answers = channel.stream(method, onlyItem(request), {
+      yield* channel.stream(method, onlyItem(request), {
         signal,
         ...metadata && { metadata },
       });
-      for await (const answer of answers) {
-        service?.answered(metadata);
-        yield answer;
-      }
     } catch (thrown) {
       throw service?.errorFor(url, thrown) ?? thrown;
     }

@@ -17,7 +17,6 @@ import type { Random } from "../base/random.ts";
 import { routerListings } from "../metadata/state/listings.ts";
 import { groupIdsOf, type PodState } from "../metadata/state/pod_replicas.ts";
 import type { ChannelPool } from "../net/channel_pool.ts";
-import type { ListRegistrations } from "../records/replicas/called_name.ts";
 import type { CallsInFlight } from "./calls_in_flight.ts";
 import { ReplicaDirectory } from "./replicas/replica_directory.ts";
 
@@ -41,10 +40,6 @@ export interface Unregistered {
   readonly inProcess?: ReadonlyMap<string, ServiceInstance> | undefined;
 }
 
-interface DirectoryOptions extends Unregistered {
-  readonly registrations?: ListRegistrations;
-}
-
 export class StateDirectory implements ServiceDirectory {
   readonly #state: PodState;
   readonly #listed: ReplicaDirectory;
@@ -59,14 +54,14 @@ export class StateDirectory implements ServiceDirectory {
     outlets: OutletsPort,
     hosted: HostedPort,
     random: Random,
-    { addresses, inProcess, registrations }: DirectoryOptions = {},
+    { addresses, inProcess }: Unregistered = {},
   ) {
     this.#addresses = addresses;
     this.#inProcess = inProcess;
     this.#state = state;
     this.#outlets = outlets;
     this.#hosted = hosted;
-    this.#listed = new ReplicaDirectory(pool, random, registrations);
+    this.#listed = new ReplicaDirectory(pool, random);
   }
 
   get calls(): CallsInFlight {

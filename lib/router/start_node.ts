@@ -14,11 +14,9 @@ import { State } from "../metadata/state/state.ts";
 import type { StateEvent } from "../metadata/state/types.ts";
 import { KnownPeers } from "../metadata/store/known_peers.ts";
 import type { RaftStore } from "../metadata/store/store.ts";
-import type { ListRegistrations } from "../records/replicas/called_name.ts";
 import type { Presence } from "./members/presence.ts";
 import type { Membership } from "./membership.ts";
 import { OtherHistories } from "./recovery/other_histories.ts";
-import { routerRegistrations } from "./replicas/listed_registrations.ts";
 import type { ResolvedRouterOptions } from "./router_options.ts";
 import type { StartedParts } from "./started_parts.ts";
 
@@ -36,7 +34,6 @@ export interface StartedNode extends RouterPlace {
   readonly replicated: ReplicatedState;
   readonly store: RaftStore;
   readonly leases: LeaseKeeper;
-  readonly registrations: ListRegistrations;
   readonly peer: RaftPeer<StateEvent>;
   readonly gate: PeerGate;
   readonly leader: LeaderClient;
@@ -90,11 +87,12 @@ export async function startNode(
     systemScheduler,
   );
   started.add(leases).start();
-  const place = { nodeId, useTls: grpc.tls !== undefined, replicated, leases };
   return {
-    ...place,
+    nodeId,
+    useTls: grpc.tls !== undefined,
+    replicated,
+    leases,
     store,
-    registrations: started.add(routerRegistrations(place, dial)).list,
     peer: node.peer,
     gate: gate!,
     histories,

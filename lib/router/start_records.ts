@@ -307,7 +307,7 @@ async function openTargets(
   started: StartedParts,
   pulls: () => PullSupervisor | undefined,
 ) {
-  const { replicated, registrations, store: { identity } } = node;
+  const { replicated, store: { identity } } = node;
   const channels = started.add(
     ChannelPool.forServices({
       connectTimeoutMs: serviceConnectTimeoutMs,
@@ -386,7 +386,7 @@ async function openTargets(
     outlets,
     hosted,
     systemRandom,
-    { addresses, inProcess: local?.instances, registrations },
+    { addresses, inProcess: local?.instances },
   );
   const sinks = new SinkLetters(
     directory,

@@ -3,21 +3,13 @@
  * the sidecar's word for it, which the service need not know.
  */
 import type { LocalService, PodReplica } from "../../proto/messages/sidecar.ts";
-import {
-  CalledName,
-  type ListRegistrations,
-} from "../records/replicas/called_name.ts";
+import { CalledName } from "../records/replicas/called_name.ts";
 
 type PodService = Pick<LocalService, "serviceName" | "localEndpoint">;
 
 export class RegisteredNames {
-  readonly #list: ListRegistrations | undefined;
   /** By local endpoint, and then by name. */
   #names: Map<string, Map<string, CalledName>> = new Map();
-
-  constructor(list: ListRegistrations | undefined) {
-    this.#list = list;
-  }
 
   of(name: string, localEndpoint: string): CalledName | undefined {
     return this.#names.get(localEndpoint)?.get(name);
@@ -47,6 +39,6 @@ export class RegisteredNames {
     const url = own.find(({ service }) =>
       service!.serviceName === name && service!.localEndpoint === localEndpoint
     )?.registeredUrl;
-    return url ? new CalledName({ name, url }, this.#list) : undefined;
+    return url ? new CalledName(name) : undefined;
   }
 }

@@ -193,11 +193,7 @@ export interface ServiceIdentity {
    * "conveyor-service", as percent-encoded UTF-8. If the header has another
    * name, answer UNAVAILABLE with the own name in the trailer
    * "conveyor-service". The records then wait. Check this for all methods, also
-   * for unimplemented ones. Serve each call that has no such header. The answer
-   * may also have the trailer "conveyor-service-id" with service_id, encoded in
-   * the same way, but only while the instance is registered. If one server is
-   * registered under a second name, the router then finds that out without
-   * waiting for heartbeats.
+   * for unimplemented ones. Serve each call that has no such header.
    */
   name: string;
   /** Version of the service, for people to read. */

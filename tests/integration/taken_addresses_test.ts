@@ -1,5 +1,5 @@
 /**
- * Goal: records wait while another service has the address of theirs, and a server can have a second name. Method: a
+ * Goal: records wait while another service has the address of theirs. Method: a
  * router, a sidecar and services, mostly in this process. A registration without heartbeats stands for a killed service. No
  * leak checks: grpc-js may still be dialling an address that is gone.
  */
@@ -24,9 +24,6 @@ import {
   numbers,
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
-import { chainOf } from "../fixtures/routers/chains.ts";
-import { onLoopback } from "../fixtures/routers/hosted_router.ts";
-import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { until } from "../fixtures/time/until.ts";
 
@@ -215,12 +212,14 @@ test("a live replica gets all records while the address of a dead one is taken",
 async function waitsWithProblem(role: "source" | "sink"): Promise<void> {
   await using setup = await RouterSetup.start();
   const port = freePort();
-  await registerWanted(setup, role, port);
   const wrong = await serve(setup, role, other, port);
+  const beat = await registerWanted(setup, role, port);
+  const stopBeats = beat();
   const stored = await applyLine(setup, role);
   const pushed = role === "sink" &&
     awaitedLater((await setup.source()).push(numbers(3)));
   await untilProblem(setup, wrong.handled);
+  await stopBeats();
   const right = await serve(setup, role, wanted);
   await pushed;
   const arrived = role === "sink" ? right.handled : stored;
@@ -228,112 +227,24 @@ async function waitsWithProblem(role: "source" | "sink"): Promise<void> {
   assertEquals([arrived, wrong.handled], [[1, 2, 3], []]);
 }
 
-test("a problem says who has the address of a source or of a sink", async () => {
+test("a problem says whose address a live source or sink has registered", async () => {
   await Promise.all([waitsWithProblem("source"), waitsWithProblem("sink")]);
 });
 
-for (const role of ["sink", "source"] as const) {
-  test(`a ${role} gets a second name after its own, and needs no heartbeat for it`, async () => {
-    await using setup = await RouterSetup.start();
-    const port = freePort();
-    const { handled } = await serve(setup, role, other, port);
-    await registerWanted(setup, role, port);
-    const stored = await applyLine(setup, role);
-    if (role === "sink") {
-      void (await setup.source()).push(numbers(3)).catch(() => {});
-    }
-    const arrived = role === "sink" ? handled : stored;
-    await until(() => arrived.length === 3, { stallMs: 20_000 });
-  });
-}
-
-test("an older second name counts once it is renewed, but not for the next holder of the address", async () => {
-  await using setup = await RouterSetup.start();
-  const port = freePort();
-  const beat = await registerWanted(setup, "sink", port);
-  const first = await serve(setup, "sink", other, port);
-  await applyLine(setup, "sink");
-  const source = await setup.source();
-  const stopBeats = beat();
-  void source.push(numbers(3)).catch(() => {});
-  await until(() => first.handled.length === 3, { stallMs: 20_000 });
-
-  await stopBeats();
-  await first.server.close();
-  const next = await serve(setup, "sink", "next", port);
-  const pushed = awaitedLater(source.push(numbers(1, 4)));
-  const admin = await setup.admin();
-  await until(async () => {
-    assertEquals(next.handled, []);
-    const { status } = (await admin.getPipeline("line"))!;
-    return status.stageStatuses.it!.trouble.includes(`"next"`);
-  });
-  const right = await serve(setup, "sink", wanted);
-  await pushed;
-  assertEquals([right.handled, next.handled], [[4], []]);
-});
-
 for (const policy of ["drop", "dead_letter"]) {
-  test(`an older second name loses no record with on_unavailable: ${policy}`, async () => {
+  test(`a taken address loses no record with on_unavailable: ${policy}`, async () => {
     await using setup = await RouterSetup.start();
     const port = freePort();
-    const beat = await registerWanted(setup, "sink", port);
-    const { handled } = await serve(setup, "sink", other, port);
+    await registerWanted(setup, "sink", port);
+    const wrong = await serve(setup, "sink", other, port);
     await applyLine(setup, "sink", { on_unavailable: policy });
     const pushed = awaitedLater((await setup.source()).push(numbers(3)));
     await Promise.race([untilOftenRefused(setup), pushed]);
-    beat();
+    const right = await serve(setup, "sink", wanted);
     await pushed;
-    assertEquals(handled, [1, 2, 3]);
+    assertEquals([right.handled, wrong.handled], [[1, 2, 3], []]);
   });
 }
-
-test("a live service that has answered is no second name of the next server at its address", async () => {
-  await using setup = await RouterSetup.start();
-  const port = freePort();
-  const beat = await registerWanted(setup, "sink", port);
-  beat();
-  const address = `127.0.0.1:${port}`;
-  const first = setup.own(
-    await serveSink(() => {}, { address, signals: false }),
-  );
-  await applyLine(setup, "sink");
-  const source = await setup.source();
-  await source.push(numbers(1));
-  await first.close();
-  const wrong = await serve(setup, "sink", other, port);
-  const pushed = awaitedLater(source.push(numbers(1, 2)));
-  await untilProblem(setup, wrong.handled);
-  const right = await serve(setup, "sink", wanted);
-  await pushed;
-  assertEquals([right.handled, wrong.handled], [[2], []]);
-});
-
-test("a router that does not lead finds a second name too", async () => {
-  await using cluster = await RouterCluster.start(3, { deno: onLoopback });
-  await using registry = await RegistryClient.connect(cluster.urls);
-  const stored: number[] = [];
-  await using sink = await serveSink(
-    (record) => void stored.push(numberOf(record)),
-    registered(cluster.urls, other),
-  );
-  await registry.register({
-    identity: { serviceId: "second", name: wanted, serviceType: types.sink },
-    endpoint: { host: "127.0.0.1", port: Number(new URL(sink.url).port) },
-    heartbeatInterval: { seconds: 1_200n },
-  });
-  await cluster.apply(
-    chainOf("line", [{ source: "numbers" }, { sink: wanted }]),
-  );
-  for (const [partition, url] of cluster.urls.entries()) {
-    await using source = await SourceClient.connect(url, "numbers");
-    await source.push([{
-      id: { partition, sequenceNumber: 1n },
-      text: `${partition}`,
-    }]);
-  }
-  assertEquals(stored, [0, 1, 2]);
-});
 
 /** A sidecar whose pod has the source "numbers", and the sink `wanted` at this port. */
 async function sourceInPod(
@@ -381,17 +292,14 @@ test("a sidecar names a registered service in its own calls, and in passed ones"
   assertEquals([after.handled.toSorted(), wrong.handled], [[2, 3], []]);
 });
 
-for (const isRegistered of [false, true]) {
-  test(`a sidecar calls a server by a second name that is ${isRegistered ? "" : "not "}registered`, async () => {
-    await using setup = await RouterSetup.start();
-    const port = freePort();
-    const { handled } = await serve(setup, "sink", other, port);
-    if (isRegistered) await registerWanted(setup, "sink", port);
-    await applyLine(setup, "sink");
-    await (await sourceInPod(setup, port)).push(numbers(3));
-    assertEquals(handled, [1, 2, 3]);
-  });
-}
+test("a sidecar sends no name that only the sidecar knows", async () => {
+  await using setup = await RouterSetup.start();
+  const port = freePort();
+  const { handled } = await serve(setup, "sink", other, port);
+  await applyLine(setup, "sink");
+  await (await sourceInPod(setup, port)).push(numbers(3));
+  assertEquals(handled, [1, 2, 3]);
+});
 
 test("a sidecar names a registered source in its pulls", async () => {
   await using setup = await RouterSetup.start();
@@ -431,7 +339,7 @@ test("a sidecar names a registered source in its pulls", async () => {
   assertEquals(new Set(stored), new Set([1, 2]));
 });
 
-test("a call through a sidecar loses no record to a second name", async () => {
+test("a call through a sidecar loses no record to a taken address", async () => {
   await using setup = await RouterSetup.start();
   const port = freePort();
   const before = await serve(setup, "sink", wanted, port);
@@ -443,7 +351,7 @@ test("a call through a sidecar loses no record to a second name", async () => {
   const record = { id: { partition: 1, sequenceNumber: 1n }, text: "2" };
   const pushed = awaitedLater((await setup.source()).push([record]));
   await Promise.race([untilOftenRefused(setup), pushed]);
-  await registerWanted(setup, "sink", port);
+  const right = await serve(setup, "sink", wanted);
   await pushed;
-  assertEquals(holder.handled, [2]);
+  assertEquals([right.handled, holder.handled], [[2], []]);
 });

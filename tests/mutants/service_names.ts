@@ -1,9 +1,8 @@
-/** Bugs that let records reach a service that has taken the address of theirs, or that stop a second name. */
+/** Bugs that let records reach a service that has taken the address of theirs. */
 import type { Edit, Mutant } from "./mutant.ts";
 
 const taken = "integration/taken_addresses";
 const ofKit = "lib/kit/own_calls";
-const ofSigns = "lib/records/replicas/second_name";
 
 function mutant(name: string, job: string, filter: string, edit: Edit): Mutant {
   return { name: `service names: ${name}`, job, filter, edits: [edit] };
@@ -45,26 +44,17 @@ export const serviceNameMutants: readonly Mutant[] = [
     from: "name !== serviceHeader",
     to: 'name !== ""',
   }),
-  mutant("a second name waits for ever", taken, "gets a second name", {
-    file: "lib/records/replicas/called_name.ts",
-    from: "this.#callAs(holder.name);",
-    to: "",
-  }),
   mutant(
-    "a second name is called without a header",
+    "a live service is called by the holder's name",
     taken,
-    "an older second name",
+    "a problem says",
     {
       file: "lib/records/replicas/called_name.ts",
-      from: "this.#callAs(holder.name)",
-      to: 'this.#callAs("")',
+      from: "const name = quote(this.#name);",
+      to:
+        "const name = quote(this.#name); Object.assign(this, { metadata: serviceMetadata(holder) });",
     },
   ),
-  mutant("a restored registration is a second name", ofSigns, "only signs", {
-    file: "lib/records/replicas/second_name.ts",
-    from: "isSameAddress(endpointUrl(endpoint), url)",
-    to: "url",
-  }),
   mutant(
     "a sidecar forgets a name with its registration",
     "lib/sidecar/registered_names",
@@ -85,17 +75,12 @@ export const serviceNameMutants: readonly Mutant[] = [
     from: "this.#channels.nameInPod?.(serviceName, url)",
     to: "undefined",
   }),
-  mutant("an answer under the own name is forgotten", taken, "has answered", {
-    file: "lib/net/channel_pool.ts",
-    from: "service?.answered(metadata);\n      return message;",
-    to: "return message;",
-  }),
   mutant("a sidecar's pull has no header", taken, "in its pulls", {
     file: "lib/sidecar/pod_pulls.ts",
     from: "() => nameInPod(sourceId, url)",
     to: "() => undefined",
   }),
-  mutant("a stage gives a second name up", taken, "older second name loses", {
+  mutant("a stage gives a taken address up", taken, "taken address loses", {
     file: "lib/records/flow/stages/stage_service.ts",
     from: "if (failure.isSetupFault) this.#awaitRepair();",
     to: "",

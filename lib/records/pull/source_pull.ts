@@ -20,7 +20,7 @@ import { log } from "../../base/log.ts";
 import { type Random, systemRandom } from "../../base/random.ts";
 import type { Scheduler } from "../../base/scheduler.ts";
 import type { CalledService, ChannelPool } from "../../net/channel_pool.ts";
-import { CalledName, type ListRegistrations } from "../replicas/called_name.ts";
+import { CalledName } from "../replicas/called_name.ts";
 import { LocalAttempt, type LocalPull } from "./local_attempt.ts";
 import {
   PullAttempt,
@@ -87,7 +87,6 @@ export interface Attempt {
 export interface PullPorts {
   readonly intake: Pick<Flow, "openSource" | "numbers">;
   readonly channels: PullChannels;
-  readonly registrations?: ListRegistrations | undefined;
   readonly progress: PullProgress;
   readonly scheduler: Scheduler;
   /** @default that of the system */
@@ -95,9 +94,9 @@ export interface PullPorts {
 }
 
 function channelsTo(target: PullTarget, ports: PullPorts): PullChannels {
-  const { registeredName: name, url, channels = ports.channels } = target;
+  const { registeredName: name, channels = ports.channels } = target;
   if (name === undefined) return channels;
-  const called = new CalledName({ name, url }, ports.registrations);
+  const called = new CalledName(name);
   return namedChannels(channels, () => called);
 }
 

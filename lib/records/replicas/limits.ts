@@ -5,9 +5,3 @@ export const capacityMs = 1_000;
 export const statementTimeoutMs = 2_000;
 /** Calls at a time of one lane to a lookup without batches. */
 export const singleLookupsMax = 32;
-/** Signs of life after which a registration at the address of another service counts as its second name. */
-export const secondNameSigns = 2;
-/** Heartbeats that reach the leader within this time are one sign of life. They may have waited together. */
-export const heartbeatsApartMs = 250;
-/** Time for the leader to list the registrations. */
-export const registrationsTimeoutMs = 2_000;

@@ -30,10 +30,7 @@ import type {
 } from "../../records/flow/ports.ts";
 import { isByKey } from "../../records/flow/stages/lane_rules.ts";
 import type { ServiceSelection } from "../../records/pipeline/types.ts";
-import {
-  CalledName,
-  type ListRegistrations,
-} from "../../records/replicas/called_name.ts";
+import { CalledName } from "../../records/replicas/called_name.ts";
 import {
   Replica,
   type ReplicaConnection,
@@ -76,7 +73,6 @@ export class ReplicaDirectory {
   readonly calls: CallsInFlight = new CallsInFlight();
   readonly #channels: ReplicaChannels;
   readonly #random: Random;
-  readonly #registrations: ListRegistrations | undefined;
   /** By version of a stage, as two versions may run one after the other. */
   readonly #selected: WeakMap<ServiceSelection, Selected> = new WeakMap();
   /** Stages that call one instance share it, and so its limits. */
@@ -92,12 +88,7 @@ export class ReplicaDirectory {
   /** The instances whose keys have moved, although they are listed as healthy. */
   #givenUp: ReadonlySet<string> = new Set();
 
-  constructor(
-    channels: ReplicaChannels,
-    random: Random,
-    registrations?: ListRegistrations,
-  ) {
-    this.#registrations = registrations;
+  constructor(channels: ReplicaChannels, random: Random) {
     this.#channels = channels;
     this.#random = random;
   }
@@ -288,9 +279,7 @@ export class ReplicaDirectory {
   }
 
   #connection({ url, name, pod }: Listing): ReplicaConnection {
-    const registered = pod
-      ? undefined
-      : new CalledName({ name, url }, this.#registrations);
+    const registered = pod ? undefined : new CalledName(name);
     const secret = pod?.reach === "sidecar" ? pod.token : undefined;
     const callee = secret === undefined ? url : { endpoint: url, secret };
     const direct: ReplicaConnection = {

@@ -19,7 +19,6 @@ export async function assertTurnsAway(
   const limits = { signal: new AbortController().signal, timeoutMs: 30_000 };
   const other = {
     metadata: serviceMetadata("other"),
-    answered: () => {},
     errorFor: (_: string, error: unknown) => error,
   };
   const { processBatch } = transformService.methods;
@@ -31,7 +30,7 @@ export async function assertTurnsAway(
     pool.stream(url, rawMethod(pullRecords), request, limits.signal, other)
       .next(),
   ].map((call) => call.catch((error) => error)));
-  assertEquals(errors.map((error) => holderIn(error)?.name), [
+  assertEquals(errors.map((error) => holderIn(error)), [
     name,
     name,
     name,

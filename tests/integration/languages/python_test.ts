@@ -61,7 +61,8 @@ test("the manual's transform registers with a router", async () => {
   const port = freePort();
   const registers =
     (await block("Register a service", "python", port, reference))
-      .replace("127.0.0.1:50051", setup.url.replace("http://", ""));
+      .replace("127.0.0.1:50051", setup.url.replace("http://", ""))
+      .replace('NAME = "wet"', 'NAME = "shop/wet"');
   const script = await block("A transform in Python", "python", port);
   project.write("wet.py", script.replace(/(.*\n){5}$/, registers));
   await using _wet = await project.start("python wet.py", port);
@@ -77,12 +78,14 @@ test("the manual's transform registers with a router", async () => {
       },
     },
   );
-  await (await setup.admin()).createPipeline(line("wet", "wall"));
+  const pipeline = line("wet", "wall");
+  pipeline.stages[1]!.serviceSelector.serviceName = "shop/wet";
+  await (await setup.admin()).createPipeline(pipeline);
   await (await setup.source()).push([0, 2].map((mm) => ({
     payload: new TextEncoder().encode(`{"precipitation":${mm}}`),
   })));
   assertEquals(written, ['{"precipitation":2}']);
-  await assertTurnsAway(port, "wet");
+  await assertTurnsAway(port, "shop/wet");
 });
 
 test("the manual's one call pushes an event", async () => {

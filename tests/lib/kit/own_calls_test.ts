@@ -50,7 +50,7 @@ Deno.test("each method of each role turns away a call for another service", asyn
     const error = await errorOf(channel, method, serviceMetadata("bücher"));
     assertEquals(
       holderIn(error),
-      { name, serviceId: `${name}-1` },
+      name,
       method.path,
     );
   }

@@ -3,10 +3,8 @@ import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { callForOther, holderIn } from "../../../lib/net/service_header.ts";
 
 Deno.test("a refusal names its holder, and a plain outage names none", () => {
-  for (const serviceId of ["東京-1", undefined]) {
-    const holder = { name: "rechnung für 東京", serviceId };
-    assertEquals(holderIn(callForOther(holder)), holder);
-  }
+  const holder = "rechnung für 東京";
+  assertEquals(holderIn(callForOther(holder)), holder);
   const outage = new ConveyorError(Code.Unavailable, "away");
   assertEquals(holderIn(outage), undefined);
 });
