@@ -61,7 +61,9 @@ export function blame({ code, status, noAnswer }: Seen): Blame {
   // The status 404 of a proxy that has no route to the server.
   if (noAnswer === "proxy" && code === Code.Unimplemented) return "server";
   const stated = (code ? byCode[code] : ofStatus(status)) ?? "either";
-  // A proxy does not know the records. A stream is reset with the code of a quota if the text of its error is too long.
+  // A proxy does not know the records, so its error page is an outage.
+  if (noAnswer === "proxy" && stated === "either") return "unavailable";
+  // Only the service can blame a record. A stream is reset with the code of a quota if the text of its error is too long.
   const isOfService = stated === "record" || stated === "quota";
   return isOfService && noAnswer ? "either" : stated;
 }

@@ -15,6 +15,7 @@
  *   and after ten such failures in a row the stage tests other records.
  */
 import type { DatedKeys, UserLogin } from "./login/aws_options.ts";
+import type { LateCause } from "../base/gateway.ts";
 import type { Log } from "../base/log.ts";
 import type { BatchBuilder } from "../data/batch_builder.ts";
 import type { BatchView } from "../data/batch_view.ts";
@@ -315,8 +316,8 @@ export interface WriteCall extends Pick<StageContext, "pulse"> {
    * The host awaits it before `write`, and a driver after each of its own waits, just before it sends or commits.
    */
   readonly checkLease?: (() => Promise<void>) | undefined;
-  /** A driver calls it if it gives up a request that the server may still apply, as after a cut connection. */
-  readonly lostAnswer?: (() => void) | undefined;
+  /** A driver calls it if it gives up a request that the server may still apply, as after a cut connection. The default cause is "lost". */
+  readonly lostAnswer?: ((cause?: LateCause) => void) | undefined;
   /** Gets the error that ends a write after some records. The write reports the others as not tried. */
   readonly cutShort?: (error: unknown) => void;
   readonly hasReplacesBy?: boolean;

@@ -12,6 +12,7 @@ import {
   messageOf,
   UnansweredError,
 } from "../base/errors.ts";
+import { graverCause, type LateCause } from "../base/gateway.ts";
 import { log } from "../base/log.ts";
 import { forbiddenAddress } from "../base/permissions.ts";
 import { systemRandom } from "../base/random.ts";
@@ -76,8 +77,8 @@ export class HostedFunction implements TransformPort {
   #failed: { count: number; untilMs: number; error: Error } | undefined;
   /** The calls that run or wait. A write without an answer can belong to any of them, as requests outlive calls. */
   readonly #calls: Set<CallLimits> = new Set();
-  /** True if such a write was seen between two calls. */
-  #hasLostAnswer = false;
+  /** Defined if such a write was seen between two calls. */
+  #lateCause: LateCause | undefined;
   /** The longest pause before the retry of a failed record. */
   #retryPauseMs = 0;
   #isClosed = false;
@@ -119,8 +120,8 @@ export class HostedFunction implements TransformPort {
     const runner = this.#runners.reduce((least, other) =>
       other.pending < least.pending ? other : least
     );
-    if (this.#hasLostAnswer) limits.lostAnswer?.();
-    this.#hasLostAnswer = false;
+    if (this.#lateCause) limits.lostAnswer?.(this.#lateCause);
+    this.#lateCause = undefined;
     this.#calls.add(limits);
     const answer = this.#enqueue(runner, request, limits).finally(() =>
       this.#calls.delete(limits)
@@ -197,9 +198,11 @@ export class HostedFunction implements TransformPort {
     });
   }
 
-  #loseAnswer(): void {
-    this.#hasLostAnswer = this.#calls.size === 0;
-    for (const { lostAnswer } of this.#calls) lostAnswer?.();
+  #loseAnswer(cause: LateCause): void {
+    if (this.#calls.size === 0) {
+      this.#lateCause = graverCause(this.#lateCause, cause);
+    }
+    for (const { lostAnswer } of this.#calls) lostAnswer?.(cause);
   }
 
   /** A process is not idle during a pause before a retry, as it has results to keep. */
@@ -296,7 +299,7 @@ export class HostedFunction implements TransformPort {
           settings,
           this.#granted(),
           this.#console,
-          () => this.#loseAnswer(),
+          (cause) => this.#loseAnswer(cause),
         )
         : new FunctionProcess(settings, this.#console);
       this.#processes = this.#processes.filter(({ isClosed }) => !isClosed);

@@ -1,4 +1,5 @@
 /** The process of a function with `hosts` or `every`. Deno permits it these hosts, also for each redirect. */
+import type { LateCause } from "../base/gateway.ts";
 import { Code, ConveyorError, UnansweredError } from "../base/errors.ts";
 import { permittedVariable } from "../base/permissions.ts";
 import { proxiesIn } from "../base/proxies.ts";
@@ -28,14 +29,14 @@ const variables = [
 
 export class NetworkProcess extends FunctionProcess {
   readonly #output: FunctionConsole;
-  readonly #lostAnswer: () => void;
+  readonly #lostAnswer: (cause: LateCause) => void;
 
   /** The caller has checked that the operator grants the hosts. `lostAnswer` is called if a server can still apply a write. */
   constructor(
     settings: Pick<FunctionSettings, "code" | "timeoutMs" | "memoryMib">,
     setup: NetworkSetup,
     output: FunctionConsole,
-    lostAnswer = (): void => {},
+    lostAnswer: (cause: LateCause) => void = () => {},
   ) {
     const isOpen = setup.hosts.length > 0 && !setup.standIns;
     const env: Record<string, string> = Object.fromEntries(
@@ -93,11 +94,11 @@ export class NetworkProcess extends FunctionProcess {
     const reply = await this.#converse(request, order);
     this.hasOpenRecords = "note" in reply && reply.note.isOpen === true;
     if (!("note" in reply)) {
-      if (this.#output.effect !== "reads") this.#lostAnswer();
+      if (this.#output.effect !== "reads") this.#lostAnswer("lost");
       return reply;
     }
     this.#output.raiseEffect(reply.note.effect);
-    if (reply.note.isLost) this.#lostAnswer();
+    if (reply.note.lateCause) this.#lostAnswer(reply.note.lateCause);
     if (!reply.note.failure) return reply;
     const { message, isOutage, retryDelayMs, isStuck } = reply.note.failure;
     if (isStuck) await this.close();

@@ -4,6 +4,7 @@
  * PageRequest for a source. Each reply is a body, a Note as JSON, and the length of that JSON in four bytes.
  * A reply with a `state` is a question during a call, and the next request is its CallOrder as JSON.
  */
+import type { LateCause } from "../base/gateway.ts";
 import type { Proxies } from "../base/proxies.ts";
 import type {
   Effect,
@@ -66,8 +67,8 @@ export interface Note {
   readonly isOpen?: boolean;
   /** Of all requests so far. */
   readonly effect?: Effect;
-  /** True if a server can still apply a write of this call. */
-  readonly isLost?: boolean;
+  /** Defined if a server can still apply a write of this call. */
+  readonly lateCause?: LateCause | undefined;
   /** The cursor of a page, as JSON. Absent if the cursor stays. */
   readonly cursor?: string | undefined;
   /** True if the poll has no further page. */

@@ -193,6 +193,11 @@ export interface CallStageResponse {
   error?: StageError | undefined;
   /** True if the server of the stage may still apply a request of the call. */
   hasLostAnswer: boolean;
+  /**
+   * The same after a proxy's failure or a 503, which leads to a repair only if
+   * the target surely replaces records.
+   */
+  hasGatewayFailure?: boolean | undefined;
 }
 
 /** The error of a stage, which is no error of the call between the routers. */

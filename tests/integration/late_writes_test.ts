@@ -161,7 +161,7 @@ Deno.test("the newest record is last after a late write", async ({ step }) => {
       enabled: true
       stages:
         - { id: read, connector: { generate: { rate: 20, count: ${count}, key: same, template: "{{n}}" } } }
-        - { id: store, connector: { http: { url: "${api.url}" } }, retry: { attempt_timeout: 3s } }
+        - { id: store, connector: { http: { url: "${api.url}" } }, replaces_by: key, retry: { attempt_timeout: 3s } }
       edges: [read -> store]`,
       other,
     ));

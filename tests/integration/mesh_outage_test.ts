@@ -13,6 +13,7 @@ import {
 } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { onWarning } from "../../lib/base/log.ts";
+import { LoopbackApi } from "../fixtures/mocks/loopback_api.ts";
 import { MeshProxy, type Outage } from "../fixtures/net/mesh_proxy.ts";
 import { chainOf, on } from "../fixtures/routers/chains.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
@@ -156,5 +157,28 @@ Deno.test(
 
     assertEquals(await Deno.readTextFile(path), "1\n2\n");
     await assertNoLetters(near!.url);
+  },
+);
+
+Deno.test(
+  "a router learns of a 503 that another router has got for its stage",
+  unchecked,
+  async () => {
+    const statuses = [503];
+    await using api = new LoopbackApi(() =>
+      new Response(null, { status: statuses.shift() ?? 200 })
+    );
+    await using cluster = await RouterCluster.start(2, {}, [
+      "--connector-hosts=*",
+    ]);
+    const [near, far] = cluster.nodes;
+    await cluster.apply(chainOf("line", [
+      { source: "numbers" },
+      { ...on("http", { url: api.url }), routers: [far!.id], retry },
+    ]));
+    await using source = await SourceClient.connect(near!.url, "numbers");
+    await source.push({ key: "a", text: "1" });
+    await near!.process.line("Write got no answer");
+    assertEquals(api.requests.length, 2);
   },
 );

@@ -32,7 +32,7 @@ Deno.test("a single router repairs or reports late writes", async ({ step }) => 
     }
     applied.set(id, []);
     if (isHeld) await ended.promise;
-    return new Response(null, { status: 502 });
+    return new Response(null, { status: id.endsWith("503") ? 503 : 502 });
   });
   using _ = { [Symbol.dispose]: ended.resolve };
   await using router = await HostedRouter.start({
@@ -98,6 +98,35 @@ Deno.test("a single router repairs or reports late writes", async ({ step }) => 
     assertEquals(warnings("keyless").length, 1);
     assertMatch(warnings("keyless")[0]!, /has no key.*"replaces_by"/);
   });
+
+  await step(
+    "an outage repeats no POST, unless its stage has replaces_by",
+    async () => {
+      await apply("mail-502", steps(), http("mail-502", "POST"));
+      await apply("mail-503", steps(), http("mail-503", "POST"));
+      await apply("mailer-503", steps(), calling("mailer-503", "POST"));
+      await apply("sink-503", steps(), http("sink-503"));
+      await apply(
+        "told-503",
+        steps(),
+        `${http("told-503", "POST")}, replaces_by: key`,
+      );
+      await apply(
+        "teller-503",
+        steps(),
+        `${calling("teller-503", "POST")}, replaces_by: key`,
+      );
+      const mails = ["mail-502", "mail-503", "mailer-503"];
+      const repaired = ["sink-503", "told-503", "teller-503"];
+      await endWaits(...mails, ...repaired);
+      await until(() => repaired.every((id) => ending(id) === "3,late,3"));
+      for (const id of mails) {
+        assertEquals(applied.get(id), ["1", "2", "3", "late"]);
+        assertMatch(warnings(id).join(), /"replaces_by".*for a repair/);
+      }
+      assertEquals(repaired.flatMap(warnings), []);
+    },
+  );
 
   await step("after a crash with open requests", async () => {
     await apply("open-pushed", "source: pushed", http("open-pushed"));

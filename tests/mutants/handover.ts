@@ -314,13 +314,13 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
     [
       "takes the UNAVAILABLE of a proxy for a refusal",
       "lib/records/flow/stages/fenced_call.ts",
-      "isOfProxy ? !isUnsent(reason) : blamesUpstream(reason)",
+      "isOfProxy || surelyReplaces(stage)",
       "false",
     ],
     [
       "says nothing of a pushed write without an answer",
       "lib/records/flow/stages/fenced_call.ts",
-      "warnOfUnwatched(stage, held());",
+      "warnOfUnwatched(stage, held(), isWatched);",
       ";",
     ],
   ],
@@ -344,7 +344,7 @@ const ruleBugs: Readonly<Record<string, typeof bugs>> = {
     [
       "takes a function's 502 for a refusal",
       "lib/function/network_process.ts",
-      "if (reply.note.isLost) this.#lostAnswer();",
+      "if (reply.note.lateCause) this.#lostAnswer(reply.note.lateCause);",
       "",
     ],
     [

@@ -43,6 +43,77 @@ export const proxyMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "behind a proxy: Linkerd's answer counts as that of the service",
+  job: "lib/sidecar/passed_calls",
+  filter: "each answer of a proxy",
+  edits: [{
+    file: "lib/net/runtime/status.ts",
+    from: "metadata.get(proxyErrorHeader).length > 0",
+    to: "false",
+  }],
+}, {
+  name: "behind a proxy: the words of a peer show that a call was not sent",
+  job: "lib/sidecar/passed_calls",
+  filter: "each answer of a proxy",
+  edits: [{
+    file: "lib/net/runtime/status.ts",
+    from: 'metadata.get("content-type").length === 0',
+    to: "true",
+  }],
+}, {
+  name: "behind a proxy: an error page is no outage",
+  job: "lib/sidecar/passed_calls",
+  filter: "each answer of a proxy",
+  edits: [{
+    file: "lib/base/blame.ts",
+    from: 'noAnswer === "proxy" && stated === "either"',
+    to: "false",
+  }],
+}, {
+  name: "behind a proxy: an outage repeats a mail",
+  job: "lib/records/flow/acks/fence",
+  filter: "surely replaces",
+  edits: [{
+    file: "lib/records/flow/stages/fenced_call.ts",
+    from: 'cause === "gateway" && surelyReplaces(stage)',
+    to: 'cause === "gateway"',
+  }],
+}, {
+  name: "behind a proxy: a 503 counts as a refusal",
+  job: "integration/unknown_outcomes",
+  edits: [{
+    file: "lib/base/gateway.ts",
+    from: "  503,\n",
+    to: "",
+  }],
+}, {
+  name: "behind a proxy: a sink takes Linkerd's 400 for a bad record",
+  job: "connectors/function/writes",
+  filter: "while Linkerd",
+  edits: [{
+    file: "lib/connector/http/http_client.ts",
+    from: "proxyError !== null && !isOfGateway",
+    to: "false",
+  }],
+}, {
+  name: "behind a proxy: a function gets Linkerd's 404",
+  job: "connectors/function/writes",
+  filter: "while Linkerd",
+  edits: [{
+    file: "lib/function/network_bundle.ts",
+    from: "proxyError !== null",
+    to: "false",
+  }],
+}, {
+  name: "behind a proxy: an outage repeats the POST of a function",
+  job: "connectors/function/writes",
+  filter: "can still apply",
+  edits: [{
+    file: "lib/function/network_bundle.ts",
+    from: "this.#hasPosted || this.hasSockets",
+    to: "false",
+  }],
+}, {
   name: "behind a proxy: a missing route makes dead letters",
   job: "lib/records/flow/proxy_answers",
   filter: "has no route",

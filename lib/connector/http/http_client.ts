@@ -5,7 +5,11 @@
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
-import { isGivenUp } from "../../base/gateway.ts";
+import {
+  isGatewayStatus,
+  type LateCause,
+  proxyErrorHeader,
+} from "../../base/gateway.ts";
 import { throughOwnProxy } from "../../base/own_proxy.ts";
 import { retryAfterMs } from "../../base/retry_after.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
@@ -16,12 +20,7 @@ import type { Compression } from "../../formats/format.ts";
 import { takeTurn } from "../connection/dial_turns.ts";
 import { joined } from "../connection/node_buffer.ts";
 import { type Share, Shared } from "../connection/shared.ts";
-import {
-  type Answer,
-  answerError,
-  isTemporary,
-  textOf,
-} from "./http_answer.ts";
+import { type Answer, answerError, isTemporary } from "./http_answer.ts";
 import type { ClientOptions } from "./http_options.ts";
 import { HttpPool } from "./http_pool.ts";
 import {
@@ -43,8 +42,8 @@ export interface HttpRequest {
   readonly deadlineMs?: number;
   /** These two are those of WriteCall. */
   readonly checkLease?: (() => Promise<void>) | undefined;
-  readonly lostAnswer?: (() => void) | undefined;
-  /** True if `lostAnswer` must also be called for a request that is repeated after a cut. */
+  readonly lostAnswer?: ((cause?: LateCause) => void) | undefined;
+  /** True if the request surely replaces. Then each unknown outcome counts as lost, also that of a repeat after a cut. */
   readonly isReplacing?: boolean;
 }
 
@@ -82,7 +81,19 @@ export class HttpClient implements Disposable {
     using _ = await takeTurn(url.origin, httpRequestsAtOnceMax, request.signal);
     if (request.checkLease) await request.checkLease();
     const answer = await this.#exchange(url, request);
-    if (isGivenUp(answer.status, () => textOf(answer))) request.lostAnswer?.();
+    const proxyError = answer.ok ? null : answer.headers.get(proxyErrorHeader);
+    const isOfGateway = isGatewayStatus(answer.status);
+    if (isOfGateway || proxyError !== null) {
+      request.lostAnswer?.(request.isReplacing ? "lost" : "gateway");
+    }
+    // The caller would take a proxy's 404 or 400 for the word of its server.
+    if (proxyError !== null && !isOfGateway) {
+      throw answerError(
+        answer,
+        Code.Unavailable,
+        `its proxy failed: ${proxyError}`,
+      );
+    }
     if (isTemporary(answer.status)) {
       const asked = answer.headers.get("retry-after");
       const untilMs = systemClock.monotonicMs() +
@@ -164,8 +175,8 @@ export class HttpClient implements Disposable {
           "",
         );
       // The runtime names the step only in its message.
-      const isUnsent = reason.includes("client error (Connect)");
-      if (!isUnsent) request.lostAnswer?.();
+      const wasConnected = !reason.includes("client error (Connect)");
+      if (wasConnected) request.lostAnswer?.();
       throw new ConveyorError(
         over.signal.aborted ? Code.DeadlineExceeded : Code.Unavailable,
         `Cannot reach ${origin}${throughOwnProxy(origin)}: ${reason}`,

@@ -2,6 +2,7 @@
 import type { SelectedFrom } from "../../metadata/state/selection.ts";
 import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
+import type { LateCause } from "../../base/gateway.ts";
 import { fieldsText, log, withFields } from "../../base/log.ts";
 import { setPortOutage } from "../../base/port_outages.ts";
 import { inTime } from "../../base/pause.ts";
@@ -109,7 +110,7 @@ export interface LocalRun {
 export type ConnectorStage = StageName & ConnectorSettings;
 
 export interface OpenWrite {
-  lostAnswer(): void;
+  lostAnswer(cause?: LateCause): void;
   progressed(): void;
 }
 
@@ -216,7 +217,8 @@ export class RemoteDriver implements Tenant {
       reportRequests: (report) => host.requests?.add(stage, report),
       steadyLag: (steady) => this.steadyLag = steady,
       leaseLeftMs: (id) => host.leaseLeftMs?.(id) ?? 0,
-      lostAnswer: (id) => this.openWrites.get(id)?.lostAnswer(),
+      lostAnswer: ({ writeId, cause }) =>
+        this.openWrites.get(writeId)?.lostAnswer(cause),
       progressed: () => {
         for (const write of this.openWrites.values()) write.progressed();
       },

@@ -1,4 +1,5 @@
 /** Runs the driver of one stage inside a Worker, and answers the calls of the router. */
+import type { LateCause } from "../../base/gateway.ts";
 import { systemClock } from "../../base/clock.ts";
 import {
   Code,
@@ -260,7 +261,8 @@ export class DriverHost implements DriverCalls {
     if (checkLease) await checkLease();
     // The retry of a call that has timed out may have been written already.
     signal.throwIfAborted();
-    const lostAnswer = () => this.#router.notify("lostAnswer", request.id);
+    const lostAnswer = (cause: LateCause = "lost") =>
+      this.#router.notify("lostAnswer", { writeId: request.id, cause });
     const { pulse } = this.#loaded.stage;
     const call = { ...callOf(request, signal), checkLease, lostAnswer, pulse };
     const failures = await this.#fallback!.write(writer, batch, call).catch(

@@ -2,6 +2,7 @@
  * The calls between a router and the Workers of its connectors. A Worker has one link for itself, and
  * one for each of its stages. Records cross as serialized batches.
  */
+import type { LateCause } from "../../base/gateway.ts";
 import type { OptionStyle } from "../../base/option_words.ts";
 import type {
   DatedKeys,
@@ -227,7 +228,9 @@ export interface RouterCalls {
   /** 0 or less if the lease has ended. */
   leaseLeftMs(id: string): number;
   /** As in WriteCall. It comes before the answer of the write. */
-  lostAnswer(writeId: number): void;
+  lostAnswer(
+    lost: { readonly writeId: number; readonly cause: LateCause },
+  ): void;
   /** The server of a slow write still answers. */
   progressed(): void;
   /** These four are for a StageRun. */

@@ -14,6 +14,7 @@ import {
   type NoAnswer,
   UnansweredError,
 } from "../../base/errors.ts";
+import { proxyErrorHeader } from "../../base/gateway.ts";
 import type { Problem } from "../../base/problem.ts";
 import { errorCodes } from "../http2/protocol/codes.ts";
 import { grpc } from "./grpc.ts";
@@ -135,11 +136,18 @@ function isText(length: number): boolean {
 }
 
 /** The reason why a failed call was not answered. Undefined if its service answered it. */
-function noAnswer({ code, details }: FailedCall): NoAnswer | undefined {
+function noAnswer(
+  { code, details, metadata }: FailedCall,
+): NoAnswer | undefined {
+  if (metadata.get(proxyErrorHeader).length > 0) return "proxy";
   const isOneOf = (texts: readonly RegExp[]): boolean =>
     texts.some((text) => text.test(details));
-  if (unconnected.test(details) || isOneOf(unsent)) return "unsent";
-  if (isOneOf(refused)) return "refused";
+  // A status with headers is the peer's. A proxy that uses grpc-js has the same texts, but for its own last attempt.
+  const isOwn = metadata.get("content-type").length === 0;
+  if (unconnected.test(details) || isOneOf(unsent)) {
+    return isOwn ? "unsent" : "proxy";
+  }
+  if (isOneOf(refused)) return isOwn ? "refused" : "proxy";
   const length = largeMessage.exec(details)?.[1];
   if (
     bareStatus.test(details) || length !== undefined && isText(Number(length))
@@ -173,9 +181,12 @@ export function errorFromStatus(
   const isReset = reason === "proxy" &&
     reset.some((text) => text.test(status.details));
   const httpStatus = Number(bareStatus.exec(status.details)?.[1]) || undefined;
-  const isPage = reason === "proxy" && !isReset && httpStatus === undefined;
+  const isPage = reason === "proxy" && largeMessage.test(status.details);
+  const [proxyError] = status.metadata.get(proxyErrorHeader);
   const isLate = startedTooLate.test(status.details);
-  const text = reason === "lost"
+  const text = proxyError !== undefined
+    ? `its proxy failed: ${proxyError}`
+    : reason === "lost"
     ? "the connection was lost"
     : isReset
     ? `the server or a proxy reset the stream: ${status.details}`
@@ -195,7 +206,8 @@ export function errorFromStatus(
     // This process resets a stream too, if the server sends more than it may.
     const isOverLimit = knownCode(status.code) === Code.ResourceExhausted;
     const code =
-      reason === "lost" || isReset && !isOverLimit || isPage || isLate
+      reason === "lost" || isReset && !isOverLimit || isPage || isLate ||
+        proxyError !== undefined
         ? Code.Unavailable
         : knownCode(status.code);
     return new UnansweredError(reason, code, message, {

@@ -6,6 +6,7 @@
  * Requests and answers are serialized messages, so that no record is decoded. The port owns a request. The caller
  * owns the answer of a transform, lookup or sink. The owner can free it after use.
  */
+import type { LateCause } from "../../base/gateway.ts";
 import type { RetryPolicy } from "../../base/retry.ts";
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
 import type { KeyLimits, KeyTable } from "../dedupe/key_table.ts";
@@ -31,7 +32,7 @@ export interface CallLimits {
   /** True if the stage says that its target replaces records. */
   readonly hasReplacesBy?: boolean;
   /** A connector calls it before its call ends, if its server may still apply a request of that call. */
-  readonly lostAnswer?: () => void;
+  readonly lostAnswer?: (cause?: LateCause) => void;
   /**
    * A connector calls it while a slow call makes progress, which starts the timeout again. If a part of such a call
    * times out, the connector calls `lostAnswer`.

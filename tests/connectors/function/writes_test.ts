@@ -4,6 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text as textOf } from "node:stream/consumers";
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import {
   hosted,
   noLimits,
@@ -39,6 +40,7 @@ Deno.test("a function reports the writes that a server can still apply", async (
         response.end();
       });
     } else if (status !== "silent") {
+      if (text === "linkerd") response.setHeader("l5d-proxy-error", "no route");
       response.writeHead(Number(status), { connection: "close" }).end(text);
     }
   });
@@ -54,7 +56,10 @@ Deno.test("a function reports the writes that a server can still apply", async (
         inputBatch: { records: [{ id: { sourceId: "a" }, payload }] },
       });
       let lost = "";
-      await it.call(request, { ...noLimits, lostAnswer: () => lost = " lost" });
+      await it.call(request, {
+        ...noLimits,
+        lostAnswer: (cause = "lost") => lost = ` ${cause}`,
+      });
       assertEquals(it.effect + lost, expected, text);
     }
   };
@@ -65,14 +70,14 @@ Deno.test("a function reports the writes that a server can still apply", async (
       ['send("HEAD", "/cut")', "reads"],
       [`send("GET", "/silent", ${soon})`, "reads"],
       ['byNode("GET", "/502")', "reads"],
-      ['send("POST", "/502")', "writes lost"],
-      ['send("POST", "/200")', "writes"],
       ['send("PUT", "/502").catch(() => send("PUT", "/200"))', "replaces lost"],
       ['send("GET", "/502")', "replaces"],
       ['send("PATCH", "/504")', "replaces lost"],
       ['send("DELETE", "/cut")', "replaces lost"],
       ['send("PUT", "/503/upstream_reset")', "replaces lost"],
-      ['send("PUT", "/503/maintenance")', "replaces"],
+      ['send("PUT", "/503/maintenance")', "replaces lost"],
+      ['send("PUT", "/404/linkerd")', "replaces lost"],
+      ['byNode("PUT", "/503")', "replaces lost"],
       ['send("PUT", "/500")', "replaces"],
       [
         'send("PUT", "/keep", { body: "a" }).then(() => send("PUT", "/once", { body: "b" }))',
@@ -89,6 +94,14 @@ Deno.test("a function reports the writes that a server can still apply", async (
         "replaces",
       ],
       ["Deno.stdout.close()", "replaces lost"],
+    ]);
+    await check([
+      ['send("POST", "/502")', "writes gateway"],
+      ['send("POST", "/503")', "writes gateway"],
+      ['byNode("POST", "/503")', "writes gateway"],
+      ['send("POST", "/200")', "writes"],
+      ['send("PUT", "/503")', "replaces gateway"],
+      ['send("PUT", "/cut").catch(() => send("PUT", "/503"))', "replaces lost"],
     ]);
     assertEquals(repeats, ["text/plain;charset=UTF-8 b"]);
     for (
@@ -142,5 +155,39 @@ Deno.test("with replaces_by, a sink and a function report a POST that is repeate
   } finally {
     server.close().closeAllConnections();
     await once(server, "close");
+  }
+});
+
+Deno.test("a sink and a function wait while Linkerd answers for their server", async () => {
+  const stored: string[] = [];
+  let statuses: number[] = [];
+  await using api = new LoopbackApi(async (_, request) => {
+    const text = await request.text(), status = statuses.shift();
+    if (status === undefined) stored.push(text);
+    const headers = status ? { "l5d-proxy-error": "no route" } : {};
+    return new Response(null, { status: status ?? 200, headers });
+  });
+  const code =
+    `export default async (r) => (await fetch("${api.url}", { method: "POST", body: r.text }), r)`;
+  const rules = {
+    on_error: "dead_letter",
+    retry: { max_attempts: 1, initial_backoff: "1ms", max_backoff: "5ms" },
+  };
+  for (
+    const stages of [
+      { send: { connector: { http: { url: api.url } }, ...rules } },
+      {
+        send: { function: { hosts: [api.host], code }, ...rules },
+        out: { connector: { file: { path: "out.jsonl" } } },
+      },
+    ]
+  ) {
+    statuses = [404, 400, 500];
+    using folder = new OnceFolder().pipeline({
+      in: { connector: { generate: { count: 2, template: "{{n}}" } } },
+      ...stages,
+    });
+    await folder.once();
+    assertEquals(stored.splice(0), ["1", "2"]);
   }
 });

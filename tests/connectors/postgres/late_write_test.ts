@@ -17,7 +17,7 @@ testOrSkip(
       "create table items (id int primary key, price int)",
     );
     const sink = ({ url }: ReplacingApi) =>
-      `connector: { http: { url: "${url}" } }, retry: { attempt_timeout: 3s }`;
+      `connector: { http: { url: "${url}", method: PUT } }, retry: { attempt_timeout: 3s }`;
     await router.apply(`
     id: prices
     enabled: true

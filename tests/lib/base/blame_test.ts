@@ -23,7 +23,11 @@ const examples: Record<Blame, readonly Seen[]> = {
     { code: Code.Unimplemented, noAnswer: "proxy" },
     { status: 401 },
   ],
-  unavailable: [{ code: Code.Unavailable, noAnswer: "proxy" }, { status: 503 }],
+  unavailable: [
+    { code: Code.Unavailable, noAnswer: "proxy" },
+    { code: Code.Unknown, noAnswer: "proxy" },
+    { status: 503 },
+  ],
   either: [
     { code: Code.Unimplemented },
     { code: Code.ResourceExhausted, noAnswer: "proxy" },

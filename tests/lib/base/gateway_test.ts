@@ -1,18 +1,13 @@
 import { assertEquals } from "@std/assert";
-import { isGivenUp } from "../../../lib/base/gateway.ts";
+import { graverCause, isGatewayStatus } from "../../../lib/base/gateway.ts";
 
-Deno.test("isGivenUp() tells a gateway that has given up from a refusal", () => {
-  for (
-    const [status, text, expected] of [
-      [502, "", true],
-      [504, "", true],
-      [524, "", true],
-      [503, "upstream reset, reason: connection termination", true],
-      [503, "Backend fetch failed", true],
-      [503, "upstream reset, reason: connection failure", false],
-      [503, "no healthy upstream", false],
-      [503, "Service Unavailable", false],
-      [500, "upstream", false],
-    ] as const
-  ) assertEquals(isGivenUp(status, () => text), expected, `${status} ${text}`);
+Deno.test("isGatewayStatus() is true for each 503, and if a gateway has given up", () => {
+  const statuses = [200, 429, 500, 502, 503, 504, 520, 524];
+  assertEquals(statuses.filter(isGatewayStatus), [502, 503, 504, 520, 524]);
+});
+
+Deno.test("graverCause() keeps a lost answer, whichever request came first", () => {
+  assertEquals(graverCause("lost", "gateway"), "lost");
+  assertEquals(graverCause("gateway"), "lost");
+  assertEquals(graverCause(undefined, "gateway"), "gateway");
 });

@@ -140,3 +140,42 @@ Deno.test("a reset with CANCEL is an ordinary failure, also of a passed call, an
     ], name);
   }
 });
+
+const status = (code: Code, more: object) => (call: ServerHttp2Stream) =>
+  call.respond({
+    "content-type": "application/grpc",
+    "grpc-status": code,
+    ...more,
+  }, { endStream: true });
+
+Deno.test("each answer of a proxy is an outage with an unknown outcome, also of a passed call", async () => {
+  const ofLinkerd = { "l5d-proxy-error": "service in fail-fast" };
+  const ends = [
+    ...[
+      Code.DeadlineExceeded,
+      Code.NotFound,
+      Code.Internal,
+      Code.InvalidArgument,
+    ].map((code) => status(code, ofLinkerd)),
+    ...[400, 403, 500, 520].map((code) => (call: ServerHttp2Stream) =>
+      call.respond({ ":status": code }, { endStream: true })
+    ),
+    // A proxy that uses grpc-js passes on the words of its last attempt.
+    status(Code.Unavailable, {
+      "grpc-message":
+        "No connection established. Last error: x. Resolution note: y",
+    }),
+    status(Code.Unavailable, { "grpc-message": "Stream refused by server" }),
+  ];
+  for (const end of ends) {
+    const direct = await errorAfter(end);
+    const passed = await assertRejects(podWith(direct).send, ConveyorError);
+    for (const error of [direct, passed]) {
+      assertEquals(
+        [Object(error).reason, causeOf(error)],
+        ["proxy", "away"],
+        error.message,
+      );
+    }
+  }
+});

@@ -8,7 +8,11 @@ import { errorMonitor } from "node:events";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { systemClock } from "../../../base/clock.ts";
 import { messageOf, quote } from "../../../base/errors.ts";
-import { isGivenUp } from "../../../base/gateway.ts";
+import {
+  isGatewayStatus,
+  type LateCause,
+  proxyErrorHeader,
+} from "../../../base/gateway.ts";
 import { throughProxy } from "../../../base/proxies.ts";
 import { retryAfterMs } from "../../../base/retry_after.ts";
 import { replaces, sentOnce, withSeenCuts } from "../../../base/seen_cuts.ts";
@@ -59,18 +63,21 @@ export class Requests {
   constructor(setup: NetworkSetup, timeoutMs: number) {
     this.#setup = setup;
     this.#timeoutMs = timeoutMs;
-    const ends = new WeakMap<ClientRequest, (isLost: boolean) => void>();
+    const ends = new WeakMap<ClientRequest, (cause?: LateCause) => void>();
     subscribe("http.client.request.created", (event) => {
       const { request } = event as HttpEvent;
       this.#http = { origin: originOf(request) };
       const end = this.writes.began(request.method);
       ends.set(request, end);
-      request.once(errorMonitor, (error) => end(!isUnsent(error)));
-      request.once("close", () => end(true));
+      request.once(
+        errorMonitor,
+        (error) => end(hasNoConnection(error) ? undefined : "lost"),
+      );
+      request.once("close", () => end("lost"));
     });
     subscribe("http.client.response.finish", (event) => {
       const { request, response: { statusCode, headers } } = event as HttpEvent;
-      ends.get(request)?.(isGivenUp(statusCode, () => ""));
+      ends.get(request)?.(lateCauseOf(statusCode, proxyErrorHeader in headers));
       if (headers["retry-after"]) {
         this.#http = { origin: originOf(request), asksPause: true };
       }
@@ -206,21 +213,20 @@ export class Requests {
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), this.#timeoutMs);
     const end = this.writes.began(request.method);
-    if (request.signal.aborted) end(false);
+    if (request.signal.aborted) end();
     try {
       const signal = AbortSignal.any([request.signal, late.signal]);
       const response = await this.#transmit(request, isStream, signal);
-      if (response.status < 500) end(false);
+      end(lateCauseOf(response.status, response.headers.has(proxyErrorHeader)));
       // A connection that breaks within the body is an outage too. A source may stream a large body.
-      const body = isSource ? undefined : await response.clone().arrayBuffer();
-      end(isGivenUp(response.status, () => new TextDecoder().decode(body)));
+      if (!isSource) await response.clone().arrayBuffer();
       return response;
     } catch (error) {
       const reason = messageOf(Object(error).cause ?? error);
       const [, host] = /Requires net access to "(.*?)"/.exec(reason) ?? [];
       const isRedirect = /^Fetch failed: .*redirect/.test(reason);
       const isSent = !reason.includes("client error (Connect)");
-      end(isSent && !host && !isRedirect);
+      end(isSent && !host && !isRedirect ? "lost" : undefined);
       if (host) throw notListed(host);
       const isCanceled = request.signal.aborted &&
         request.signal.reason?.name !== "TimeoutError";
@@ -262,6 +268,15 @@ export class Requests {
     const asked = headers.get("retry-after");
     const message = `${origin} answered ${status}` +
       this.#route(origin, status);
+    const proxyError = response.ok ? null : headers.get(proxyErrorHeader);
+    if (proxyError !== null) {
+      // The function would take a proxy's 404 for the word of its server.
+      response.body?.cancel().catch(() => {});
+      const reason = `its proxy failed: ${
+        proxyError.slice(0, serverReasonCharsMax)
+      }`;
+      throw new Outage(message, { reason });
+    }
     if (isTemporary(status) || status === 403 && asked) {
       const untilMs = systemClock.monotonicMs() +
         retryAfterMs(asked, systemClock.nowMs());
@@ -302,7 +317,14 @@ function originOf(request: ClientRequest): string {
   return `${request.protocol}//${request.getHeader("host")}`;
 }
 
-function isUnsent({ code }: { readonly code?: unknown }): boolean {
+function lateCauseOf(
+  status: number | undefined,
+  isOfProxy: boolean,
+): LateCause | undefined {
+  return isOfProxy || isGatewayStatus(status) ? "gateway" : undefined;
+}
+
+function hasNoConnection({ code }: { readonly code?: unknown }): boolean {
   return networkCodes.has(code) && !unansweredCodes.has(code);
 }
 

@@ -2,6 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { subscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
+import { graverCause, type LateCause } from "../../../base/gateway.ts";
 import type { Effect } from "../../../records/pipeline/types.ts";
 import type { Note } from "../../network_protocol.ts";
 import { effectStart } from "../protocol.ts";
@@ -12,7 +13,8 @@ export class Writes {
   /** True once the function has used a connection whose requests cannot be seen. */
   hasSockets = false;
   #effect: Effect = "reads";
-  #isLost = false;
+  #hasPosted = false;
+  #lateCause: LateCause | undefined;
   /** The open writes of the record that runs. */
   readonly #open = new AsyncLocalStorage<Set<object>>();
 
@@ -34,13 +36,16 @@ export class Writes {
     });
   }
 
-  /** Returns the function that ends the request. Its first call counts. */
-  began(method: string): (isLost: boolean) => void {
+  /** Returns the function that ends the request. Its first call counts, and has a cause if the outcome is unknown. */
+  began(method: string): (cause?: LateCause) => void {
     if (/^(GET|HEAD|OPTIONS)$/.test(method)) return () => {};
+    this.#hasPosted ||= method === "POST";
     this.#raise(method === "POST" ? "writes" : "replaces");
     const open = this.#open.getStore() ?? new Set();
-    const end = (isLost: boolean): void => {
-      if (open.delete(end) && isLost) this.lose();
+    const end = (cause?: LateCause): void => {
+      if (!open.delete(end) || cause === undefined) return;
+      // A repair runs the whole function again, so it is surely harmless only if each write replaces.
+      this.lose(this.#hasPosted || this.hasSockets ? cause : "lost");
     };
     open.add(end);
     return end;
@@ -58,15 +63,15 @@ export class Writes {
     return this.#effect;
   }
 
-  lose(): void {
-    this.#isLost = true;
+  lose(cause?: LateCause): void {
+    this.#lateCause = graverCause(this.#lateCause, cause);
   }
 
   /** What the next reply says about the requests. */
-  take(): Pick<Note, "effect" | "isLost"> {
-    const isLost = this.#isLost;
-    this.#isLost = false;
-    return { effect: this.#effect, isLost };
+  take(): Pick<Note, "effect" | "lateCause"> {
+    const lateCause = this.#lateCause;
+    this.#lateCause = undefined;
+    return { effect: this.#effect, lateCause };
   }
 
   /** The router learns of it before the request leaves, because the process can be killed before it replies. */

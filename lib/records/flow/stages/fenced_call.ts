@@ -5,16 +5,15 @@
 import {
   asConveyorError,
   Code,
-  reasonIn,
   UnansweredError,
 } from "../../../base/errors.ts";
-import { blamesUpstream, isUnsent } from "../../../base/gateway.ts";
+import { graverCause, type LateCause } from "../../../base/gateway.ts";
 import { timedOutShare, writeTimeoutShare } from "../../limits.ts";
 import type { CallEnd, Fence, FencedCall } from "../acks/fence.ts";
 import { firstPositions, type LaneBatch } from "../calls/lane_batch.ts";
 import type { CallLimits, ServiceInstance } from "../ports.ts";
 import type { StageScope } from "./stage_scope.ts";
-import { type Held, writesOf } from "./target_keys.ts";
+import { type Held, writerOf, writesOf } from "./target_keys.ts";
 import { beginUnwatched, warnOfUnwatched } from "./unwatched_writes.ts";
 import { beginRated } from "./within_rate.ts";
 
@@ -48,14 +47,17 @@ export function fencedCall(
   const end = beginCall(stage, { fences, held }, cancel);
   const startMs = clock.monotonicMs();
   const endRated = beginRated(stage, startMs);
-  let isLost = false, hasProgressed = false;
+  let cause: LateCause | undefined;
+  let hasProgressed = false;
   const ended = (how: CallEnd, answer?: Uint8Array): void => {
     if (cancel) signal.removeEventListener("abort", cancel);
     endRated?.(answer);
     const share = (clock.monotonicMs() - startMs) / timeoutMs;
-    isLost ||= hasTimedOut(stage, how === "answered", share, hasProgressed);
-    if (isLost && stage.hasTimeout) limits.lostAnswer?.();
-    end(isLost ? "unanswered" : how);
+    if (hasTimedOut(stage, how === "answered", share, hasProgressed)) {
+      cause = "lost";
+    }
+    if (cause && stage.hasTimeout) limits.lostAnswer?.();
+    end(how, cause);
   };
   // All open fences of a router have the same lease.
   const lease = fences[0]?.lease;
@@ -67,7 +69,7 @@ export function fencedCall(
     isFull: limits.isFull,
     isRated: endRated !== undefined,
     hasReplacesBy: stage.settings.targetKey?.from === "stage",
-    lostAnswer: () => isLost = true,
+    lostAnswer: (next) => cause = graverCause(cause, next),
     progressed: () => {
       hasProgressed = true;
       limits.progressed?.();
@@ -77,7 +79,8 @@ export function fencedCall(
   answer.then(
     (bytes) => ended("answered", bytes),
     (error) => {
-      isLost ||= mayStillRun(stage, error);
+      const next = lateCauseOf(stage, error);
+      if (next) cause = graverCause(cause, next);
       ended("failed");
     },
   );
@@ -99,21 +102,30 @@ function hasTimedOut(
     settings.selector.hosted?.kind === "connector";
 }
 
-/** A service goes on with a call although its connection is lost, or a proxy has given up. */
-function mayStillRun({ settings }: StageScope, thrown: unknown): boolean {
+/** Undefined if the target will not apply the failed call. A service goes on although its connection is lost, or a proxy has given up. */
+function lateCauseOf(
+  stage: StageScope,
+  thrown: unknown,
+): LateCause | undefined {
   if (thrown instanceof UnansweredError) {
-    return thrown.reason === "lost" || thrown.reason === "proxy";
+    if (thrown.reason === "proxy") return "gateway";
+    return thrown.reason === "lost" ? "lost" : undefined;
   }
   // Connectors and functions know more than a status says, and call `lostAnswer`.
-  if (settings.selector.hosted) return false;
-  const { code, message, metadata } = asConveyorError(thrown);
-  if (code === Code.DeadlineExceeded || code === Code.Canceled) return true;
-  if (message.includes("RST_STREAM")) return true;
-  // A proxy names itself in a header. Its UNAVAILABLE can come after it has passed the call on.
-  const isOfProxy = "server" in metadata || "via" in metadata;
-  const reason = reasonIn(asConveyorError(thrown));
-  return code === Code.Unavailable &&
-    (isOfProxy ? !isUnsent(reason) : blamesUpstream(reason));
+  if (stage.settings.selector.hosted) return undefined;
+  const { code, metadata } = asConveyorError(thrown);
+  if (code === Code.DeadlineExceeded || code === Code.Canceled) return "lost";
+  // These are the codes of a proxy that has lost its connection or its stream, but also of the service itself.
+  if (code !== Code.Unavailable && code !== Code.Internal) return undefined;
+  const isOfProxy = code === Code.Unavailable &&
+    ("server" in metadata || "via" in metadata);
+  // Otherwise only a warning would follow, in each outage of each sink.
+  return isOfProxy || surelyReplaces(stage) ? "gateway" : undefined;
+}
+
+/** True if the stage or its connector says so. A request such as PUT reports its failure as "lost" instead. */
+function surelyReplaces(stage: StageScope): boolean {
+  return writerOf(stage)?.isKnown === true;
 }
 
 /** Returns the function that ends the call. */
@@ -121,7 +133,7 @@ function beginCall(
   stage: StageScope,
   { fences, held }: CallRecords,
   cancel: FencedCall["cancel"],
-): (how: CallEnd) => void {
+): (how: CallEnd, cause: LateCause | undefined) => void {
   const call: FencedCall = {
     writesOf: (fence) => writesOf(stage, held(), fence),
     cancel,
@@ -129,9 +141,13 @@ function beginCall(
   for (const fence of fences) fence.callBegan(call);
   const writes = stage.hasTimeout && stage.settings.targetKey !== undefined;
   const endUnwatched = writes ? beginUnwatched(stage, held()) : undefined;
-  return (how) => {
-    for (const fence of fences) fence.callEnded(call, how);
-    if (writes && how === "unanswered") warnOfUnwatched(stage, held());
+  return (how, cause) => {
+    const isWatched = cause === "lost" ||
+      cause === "gateway" && surelyReplaces(stage);
+    for (const fence of fences) {
+      fence.callEnded(call, isWatched ? "unanswered" : how);
+    }
+    if (writes && cause) warnOfUnwatched(stage, held(), isWatched);
     endUnwatched?.();
   };
 }

@@ -1,6 +1,7 @@
 /**
  * Tells the user of writes with an unknown outcome that no watch can repair. Pushed records have no watch, because a
  * newer record of their key can pass through another router. Neither have those of `once`, which does not wait.
+ * After the failure of a gateway, a target that may only append gets none either.
  */
 import { log } from "../../../base/log.ts";
 import type { StageScope } from "./stage_scope.ts";
@@ -11,6 +12,8 @@ const lostWrites: WeakMap<object, number> = new WeakMap();
 
 const noKey =
   '. Its record has no key: set "replaces_by" of the stage to the parts that identify it at the target, such as json.id, or to nothing';
+const mayAppend =
+  '. If the target replaces records, set "replaces_by" of the stage, such as to key, for a repair. Otherwise set it to nothing';
 
 /** Notes a call for the case of a crash. Its first record stands for all. Returns the function that ends it. */
 export function beginUnwatched(
@@ -34,22 +37,27 @@ export function beginUnwatched(
 }
 
 /** Warns of the first such call of a stage, and again whenever their number has grown tenfold. */
-export function warnOfUnwatched(stage: StageScope, held: Iterable<Held>): void {
+export function warnOfUnwatched(
+  stage: StageScope,
+  held: Iterable<Held>,
+  isWatched: boolean,
+): void {
   const writer = writerOf(stage), { tracker, ports } = stage.run.context;
   if (writer === undefined || writer.effect() === "reads") return;
   const keyOf = keyReader(writer), needsKey = writer.effect() === "replaces";
-  let isUnwatched = false, lacksKey = false;
+  let isUnwatched = false, lacksKey = false, lacksRepair = false;
   for (const [{ view, slots }, i] of held) {
     if (keyOf(view, i) === undefined) lacksKey = needsKey;
-    else isUnwatched ||= !tracker.senderOf(slots[i]!).fence;
+    else if (!tracker.senderOf(slots[i]!).fence) isUnwatched = true;
+    else lacksRepair = !isWatched;
   }
-  if (!isUnwatched && !lacksKey) return;
+  if (!isUnwatched && !lacksKey && !lacksRepair) return;
   const writes = (lostWrites.get(stage.counters) ?? 0) + 1;
   lostWrites.set(stage.counters, writes);
   if (!Number.isInteger(Math.log10(writes))) return;
   (ports.warn ?? log.warn)(
     "Write got no answer: its target can still apply it, after newer records" +
-      (lacksKey ? noKey : ""),
+      (lacksKey ? noKey : lacksRepair ? mayAppend : ""),
     { pipeline: writer.pipelineId, stage: writer.stageId, writes },
   );
 }

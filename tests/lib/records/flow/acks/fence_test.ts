@@ -45,8 +45,9 @@ function fenced(world: FlowWorld, leaseMs = Infinity) {
 function replacing(
   pipeline: CompiledPipeline,
   parts = ["source_id"],
+  from: "stage" | "connector" | "guess" = "stage",
 ): CompiledPipeline {
-  const targetKey = { parts, from: "stage" } as const;
+  const targetKey = { parts, from };
   return withStages(
     pipeline,
     (stage) => stage.kind === "sink" ? { ...stage, targetKey } : stage,
@@ -157,36 +158,74 @@ Deno.test("Fence doubts a call with keys that its target can apply late", async 
   assertEquals(await doubtsOf(slow, 1_100 - pullBeginMs), []);
   assertEquals(await doubtsOf(slow, 500), [0]);
   assertEquals(await doubtsOf({ status: WriteStatus.Pending }), []);
-  assertEquals(await doubtsOf({ error, ...slow }), []);
-  assertEquals(await doubtsOf({ error, ...slow }, 500), [30_000]);
+  const refusal = { error: Code.ResourceExhausted, ...slow };
+  assertEquals(await doubtsOf(refusal), []);
+  assertEquals(await doubtsOf(refusal, 500), [30_000]);
   assertEquals(await doubtsOf({ error, afterMs: 30_000 }), [30_000]);
   assertEquals(await doubtsOf({ error, noAnswer: "unsent" }), []);
-  const ofProxy = { server: ["nginx"] },
-    envoy =
-      "upstream connect error or disconnect/reset before headers. reset reason:";
-  for (
-    const [status, isUnknown] of [
-      [{ error, message: "the database is down" }, false],
-      [{ error, message: `${envoy} connection termination` }, true],
-      [{ error, message: `${envoy} connection failure` }, false],
-      [{ error, message: "unavailable", metadata: ofProxy }, true],
-      [{ error, message: "no healthy upstream", metadata: ofProxy }, false],
-      [{ error: Code.DeadlineExceeded }, true],
-      [
-        { error: Code.Internal, message: "Received RST_STREAM with code 2" },
-        true,
-      ],
-    ] as const
-  ) {
-    const doubts = await doubtsOf(status);
-    assertEquals(doubts, isUnknown ? [30_000] : [], JSON.stringify(status));
-  }
   for (const noAnswer of ["lost", "proxy"] as const) {
     assertEquals(await doubtsOf({ error, noAnswer }), [30_000]);
     assertEquals(
       await doubtsOf({ error, noAnswer }, Infinity, ["metadata.a"]),
       [],
     );
+  }
+});
+
+Deno.test("A proxy's failure or UNAVAILABLE gets a repair only at a target that surely replaces, whatever its words", async () => {
+  const outcomeOf = async (
+    first: ReturnType<Service>,
+    from: Parameters<typeof replacing>[2],
+  ) => {
+    const world = new FlowWorld();
+    let calls = 0;
+    world.serve(
+      "archive",
+      (records) => ++calls === 1 ? first : writesAll(records),
+    );
+    world.flow.setPipeline(replacing(straight(), ["source_id"], from));
+    const { source, doubts } = fenced(world);
+    source.push(orders(1, 1));
+    world.time.pass(60_000);
+    await world.flow.close();
+    const warns = world.warnings.some(({ message }) =>
+      /"replaces_by".*for a repair/.test(`${message}`)
+    );
+    return [doubts.length > 0 && "repair", warns && "warning"].filter(Boolean)
+      .join();
+  };
+  const error = Code.Unavailable, metadata = { server: ["envoy"] };
+  for (
+    const message of [
+      "",
+      "no healthy upstream",
+      "reset reason: remote connection failure",
+      "RST_STREAM",
+    ]
+  ) {
+    for (
+      const [status, ifSure, ifAssumed] of [
+        [{ error }, "repair", ""],
+        [{ error: Code.Internal }, "repair", ""],
+        [{ error, metadata }, "repair", "warning"],
+        [{ error, noAnswer: "proxy" }, "repair", "warning"],
+        [{ error, noAnswer: "lost" }, "repair", "repair"],
+        [{ error: Code.DeadlineExceeded }, "repair", "repair"],
+        [{ error, noAnswer: "unsent" }, "", ""],
+        [{ error: Code.Unknown, metadata }, "", ""],
+      ] as const
+    ) {
+      const first = { ...status, message };
+      assertEquals(
+        [
+          await outcomeOf(first, "stage"),
+          await outcomeOf(first, "connector"),
+          await outcomeOf(first, "guess"),
+        ],
+        [ifSure, ifSure, ifAssumed],
+        JSON.stringify(first),
+      );
+    }
   }
 });
 
