@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "c1c53cc05ec6be6954370bf597b62f54af6df216088feb1120292761aa677fa9";
+  "19efd0e877f0d30a40a4c28ee5d1e3f84ba0bd7456d8315a069448944c2d48e8";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

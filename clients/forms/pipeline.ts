@@ -788,7 +788,7 @@ export type PipelineConnector = {
     method?: "POST" | "PUT" | "PATCH" | undefined;
     /** `raw` makes a request for each payload, and the others for each batch. `json` is an array. @default "raw" */
     format?: "raw" | "json" | "jsonl" | "csv" | "tsv" | "text" | undefined;
-    /** Further statuses that make a dead letter at once, without a test of other records. */
+    /** Further statuses that make a dead letter at once. */
     dead_letter_statuses?: ReadonlyArray<number | `\${${string}}`> | undefined;
     /** `raw` requests at a time, in no order. To keep the order of each key, use the stage's `parallelism`. @default 1 */
     concurrency?: number | `\${${string}}` | undefined;

@@ -1,7 +1,7 @@
 // Pure: no I/O, no clock, no randomness.
 /**
  * Computes the pause before a retry, and classifies status codes. If a service fails for records of
- * a pipeline, `dead_letter_decision.ts` decides what is at fault.
+ * a pipeline, `error_policy.ts` decides what is at fault.
  */
 import { Code } from "./errors.ts";
 import type { Random } from "./random.ts";

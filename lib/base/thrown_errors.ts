@@ -1,6 +1,6 @@
 /**
  * What an error of a user's code means for its record. Functions, closures and the kit share these
- * rules. They differ only for other errors: a service's record is retried, and a function's fails.
+ * rules. `on_error` decides about all other errors.
  */
 import { Code, ConveyorError, messageOf } from "./errors.ts";
 import { blame } from "./blame.ts";

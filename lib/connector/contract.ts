@@ -9,10 +9,9 @@
  * - `Unavailable`: the server cannot be reached. Records wait, and `apply` only warns.
  * - `FailedPrecondition`: wrong credentials, or a missing table. Records wait, and `apply` refuses.
  * - `InvalidArgument`: the server refuses a record. The record becomes a dead letter.
- * - `Aborted`: a write failed for an unknown reason. The stage halves the batch and tests other
- *   records. A record becomes a dead letter only if another record passes.
- * - `DeadlineExceeded`: a write took too long. The stage halves the batch. A single record waits,
- *   and after ten such failures in a row the stage tests other records.
+ * - `Aborted`: a write failed for an unknown reason. The stage halves the batch, and `on_error`
+ *   decides about a record that fails alone.
+ * - `DeadlineExceeded`: a write took too long. The stage does the same.
  */
 import type { DatedKeys, UserLogin } from "./login/aws_options.ts";
 import type { LateCause } from "../base/gateway.ts";

@@ -5,7 +5,6 @@ import { plainClient } from "../base/address_forms.ts";
 import { Code, notAccepted } from "../base/errors.ts";
 import { requireToken } from "../net/channel_options.ts";
 import { RareWarnings } from "../net/rare_warnings.ts";
-import { refusedTokenTrailer } from "../net/refused_token.ts";
 import { headerGate, type Refusal } from "../net/rpc/header_gate.ts";
 import type { ConnectorOptions } from "./serve.ts";
 
@@ -81,7 +80,8 @@ function refusal(reason: keyof typeof refusals): Refusal {
   return {
     code: Code.Unauthenticated,
     message: refusals[reason],
-    trailers: { [refusedTokenTrailer]: reason },
+    // From this trailer, a router of 0.1.3 knows that no record is at fault.
+    trailers: { "conveyor-refused-token": reason },
   };
 }
 

@@ -78,8 +78,8 @@ export enum LookupStatus {
   /** No data was found. The settings of the stage decide what happens next. */
   NotFound = 2,
   /**
-   * The lookup failed on this record: retried, and then stored as a dead
-   * letter. See record_at_fault.
+   * The lookup failed on this record: retried, as the stage's on_error says.
+   * See record_at_fault.
    */
   Error = 3,
   /** The lookup took too long for this record. It is retried like an error. */

@@ -102,7 +102,7 @@ export enum TransformStatus {
   Success = 1,
   /** Filtered: settled without output. */
   Filtered = 2,
-  /** Failed: retried, and then stored as a dead letter. */
+  /** Failed: retried, as the stage's on_error says. See record_at_fault. */
   Error = 3,
   /**
    * Split into several records. The original is settled when all of them are,

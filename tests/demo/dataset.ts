@@ -48,13 +48,17 @@ export async function manyRows(): Promise<readonly string[]> {
   return [...await flightRows(), ...codes.map((code) => code.trim())];
 }
 
-/** Parses a row. Throws if it is damaged. */
+/** Parses a row. If it is damaged, the error says that no retry can help. */
 export function parseFlight(row: string): Flight {
-  const flight = JSON.parse(row) as Flight;
-  if (typeof flight.origin !== "string" || !Number.isFinite(flight.delay)) {
-    throw new TypeError("a flight has an origin and a delay");
+  try {
+    const flight = JSON.parse(row) as Flight;
+    if (typeof flight.origin !== "string" || !Number.isFinite(flight.delay)) {
+      throw new TypeError("a flight has an origin and a delay");
+    }
+    return flight;
+  } catch (error) {
+    throw Object.assign(error as Error, { permanent: true });
   }
-  return flight;
 }
 
 async function read(file: string): Promise<string> {

@@ -13,11 +13,6 @@ function stage(
   return { id, stageType, serviceSelector: { serviceName: id }, ...rest };
 }
 
-const retry = {
-  maxAttempts: 2,
-  initialBackoff: { seconds: 0n, nanos: 10_000_000 },
-};
-
 export const flightsPipeline = {
   id: pipelineId,
   name: "Flights",
@@ -26,7 +21,7 @@ export const flightsPipeline = {
   enabled: true,
   stages: [
     stage("flights", StageType.Source),
-    stage("parse", StageType.Transform, { retry }),
+    stage("parse", StageType.Transform),
     stage("airports", StageType.Lookup, {
       lookup: {
         keyFields: ["origin"],

@@ -71,8 +71,7 @@ for (const [name, serve] of Object.entries(services)) {
     const api = new Api();
     await using line = await kitLine(await serve(api));
     const bad = Object.assign(new Error("bad"), { permanent: true });
-    // If a whole call fails, the router tries its record once more.
-    api.errors.push(...name.endsWith("throws") ? [bad, bad] : [bad]);
+    api.errors.push(bad);
     await line.push("bad");
     for (const error of waits) {
       api.errors.push(error, error, error);

@@ -83,7 +83,7 @@ const callers = {
 };
 
 for (const [caller, sourceOf] of Object.entries(callers)) {
-  for (const policy of ["test", "dead_letter"]) {
+  for (const policy of ["block", "dead_letter"]) {
     const name =
       `a ${caller} waits while a mesh answers for a sidecar, with on_error: ${policy}`;
     Deno.test(name, unchecked, async () => {

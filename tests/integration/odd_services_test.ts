@@ -6,6 +6,7 @@
 import { assert, assertEquals } from "@std/assert";
 import {
   DeadLetterClient,
+  ErrorPolicy,
   type Record,
   type TransformResult,
 } from "@conveyor/grpc";
@@ -76,7 +77,7 @@ Deno.test("a transform with missing, extra or unknown results is retried, and ea
   assertEquals((await letters.stats()).count, 0n);
 });
 
-Deno.test("a record without a result from its transform becomes a dead letter, and the rest of its batch passes", async () => {
+Deno.test("with on_error: dead_letter, a record without a result from its transform becomes a dead letter, and the rest of its batch passes", async () => {
   await using server = await startTransform({
     ...identityHandlers(),
     processBatch: ({ inputBatch }) => ({
@@ -88,7 +89,9 @@ Deno.test("a record without a result from its transform becomes a dead letter, a
   const seen: number[] = [];
   await setup.sink("store", (record) => void seen.push(numberOf(record)));
   await setup.registerTransform("silent", server.url);
-  await (await setup.admin()).createPipeline(line("silent", "store"));
+  const pipeline = line("silent", "store");
+  Object.assign(pipeline.stages[1], { onError: ErrorPolicy.DeadLetter });
+  await (await setup.admin()).createPipeline(pipeline);
   const source = await setup.source();
   assertEquals(statuses(await source.push(numbers(50))), { Accepted: 50 });
   assertEquals(new Set(seen).size, 49);

@@ -125,15 +125,15 @@ Deno.test("an iterable that throws replaces no table", () =>
     assertEquals(rows.map(({ n }) => n), [1]);
   }));
 
-Deno.test("throws of a closure and refusals of a callback become dead letters, which a replay sends", () =>
+Deno.test("refusals of a closure and of a callback become dead letters, which a replay sends", () =>
   inFolder(async (folder) => {
     const got: number[] = [];
     const stages = (isMended: boolean): OnceStage[] => [
       { source: numbers(4) },
       {
         function: (record) => {
-          if (record.json === 1 && !isMended) throw new Error("one");
-          return record;
+          if (record.json !== 1 || isMended) return record;
+          throw Object.assign(new Error("one"), { permanent: true });
         },
       },
       {

@@ -82,6 +82,7 @@ async function run(
       },
       {
         id: "snippet",
+        on_error: "dead_letter",
         retry: { max_attempts: attempts, initial_backoff: "1ms" },
         ...stage,
       },

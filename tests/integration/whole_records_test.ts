@@ -72,7 +72,7 @@ function pipeline(
       ...stages.map(({ id, stageType, pulled }) => ({
         id,
         stageType,
-        retry,
+        ...!pulled && { retry },
         serviceSelector: pulled
           ? { labels: { "conveyor/delivery": "pull" } }
           : { serviceName: id },

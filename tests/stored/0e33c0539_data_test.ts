@@ -24,6 +24,10 @@ async function storedSidecar({ url }: HostedRouter) {
   return builder.finish().tables.sidecars.get("shop-1");
 }
 
+let onRecord = (_json: { id: string }): void => {};
+const serve = (router: HostedRouter, keys: string[][]) =>
+  serveBook(router.url, keys, undefined, (json) => onRecord(json));
+
 /** The steps for what both a data directory and a backup have. `keys` gets what the sink has. */
 async function checkState(
   t: Deno.TestContext,
@@ -45,9 +49,23 @@ async function checkState(
   await t.step("keeps the pipelines", async () => {
     for (const { id } of pipelines) {
       const written = Deno.readTextFileSync(path(`${id}.yaml`));
-      assertEquals(await said(router, "get", id), written);
+      const expected = written.replace(/^ *on_error: test\n/m, "");
+      assertEquals(await said(router, "get", id), expected);
     }
   });
+
+  await t.step(
+    "opens on_error: test as block, and takes its file",
+    async () => {
+      let failures = 6;
+      onRecord = ({ id }) => {
+        if (id === "first" && failures-- > 0) throw new Error("no connection");
+      };
+      await push(router, "tested", 100, { id: "first" }, { id: "second" });
+      assertEquals(ids(), ["first", "second"]);
+      await router.apply(await said(router, "get", "tested"));
+    },
+  );
 
   await t.step("goes on at the cursor of a function", async () => {
     await said(router, "trigger", "polls");
@@ -75,7 +93,7 @@ Deno.test("a backup of release 0e33c0539", (t) =>
     await using router = await HostedRouter.start({ cwd, args });
     await said(router, "backup", "restore", "--file", "backup");
     const keys: string[][] = [];
-    await using _book = await serveBook(router.url, keys);
+    await using _book = await serve(router, keys);
     await checkState(t, router, keys);
   }));
 
@@ -83,7 +101,7 @@ Deno.test("a data directory of release 0e33c0539", (t) =>
   inWritten("0e33c0539/router", async (cwd) => {
     await using router = await HostedRouter.start({ cwd });
     const keys: string[][] = [];
-    await using _book = await serveBook(router.url, keys);
+    await using _book = await serve(router, keys);
     await checkState(t, router, keys);
 
     await t.step("keeps the keys of dedupe", async () => {

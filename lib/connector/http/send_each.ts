@@ -9,7 +9,7 @@ import { asRefusal, failureAt } from "../sink/write_encoded.ts";
 /**
  * `send` throws InvalidArgument to refuse record `i`. After another error, or after half of the time,
  * the remaining records are not tried. So the router does not repeat the requests that have succeeded.
- * A record whose request has failed for an unknown cause gets that error, and is not "not tried".
+ * Among several, a record whose request has failed for an unknown cause gets that error, and is not "not tried".
  */
 export async function sendEach(
   { count }: Pick<BatchView, "count">,
@@ -32,7 +32,7 @@ export async function sendEach(
         if (refusal) failures.push(failureAt(i, refusal));
       } catch (error) {
         hasFailed = true;
-        if (hasCode(error, unknownFault)) {
+        if (count > 1 && hasCode(error, unknownFault)) {
           failures.push(failureAt(i, error));
           return;
         }

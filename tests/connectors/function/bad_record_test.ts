@@ -1,5 +1,5 @@
-/** Goal: a record at which a function's server always fails stops no other, and an outage costs no record. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+/** Goal: no failure of a function's server costs a record, or the order, unless the stage states `dead_letter`. */
+import { assertEquals } from "@std/assert";
 import { DeadLetterClient, SourceClient } from "@conveyor/grpc";
 import {
   answeredIn,
@@ -15,10 +15,10 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 const echo = ({ pathname }: URL) => new Response(pathname.slice(1));
 const answering = (status: number) => () => new Response("no\nway", { status });
 
-Deno.test("a function with hosts tells a bad record from an outage", async (t) => {
+Deno.test("a function with hosts lets its records wait at each failure of its server", async (t) => {
   await using api = new LoopbackApi(echo);
   await using router = await HostedRouter.start();
-  // A record with "-" passes without a request, so it proves nothing. The request for "silent" has little time.
+  // A record with "-" passes without a request. The request for "silent" has little time.
   // A record with "+" uses node:http.
   await router.apply(`
 id: p
@@ -54,14 +54,11 @@ edges: [in -> ask -> out]`);
       payload: bytes(text),
     })));
   let seen = 0;
-  const assertEnd = async (written: readonly string[], reason?: string) => {
+  const assertEnd = async (written: readonly string[]) => {
     await until(() => router.logged.length >= seen + written.length);
     assertEquals(router.logged.slice(seen), written);
     seen += written.length;
-    const found = await Array.fromAsync(letters.list({ pipelineId: "p" }));
-    assertEquals(found.length, reason ? 1 : 0);
-    if (reason) assertStringIncludes(found[0]!.errorMessage, reason);
-    await letters.discard({ pipelineId: "p" });
+    assertEquals((await letters.stats()).count, 0n);
   };
 
   for (
@@ -80,8 +77,10 @@ edges: [in -> ask -> out]`);
       assertEquals((await letters.stats()).count, 0n);
       api.answer = (url) =>
         url.pathname === "/bad" ? answering(status)() : echo(url);
+      await until(() => api.requests.length > 120);
+      api.answer = echo;
       await pushed;
-      await assertEnd(good, `answered ${status}${via ? "" : ": no way"}`);
+      await assertEnd([`${via}bad`, ...good]);
     });
   }
 
@@ -91,8 +90,12 @@ edges: [in -> ask -> out]`);
       if (url.pathname === "/silent") await end.promise;
       return echo(url);
     };
-    await push(["a", "silent", "b"]).finally(end.resolve);
-    await assertEnd(["a", "b"], "Cannot reach");
+    const pushed = push(["a", "silent", "b"]);
+    await until(() =>
+      api.requests.filter((path) => path === "/silent").length > 5
+    ).finally(end.resolve);
+    await pushed;
+    await assertEnd(["a", "silent", "b"]);
   });
 
   for (const [status, times] of [[503, 5], [429, 30]] as const) {
@@ -114,7 +117,7 @@ Deno.test("a 500 for one record is no outage for on_unavailable", async () => {
   await using api = new LoopbackApi((url) =>
     numberIn(url) === 5 ? answering(500)() : echo(url)
   );
-  const stage = { on_unavailable: "dead_letter" };
+  const stage = { on_unavailable: "dead_letter", on_error: "dead_letter" };
   using folder = askingFolder(api, { rows: 60, stage, method: "POST" });
   const { stderr } = await folder.run("once p.yaml");
   assertEquals(answeredIn(folder), numbersTo(60).toSpliced(5, 1), stderr);

@@ -59,6 +59,6 @@ Deno.test("with on_error, a record that has crashed its function runs once for e
 });
 
 Deno.test("an outage during the search for a crash keeps the results before it", async () => {
-  const requests = await requestsOf({}, 5);
+  const requests = await requestsOf({ on_error: "dead_letter" }, 5);
   assertEquals(requests.slice(0, 6), "123" + "12" + "2");
 });

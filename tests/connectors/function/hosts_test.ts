@@ -7,6 +7,7 @@ import {
 } from "@std/assert";
 import { DeadLetterClient, SourceClient } from "@conveyor/grpc";
 import { Code, ConveyorError } from "../../../lib/base/errors.ts";
+import { readAnswer } from "../../../lib/data/function_answer.ts";
 import type { NetworkSettings } from "../../../lib/records/pipeline/types.ts";
 import {
   hosted,
@@ -50,6 +51,19 @@ async function waits(
   );
   assertEquals(error.code, Code.Unavailable);
   return error;
+}
+
+/** The record has failed, and is not called bad. So its stage's `on_error` decides. */
+async function halts(
+  it: ReturnType<typeof hosted>,
+  code: string,
+  reason: string,
+): Promise<void> {
+  const payload = new TextEncoder().encode(code);
+  const inputBatch = { records: [{ id: { sourceId: "a" }, payload }] };
+  const request = processBatch.request.encode({ inputBatch });
+  const { halt } = readAnswer(await it.call(request, noLimits), 1);
+  assertStringIncludes(halt!.message, reason);
 }
 
 Deno.test("a function reaches its hosts, and no other port, also not by a redirect", async () => {
@@ -141,18 +155,20 @@ Deno.test("an outage makes a record wait, and the requests of later records are 
 
 Deno.test("what a request meets decides whether its record waits or fails", async () => {
   await using api = new LoopbackApi(({ pathname, search }) =>
-    new Response(pathname === "/403" ? "Quota exceeded" : "body", {
+    new Response("body", {
       status: Number(pathname.slice(1)),
       headers: search ? { "retry-after": "600" } : {},
     })
   );
   await using it = calling(api);
-  for (const status of [408, 429, 500, 502]) {
+  for (const status of [408, 429, 502]) {
     await waits(it, [`get("/${status}")`], `answered ${status}`);
   }
-  await waits(it, ['get("/500").catch(() => { throw 1 })'], "answered 500");
+  await waits(it, ['get("/502").catch(() => { throw 1 })'], "answered 502");
+  await halts(it, 'get("/500")', "answered 500");
+  await halts(it, 'get("/500").catch(() => { throw 1 })', "answered 500");
+  await halts(it, 'get("/404").then(() => { throw "unknown" })', "unknown");
   await waits(it, ['get("/401").then(() => { throw 1 })'], "answered 401");
-  await waits(it, ['get("/403").then(() => { throw 1 })'], "403: Quota");
   for (
     const field of [
       "status: 429",
@@ -165,11 +181,10 @@ Deno.test("what a request meets decides whether its record waits or fails", asyn
   assertEquals(
     await resultsOf(it, [
       'get("/404")',
-      'get("/404").then(() => { throw "unknown" })',
       'get("/500").catch((e) => ({ json: e.status }))',
       'get("/500").catch(() => { throw Object.assign(new Error("bad"), { permanent: true, stack: "" }) })',
     ]),
-    ["body", "unknown", "500", "bad"],
+    ["body", "500", "bad"],
   );
   // The second time, the kept rejection ends the process.
   const kept = '(globalThis.token ??= get("/503"))';
@@ -192,13 +207,13 @@ Deno.test("a function whose requests all get 429 tries one record at a time", as
   assertEquals(await resultsOf(it, payloads.slice(0, 2)), ["/0", "/1"]);
 });
 
-Deno.test("a server that is silent or cuts its answer makes records wait, and a loop still fails", async () => {
+Deno.test("a server that is silent or cuts its answer makes records wait, and a loop still ends", async () => {
   using server = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const host = `127.0.0.1:${server.addr.port}`;
   await using it = calling({ host, url: `http://${host}` }, {}, {
     timeoutMs: 500,
   });
-  const silent = waits(it, ['get("/")'], "no answer within the timeout");
+  const silent = halts(it, 'get("/")', "no answer within the timeout");
   using _first = await server.accept();
   await silent;
   const cut = waits(it, ['get("/")'], `Cannot reach http://${host}`);
@@ -210,7 +225,7 @@ Deno.test("a server that is silent or cuts its answer makes records wait, and a 
   await second.closeWrite();
   await cut;
   const sleeping = 'get("/").catch(() => new Promise(() => {}))';
-  await waits(it, [sleeping], "Cannot reach");
+  await halts(it, sleeping, "ran longer than its timeout");
   assertEquals(await resultsOf(it, ["for (;;);"]), [
     "the function ran longer than its timeout of 500 ms",
   ]);

@@ -16,7 +16,7 @@ const code = `export default async (_record, { secrets }) => {
   const words = await (await fetch(secrets.hook, { headers })).text();
   console.log("console", words);
   Deno.stderr.writeSync(new TextEncoder().encode("stream " + words + "\\n"));
-  throw new Error("thrown " + words);
+  throw Object.assign(new Error("thrown " + words), { permanent: true });
 }`;
 
 function pipeline(server: QuotingServer): string {

@@ -34,6 +34,7 @@ stages:
   - { id: change, function: ${JSON.stringify(code)} }
   - id: out
     connector: { otlp: { url: "${url}", protocol: http/protobuf } }
+    on_error: dead_letter
     retry: { initial_backoff: 1ms, max_backoff: 5ms }
 edges: [in -> change -> out]`);
       assertEquals(warnings, "");

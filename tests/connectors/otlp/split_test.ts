@@ -23,7 +23,6 @@ Deno.test("otlp sink finds the split records that its server refuses or fails at
         textOf(await request.bytes()).match(/line \d+/g) ?? [];
       if (bodies.includes("line 7")) return new Response("", { status: 400 });
       if (bodies.includes("line 12")) return new Response("", { status: 500 });
-      if (bodies.includes("line 16")) return new Response("", { status: 502 });
       stored.push(...bodies);
       return new Response();
     },
@@ -38,10 +37,10 @@ Deno.test("otlp sink finds the split records that its server refuses or fails at
     "logs",
     logs(...lines.map((stringValue) => ({ body: { stringValue } }))),
   );
-  assertEquals(stored, lines.filter((_, n) => ![3, 7, 12, 16].includes(n)));
+  assertEquals(stored, lines.filter((_, n) => ![3, 7, 12].includes(n)));
   assertMatch(
     (await router.letters()).join("\n"),
-    /^12: .*500.*\n16: .*502.*\n3: .*"line" is not a field.*\n7: .*400$/,
+    /^12: .*500.*\n3: .*"line" is not a field.*\n7: .*400$/,
   );
   // The source has watched this request without times for a sender that leaves.
   assertEquals(

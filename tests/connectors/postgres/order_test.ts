@@ -1,5 +1,5 @@
-/** The search for a bad record lets no older row overwrite a newer one. */
-import { assertEquals, assertMatch } from "@std/assert";
+/** A failure lets no older row overwrite a newer one. */
+import { assertEquals } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -12,15 +12,17 @@ testOrSkip(
     await using server = await PostgresServer.start();
     await using router = await EmbeddedRouter.start();
     const { sql, url } = server;
-    // The outage ends with the second record, which the router sends as a test.
-    await sql.unsafe(`create table stock (id int primary key, n int);
+    // The first record fails ten times, and would be overtaken if the router tried the second one.
+    await sql.unsafe(
+      `create table stock (id int primary key, n int); create sequence tries;
     create function fail() returns trigger language plpgsql as $$ begin
-      if new.n = 1 and not exists(select from stock) then
+      if new.n = 1 and nextval('tries') <= 10 then
         raise 'down' using errcode = '58030';
       end if;
       return new;
     end $$;
-    create trigger fail before insert on stock for each row execute function fail()`);
+    create trigger fail before insert on stock for each row execute function fail()`,
+    );
     await router.apply(`id: stock
 enabled: true
 stages:
@@ -28,16 +30,12 @@ stages:
   - id: out
     connector: { postgres: { url: "${url}", table: stock, on_conflict: update } }
     batch: { max_records: 1 }
-    retry: { max_attempts: 2, initial_backoff: 2ms }
+    retry: { max_attempts: 2, initial_backoff: 2ms, max_backoff: 20ms }
 edges: [in -> out]`);
     await until(async () =>
       (await router.stage("stock", "out"))?.recordsProcessed === 2n
     );
     assertEquals([...await sql`select n from stock`], [{ n: 2 }]);
-    assertEquals((await router.stage("stock", "out"))!.recordsDeadLettered, 1n);
-    assertMatch(
-      (await router.ctl("letters", "list", "-o", "json")).stdout,
-      /down.*If an outage ended just then/,
-    );
+    assertEquals((await router.stage("stock", "out"))!.recordsDeadLettered, 0n);
   },
 );

@@ -37,6 +37,7 @@ testOrSkip(
           },
           {
             id: "out",
+            on_error: "dead_letter",
             retry: { max_attempts: 2 },
             connector: {
               postgres: {

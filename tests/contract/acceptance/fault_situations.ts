@@ -47,19 +47,18 @@ export const faultSituations = {
     await trial.until(async () => (await target.read()).length >= rows.length);
   },
 
-  /** The status names the row while it is alone. It becomes a dead letter when other keys pass. */
+  /** The status names the row and the timeout. `on_error: dead_letter` frees its lane. */
   async "endless record"(trial, target): Promise<void> {
     const rows = rowsTo(5);
     const [first, ...others] = recordsOf(target, [endlessRow, ...rows])
       .map((record, at) => ({ ...record, key: bytesOf(`${at}`) }));
-    await trial.apply(target.options, {
-      batch,
-      retry: { ...retry, attempt_timeout: "400ms" },
-    });
+    const stage = { batch, retry: { ...retry, attempt_timeout: "400ms" } };
+    await trial.apply(target.options, stage);
     const isAcked = trial.begin(trial.push([first!]));
     await trial.until(async () =>
-      /waits at record 1 .*attempt_timeout/.test(await trial.trouble())
+      /attempt_timeout.* record 1 /.test(await trial.trouble())
     );
+    await trial.apply(target.options, { ...stage, on_error: "dead_letter" });
     await trial.push(others);
     await trial.until(isAcked);
     assertEquals(new Set(await target.read()), new Set(rows));

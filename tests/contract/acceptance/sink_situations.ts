@@ -54,22 +54,21 @@ export const sinkSituations = {
     assertMatch(letters[0]!.errorMessage, reason);
   },
 
-  /**
-   * The row waits while it is alone, as the server may be at fault. It becomes a dead letter when
-   * other rows pass.
-   */
+  /** The row waits with those behind it, as the server may be at fault. `on_error: dead_letter` frees them. */
   async "unknown failure"(trial, target): Promise<void> {
     const { row, reason, options } = needed(target, "unexplained");
     const rows = rowsTo(80);
     const [first, ...others] = recordsOf(target, [row, ...rows]);
-    await trial.apply({ ...target.options, ...options }, {
-      batch,
-      retry: { max_attempts: 2 },
-    });
+    const stage = { batch, retry: { max_attempts: 2, max_backoff: "200ms" } };
+    const apply = (more = {}) =>
+      trial.apply({ ...target.options, ...options }, { ...stage, ...more });
+    await apply();
     const isAcked = trial.begin(trial.push([first!]));
     await trial.until(async () => (await trial.stages())["out"]!.errors > 6n);
-    assert(!isAcked(), "no dead letter is made without proof");
-    await trial.push(others);
+    assert(!isAcked(), "the row waits");
+    const areAcked = trial.begin(trial.push(others));
+    await apply({ on_error: "dead_letter" });
+    await trial.until(areAcked);
     await trial.until(isAcked);
     await assertStored(trial, target, rows);
     const letters = await trial.takeDeadLetters();

@@ -78,7 +78,7 @@ Deno.test("the dead letter of the only slow record names attempt_timeout", () =>
   const { letters } = runWith((records) => ({
     ...passesOn(records),
     afterMs: records.some(({ id }) => id.sequenceNumber === 5n) ? 40_000 : 1,
-  }));
+  }), { onError: ErrorPolicy.DeadLetter });
   assertEquals(letters.length, 1);
   assertStringIncludes(
     Deno.inspect(letters, { strAbbreviateSize: Infinity }),
@@ -127,21 +127,6 @@ Deno.test("records that wait after an ordinary error name on_error", () => {
   }
   const away = runWith(() => ({ error: Code.Unavailable, noAnswer: "unsent" }));
   assert(!away.report.open[0]!.advice.includes("on_error"));
-});
-
-Deno.test("a record that always gets a slow UNAVAILABLE names on_unavailable", () => {
-  const service: Service = (records) =>
-    records.some(({ id }) => id.sequenceNumber === 5n)
-      ? { error: Code.Unavailable, afterMs: 5_000 }
-      : passesOn(records);
-  const { advice } = runWith(service).report.open[0]!;
-  assertStringIncludes(advice, "on_unavailable: dead_letter");
-  const freed = runWith(service, {
-    onUnavailable: UnavailablePolicy.DeadLetter,
-  });
-  assert(freed.deadSequences.includes(5));
-  const written = freed.sequencesOf("archive").flat();
-  assertEquals(written.length + freed.letters.length, 40);
 });
 
 /** The sink of "orders" is in trouble, and the pipeline "audit" reads the same source. */
