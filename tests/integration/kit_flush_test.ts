@@ -8,6 +8,7 @@ import {
   testRecord,
 } from "@conveyor/grpc/connector";
 import { kitLine, local } from "../fixtures/routers/kit_line.ts";
+import { responseIn } from "../fixtures/services/write_response.ts";
 import { until } from "../fixtures/time/until.ts";
 
 class HoldingSink {
@@ -102,10 +103,10 @@ Deno.test("a failed flush also fails the other callers whose records it took", a
   await using server = await serveSink(sink, { ...local, onError: () => {} });
   await using client = await SinkClient.connect(server.url, "s");
   await client.writeBatch(batchOf("no ack"), { requireAck: false });
-  const slow = client.writeBatch(batchOf("slow"));
+  const slow = client.writeBatch(batchOf("slow")).catch(responseIn);
   await until(() => sink.held.length === 2);
   sink.failures = 1;
-  const fast = await client.writeBatch(batchOf("fast"));
+  const fast = await client.writeBatch(batchOf("fast")).catch(responseIn);
   sink.release.resolve();
   for (const { results: [result] } of [fast, await slow]) {
     assertEquals([result!.success, result!.retryable], [false, true]);
