@@ -54,10 +54,10 @@ function fractionOf(nanos: bigint): string {
 }
 
 const timeForm =
-  /^\d{4}-\d\d-\d\d[Tt ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d+)?(?:[Zz]|[+-](?:[01]\d|2[0-3])(?::[0-5]\d)?)?$/;
+  /^\d{4}-\d\d-\d\d[Tt ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d+)?(?:[Zz]|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)?$/;
 const fractionAt = "2026-06-01T08:00:00.".length;
 
-/** Reads RFC 3339, also with a space for the T, and with an offset of only hours. A time without a zone is in UTC. */
+/** Reads RFC 3339, also with a space for the T, and with an offset such as +02 or +0200. A time without a zone is in UTC. */
 export function textTime(text: string): Timestamp {
   if (!timeForm.test(text)) {
     throw new RangeError(
@@ -91,7 +91,7 @@ function dayMsOf(text: string): number {
 function offsetSeconds(text: string, at: number): number {
   const chars = text.length - at;
   if (chars < "+02".length) return 0;
-  const minutes = chars > "+02".length ? pairAt(text, at + 4) : 0;
+  const minutes = chars > "+02".length ? pairAt(text, text.length - 2) : 0;
   const seconds = 3_600 * pairAt(text, at + 1) + 60 * minutes;
   return text[at] === "-" ? -seconds : seconds;
 }

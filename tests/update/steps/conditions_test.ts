@@ -25,9 +25,9 @@ const steps = [
   ["int(X) < 10", "(X == '' ? 0 : int(X)) < 10", "3", ""],
   [
     `timestamp(X) > ${since}`,
-    `timestamp(X.endsWith('00') ? X.substring(0, size(X) - 2) : X) > ${since}`,
+    `timestamp(X.endsWith(' UTC') ? X.substring(0, size(X) - 4) : X) > ${since}`,
     "2026-07-31T08:00:00Z",
-    "2026-07-31T08:00:00+0200",
+    "2026-07-31 08:00:00 UTC",
   ],
 ] as const;
 

@@ -27,7 +27,8 @@ Deno.test("textTime() reads RFC 3339 as Temporal does, and refuses the same days
     const fraction = pick(["", `.${digits(1e9, 9)}`], random)
       .slice(0, 2 + below(9, random));
     const hours = `${pick(["+", "-"], random)}${digits(25)}`;
-    const zone = pick(["", "Z", "z", hours, `${hours}:${digits(61)}`], random);
+    const minutes = `${pick(["", ":"], random)}${digits(61)}`;
+    const zone = pick(["", "Z", "z", hours, hours + minutes], random);
     const text = `${year}-${digits(14)}-${digits(33)}${
       pick(["T", "t", " "], random)
     }${digits(25)}:${digits(61)}:${digits(60)}${fraction}`;
@@ -47,7 +48,7 @@ Deno.test("textTime() guesses no other form", () => {
     "2026-06-01",
     "2026-06-01T08:00",
     "2026-06-01T08:00:00.Z",
-    "2026-06-01T08:00:00+0200",
+    "2026-06-01T08:00:00+020",
     "2026-06-01T08:00:00Z\n",
     "2026-06-01T08:00:00Z[UTC]",
     "2026-06-01T08:00:60Z",
