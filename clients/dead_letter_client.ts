@@ -1,4 +1,10 @@
 /** Lists, replays and discards dead letters. */
+import {
+  asConveyorError,
+  Code,
+  ConveyorError,
+  quote,
+} from "../lib/base/errors.ts";
 import { requiredString } from "../lib/base/options.ts";
 import {
   optionNames,
@@ -17,6 +23,7 @@ import type {
   LetterHolder,
   MovedDeadLetters,
   ReplayResult,
+  SetAsideResult,
 } from "../proto/messages/dead_letters.ts";
 import { lettersService } from "../proto/services.ts";
 import { Client } from "./client.ts";
@@ -38,6 +45,13 @@ const filterNames = optionNames<DeadLetterFilter>({
   nodeId: true,
   only: true,
 });
+
+const unansweredReasons: Partial<Record<Code, string>> = {
+  [Code.Unimplemented]:
+    'the version of the called router or sidecar cannot do that. Call an upgraded router, or set "on_error: dead_letter" on the stage',
+  [Code.DeadlineExceeded]:
+    "there is no answer yet. If the record is in a call, it is set aside when that call fails. Ask again to learn the outcome",
+};
 
 /** A `DeadLetter` whose record has `json` and `text`. */
 export interface ReceivedLetter extends DeadLetter {
@@ -176,6 +190,30 @@ export class DeadLetterClient extends Client {
     requireFilter(filter);
     const { discarded } = await this.call(methods.discard, { filter }, options);
     return discarded;
+  }
+
+  /**
+   * Makes a dead letter of a record that blocks its lane, in any router or sidecar. `recordName` is the `subject`
+   * of the problem `record_blocked`. A repeated call does no harm. Rejects with `NotFound` if the record has passed.
+   */
+  async setAside(
+    pipelineId: string,
+    recordName: string,
+    options?: CallOptions,
+  ): Promise<SetAsideResult> {
+    const request = {
+      pipelineId: requiredString("pipelineId", pipelineId),
+      recordName: requiredString("recordName", recordName),
+    };
+    // With retries, the router would get only a short time to wait for the record's running call.
+    const once = { retry: { maxAttempts: 1 }, ...options };
+    return await this.call(methods.setAside, request, once).catch((cause) => {
+      const { code } = asConveyorError(cause);
+      const reason = unansweredReasons[code];
+      if (reason === undefined) throw cause;
+      const message = `Cannot set aside record ${quote(recordName)}: ${reason}`;
+      throw new ConveyorError(code, message, { cause });
+    });
   }
 
   /** Stores dead letters of stages that run elsewhere. Resolves when all are on disk. */

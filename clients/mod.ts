@@ -97,6 +97,7 @@ export type {
   LetterHolder,
   MovedDeadLetters,
   ReplayResult,
+  SetAsideResult,
 } from "../proto/messages/dead_letters.ts";
 export { RecordState } from "../proto/messages/trace.ts";
 export type { RecordPlace, RecordTrace } from "../proto/messages/trace.ts";

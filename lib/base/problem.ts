@@ -26,6 +26,7 @@ export interface Problem {
     | "new_columns"
     | "not_loaded"
     | "plaintext"
+    | "record_blocked"
     | "unreadable"
     | "widened";
   /** The id of the stage. */

@@ -8,12 +8,17 @@ import { WriteStatus } from "../../proto/messages/sink.ts";
 import { TransformStatus } from "../../proto/messages/transform.ts";
 import { sinkService, transformService } from "../../proto/services.ts";
 import { batchCodec, recordCodec } from "../../proto/shared_codecs.ts";
+import { advice, withAdvice } from "../base/advice.ts";
 import { systemClock } from "../base/clock.ts";
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import { inTime } from "../base/pause.ts";
 import { systemRandom } from "../base/random.ts";
 import { systemScheduler } from "../base/scheduler.ts";
 import { timestampOf } from "../base/wire_time.ts";
+import {
+  blockedText,
+  longestBlocked,
+} from "../records/flow/front/blocked_wait.ts";
 import { Flow } from "../records/flow/front/flow.ts";
 import type { StageReport } from "../records/flow/front/flow_report.ts";
 import type {
@@ -219,7 +224,17 @@ export class PipelineTrial implements AsyncDisposable {
       )
     );
     for (let old = this.#stages(); !await inTime(trialWaitMs, settled);) {
-      const now = this.#stages();
+      const now = this.#stages(), blocked = longestBlocked(now);
+      // A record that has only begun to fail can have met a short outage.
+      if (blocked && blocked.record.failingMs >= trialWaitMs / 2) {
+        throw new ConveyorError(
+          Code.FailedPrecondition,
+          withAdvice(
+            `Cannot finish the trial: ${blockedText(blocked)}`,
+            advice.blocked,
+          ),
+        );
+      }
       for (const [id, { trouble, processed }] of now) {
         if (!trouble || processed > old.get(id)!.processed) continue;
         throw new ConveyorError(

@@ -8,6 +8,10 @@ export const limitNoteMs = 10_000;
 export const onceQuickLookMs = 5;
 /** `once` gives up after this time without progress, if a stage needs a repair. */
 export const lastingTroubleMs = 1_000;
+/** Unless `--wait` is given, `once` gives up at a record that has failed for this time. */
+export const blockedWaitMs = 10_000;
+/** `once` shows this much of the payload of a blocked record. */
+export const shownPayloadBytes = 300;
 /**
  * With a data directory, a stage waits when it is this much work ahead of a slower stage, unless that stage needs more
  * records for its next calls. A kill repeats that work.

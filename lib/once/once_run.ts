@@ -7,6 +7,10 @@ import { errorWith } from "../base/problem.ts";
 import type { StoredWait } from "../mirror/copy_report.ts";
 import { drainTimeoutMs } from "../net/limits.ts";
 import type { Failure } from "../records/flow/failure.ts";
+import {
+  BlockedWait,
+  longestBlocked,
+} from "../records/flow/front/blocked_wait.ts";
 import type { StageReport } from "../records/flow/front/flow_report.ts";
 import {
   readerSuffix,
@@ -16,7 +20,13 @@ import type { CompiledPipeline } from "../records/pipeline/types.ts";
 import { copyReports } from "../hosting/stages/copy_reports.ts";
 import { openGaps } from "../hosting/stages/open_gaps.ts";
 import { usefulRecords } from "../hosting/stages/useful_bytes.ts";
-import { lastingTroubleMs, onceLookMs, onceQuickLookMs } from "./limits.ts";
+import { blockedError } from "./blocked_error.ts";
+import {
+  blockedWaitMs,
+  lastingTroubleMs,
+  onceLookMs,
+  onceQuickLookMs,
+} from "./limits.ts";
 import { AddressToEnd } from "./address_to_end.ts";
 import type { IterableSource } from "./iterable_source.ts";
 import type { LocalRouter } from "./local_router.ts";
@@ -51,7 +61,7 @@ export interface OnceProgress {
 export interface OnceOptions {
   /** How long a server may stay away. */
   readonly waitMs: number;
-  /** True if the user has chosen that time. It then also limits the wait for a function's quota. */
+  /** True if the user has chosen that time. It then also holds for a function's quota, and for a blocked record. */
   readonly isWaitGiven?: boolean | undefined;
   /** True if a server may stay away only after a record was written. Before that, its address is likely wrong. */
   readonly needsServers?: boolean | undefined;
@@ -195,20 +205,24 @@ export class OnceRun {
 
   /**
    * Waits for work that sends records through the pipeline. Rejects with Unavailable if a server stays away or
-   * the signal aborts, with FailedPrecondition if a stage needs a repair, and with Aborted at a gap or at the limit of
+   * the signal aborts, with FailedPrecondition if a stage needs a repair or a record blocks, and with Aborted at a gap or at the limit of
    * dead letters.
    */
   async watch(work: Promise<unknown>): Promise<void> {
     const { waitMs, needsServers, dataDir, signal, progress } = this.#options;
     const { flow } = this.#router.records;
     const stall = new Stall(waitMs), atStart = new Stall(lastingTroubleMs);
+    const isWaitGiven = this.#options.isWaitGiven === true;
+    const blocks = new BlockedWait(isWaitGiven ? waitMs : blockedWaitMs);
     const done = work.then(() => true);
     try {
       for (let lastMs = systemClock.monotonicMs();;) {
         if (await inTime(onceLookMs, done)) return;
         this.#router.failed.throwIfAborted();
         if (signal.aborted) throw interrupted();
-        const troubles = this.#troubles(this.#options.isWaitGiven === true);
+        const blocked = blocks.observe(this.reports);
+        if (blocked) throw blockedError(blocked);
+        const troubles = this.#troubles(isWaitGiven);
         const nowMs = systemClock.monotonicMs();
         const last = stall.observe(
           nowMs - lastMs,
@@ -216,10 +230,10 @@ export class OnceRun {
           troubles,
           this.#callMs() + this.#rateWaitMs(troubles),
         );
-        if (last) throw errorOf(last, waitMs);
+        if (last) throw this.#errorOf(last, waitMs);
         const first = needsServers && this.counts.written === 0 &&
           atStart.observe(nowMs - lastMs, this.#progress(), troubles);
-        if (first) throw errorOf(first, lastingTroubleMs);
+        if (first) throw this.#errorOf(first, lastingTroubleMs);
         this.#holds.observe(nowMs - lastMs, this.reports);
         if (dataDir !== undefined) {
           flow.holdStages(this.#pipeline.id, this.#holds.whileRunning());
@@ -238,6 +252,13 @@ export class OnceRun {
       flow.endLingering();
       await this.#stop(done.catch(() => true));
     }
+  }
+
+  #errorOf(trouble: Trouble, waitMs: number): ConveyorError {
+    const blocked = longestBlocked(this.reports);
+    return blocked?.stageId === trouble.stageId
+      ? blockedError(blocked)
+      : errorOf(trouble, waitMs);
   }
 
   /** Lets the records in flight settle. Records that wait for a slow stage stay with their sources. */

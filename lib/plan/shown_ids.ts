@@ -78,7 +78,7 @@ const subjectPipeline =
   /(?<=(?:^Cannot verify|^Cannot cut over|Cannot store another dead letter of) pipeline )"[^"]+"/g;
 /** Captures the command and its first argument. */
 const advisedCommand =
-  /\b((?:[Rr]un|See|again):? "?conveyor (?:gaps accept|offsets reset|recopy|verify|cutover|status|enable|delete) )('(?:[^']|'\\'')*'|[^\s"]*[^\s".,;])/;
+  /\b((?:[Rr]un|See|again):? "?conveyor (?:gaps accept|letters set-aside|offsets reset|recopy|verify|cutover|status|enable|delete) )('(?:[^']|'\\'')*'|[^\s"]*[^\s".,;])/;
 /** A quoted name or value, or the words of a server. */
 const foreignText = /(?<![\w'])"(?:[^"\\]|\\.)*"|The (?:server says|cause): .*/;
 const commandOrForeignText = new RegExp(

@@ -37,6 +37,17 @@ export interface DeadLettersMethods {
     response: DiscardResult;
     kind: "unary";
   };
+  /**
+   * Makes a dead letter of the record that a stage holds, in any router or
+   * sidecar. It answers when the dead letter is stored, and first waits for a
+   * running call with the record. NOT_FOUND if no stage holds the record.
+   * FAILED_PRECONDITION for a mirror, and if the dead letter cannot be stored.
+   */
+  setAside: {
+    request: SetAsideRequest;
+    response: SetAsideResult;
+    kind: "unary";
+  };
   /** Counts dead letters. */
   stats: {
     request: DeadLetterStatsRequest;
@@ -244,6 +255,24 @@ export interface DiscardDeadLettersRequest {
 export interface DiscardResult {
   /** Number of deleted dead letters. Those in a replay are kept. */
   discarded: bigint;
+}
+
+/** Names a record that a stage holds. */
+export interface SetAsideRequest {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /**
+   * The name of the record. It is the subject of the problem "record_blocked".
+   */
+  recordName: string;
+}
+
+/** Confirms that a record is a dead letter. */
+export interface SetAsideResult {
+  /** The stage that held the record. */
+  stageId: string;
+  /** True if an earlier request had set the record aside. */
+  isRepeat: boolean;
 }
 
 /** Selects dead letters to count. */

@@ -1400,7 +1400,10 @@ export interface ListedProblem {
   pipelineId: string;
   /** Id of the stage, if any. */
   stageId: string;
-  /** Tells problems of one kind and stage apart: "router 2". */
+  /**
+   * Tells problems of one kind and stage apart: "router 2", or the name of a
+   * blocked record.
+   */
   subject: string;
   /** What is wrong. */
   text: string;

@@ -6,7 +6,12 @@ import type {
   RecordId,
   RecordRange,
 } from "./common.ts";
-import type { DeadLetter, DeadLetterCount } from "./dead_letters.ts";
+import type {
+  DeadLetter,
+  DeadLetterCount,
+  SetAsideRequest,
+  SetAsideResult,
+} from "./dead_letters.ts";
 import type { Duration, Timestamp } from "./google.ts";
 import type {
   PipelineConfig,
@@ -88,6 +93,16 @@ export interface SidecarDataPlaneMethods {
   getActivity: {
     request: GetActivityRequest;
     response: GetActivityResponse;
+    kind: "unary";
+  };
+  /**
+   * Like DeadLetters.SetAside, for the answering router or sidecar alone, and
+   * with stored ids. The answer has no stage if this process does not hold the
+   * record.
+   */
+  setAsideHere: {
+    request: SetAsideRequest;
+    response: SetAsideResult;
     kind: "unary";
   };
   /**

@@ -106,4 +106,6 @@ export interface StuckRecord {
   attempts: number;
   /** Time since it was queued. */
   waitedMs: number;
+  /** Its name for DeadLetters.SetAside. Empty if it cannot be set aside. */
+  recordName: string;
 }

@@ -39,6 +39,8 @@ import { until } from "../fixtures/time/until.ts";
 interface Expected {
   /** What the answer has if the request has the names of shop. */
   readonly own: RegExp;
+  /** The status of that answer. @default 200 */
+  readonly status?: number;
   /** True if a request with the names of zebra is refused. */
   readonly isNamed?: true;
   readonly needsOperator?: true;
@@ -65,6 +67,7 @@ const ofRoutes: Record<Exclude<Route, "GET /api/live">, Expected> = {
     own: /"discarded":[1-9]/,
     isNameless: true,
   },
+  "POST /api/aside": { ...action, own: /no stage holds a record/, status: 404 },
   "POST /api/pause": { ...action, own: /will miss the records/ },
   "POST /api/resume": { ...action, own: /"warnings"/, isNameless: true },
 };
@@ -88,7 +91,13 @@ const requests = [
 
 function namesOf(team: Team): Parameters {
   const [pipeline, stage] = [`${team}-pipe`, `${team}-write`];
-  return { pipeline, stage, source: `${team}-orders`, version: "1" };
+  return {
+    pipeline,
+    stage,
+    source: `${team}-orders`,
+    version: "1",
+    record: "none",
+  };
 }
 
 function assertNoMarker(text: string, label: string): void {
@@ -187,7 +196,10 @@ async function triesAll(
     { source: "shop-orders (pipeline zebra-spy)" },
     { source: "zebra-pipe/zebra-read" },
   ];
-  for (const { route, view, own, isNamed, needsOperator } of requests) {
+  for (
+    const { route, view, own, isNamed, needsOperator, status: ownStatus = 200 }
+      of requests
+  ) {
     const ask = async (names: Parameters) => {
       const label = `${holder}: ${route} ${view} ${JSON.stringify(names)}`;
       const { status, text } = await login.ask(route, { view, ...names });
@@ -211,7 +223,7 @@ async function triesAll(
     for (const names of others) await ask(names);
     const { status, text, label } = await ask(namesOf("shop"));
     const lacksRole = needsOperator && holder === "vera";
-    assertEquals(status, lacksRole ? 403 : 200, label);
+    assertEquals(status, lacksRole ? 403 : ownStatus, label);
     assertMatch(text, lacksRole ? /needs the role operator/ : own, label);
   }
   assertEquals((await login.ask("GET /api/live", { view: "new" })).status, 403);
@@ -297,12 +309,12 @@ async function showsMarker(teams: TwoTeams, node: RouterNode) {
   await teams.push(marker);
   while (!(await tail.next()).value.includes("zebra record"));
   await tail.return(undefined);
-  for (const { route, view, isNameless } of requests) {
+  for (const { route, view, isNameless, status: expected = 200 } of requests) {
     // Only a pipeline with a shared source has a warning.
     const shared = route === "POST /api/pause" && { pipeline: "zebra-spy" };
     const names = { view, ...namesOf(marker), ...shared };
     const { status, text } = await root.ask(route, names);
-    assertEquals(status, 200, `${route} ${view}: ${text}`);
+    assertEquals(status, expected, `${route} ${view}: ${text}`);
     assert(isNameless || text.includes(marker), `${route} ${view}: ${text}`);
   }
 }

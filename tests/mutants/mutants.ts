@@ -36,6 +36,7 @@ import { groupMutants } from "./groups.ts";
 import { schedulingMutants } from "./scheduling.ts";
 import { movedBranchMutants } from "./moved_branches.ts";
 import { serviceNameMutants } from "./service_names.ts";
+import { setAsideMutants } from "./set_aside.ts";
 import { sharedSourceMutants } from "./shared_sources.ts";
 import { totalsMutants } from "./totals.ts";
 import { wholeMutants } from "./whole.ts";
@@ -58,6 +59,7 @@ export const mutants: readonly Mutant[] = [
   ...earlierTargetMutants,
   ...editMutants,
   ...serviceNameMutants,
+  ...setAsideMutants,
   ...sharedSourceMutants,
   ...movedBranchMutants,
   ...neighbourMutants,

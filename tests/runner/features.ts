@@ -34,6 +34,7 @@ export const jobOfFeature: Readonly<Record<string, string>> = {
   "order": "integration/order",
   "exactly once": "integration/exactly_once",
   "a bad record is set aside": "integration/dead_letters",
+  "a blocked record is set aside": "integration/set_aside",
   "Raft under kills": "integration/raft_process",
   "three routers survive the loss of one": "integration/router_cluster",
 };

@@ -65,6 +65,12 @@ export const letterCommands: readonly Command[] = [
     run: late("./letters/letters", "replay"),
   },
   {
+    name: "letters set-aside",
+    words: ["PIPELINE", "RECORD"],
+    help: 'make a dead letter of the blocked record that "problems" names',
+    run: late("./letters/letters", "setAside"),
+  },
+  {
     name: "letters export",
     words: ["FILE"],
     help: 'write the dead letters of --data-dir to a file for "once --replay"',

@@ -6,6 +6,7 @@ import {
   invalidArgument,
   messageOf,
   notAccepted,
+  quote,
 } from "../../base/errors.ts";
 import { msOf } from "../../base/wire_time.ts";
 import type { Flags } from "../../cli/flags.ts";
@@ -184,6 +185,22 @@ async function replayEach(
       ),
     );
   }
+}
+
+export async function setAside(
+  { words, flags, session, say }: Call,
+): Promise<void> {
+  if (flags.text("data-dir") !== undefined) {
+    throw notAccepted(
+      "--data-dir",
+      'only a running router holds records. For "once", set "on_error: dead_letter" on the stage',
+    );
+  }
+  const [pipelineId, name] = words;
+  await using letters = await session.letters();
+  const { stageId, isRepeat } = await letters.setAside(pipelineId!, name!);
+  const outcome = isRepeat ? "was set aside before" : "is now a dead letter";
+  say(`record ${quote(name)} of stage ${quote(stageId)} ${outcome}`);
 }
 
 /** Deletes dead letters for good. */

@@ -13,6 +13,7 @@ import { recordCodec } from "../../../proto/shared_codecs.ts";
 import type { OnceResult } from "./run_once.ts";
 import { LetterReasons } from "../letters/letter_reasons.ts";
 import type { LocalLetters } from "../letters/local_letters.ts";
+import { withBlockedAdvice } from "./blocked_advice.ts";
 import { onDirectory } from "./next_steps.ts";
 import { findingsOf } from "./run_findings.ts";
 import type { RunWarnings } from "./run_warnings.ts";
@@ -56,7 +57,8 @@ export interface Outcome extends
 }
 
 export async function outcomeOf(run: EndedRun): Promise<Outcome> {
-  const { plan, counts, dataDir, readsAll, tables, warnings, failure } = run;
+  const { plan, counts, dataDir, readsAll, tables, warnings } = run;
+  const failure = withBlockedAdvice(run);
   const ids = Ids.showing(plan.config);
   const shown = ids.areSame ? plan : plan.withConfig(shownConfig(plan.config));
   const stages = new Map(
@@ -110,7 +112,7 @@ export async function outcomeOf(run: EndedRun): Promise<Outcome> {
     ...isSaved && { refused_file: await run.letters.save() },
     ...failure !== undefined && { error: messageOf(failure) },
   };
-  return { ...run, result, reasons, mayStartLate };
+  return { ...run, failure, result, reasons, mayStartLate };
 }
 
 async function surveyOf({ plan, letters }: EndedRun) {

@@ -98,6 +98,12 @@ const kinds = {
     advice:
       `Start or repair its service or server, or apply a corrected pipeline. ${editRepeats}`,
   },
+  record_blocked: {
+    severity: "critical",
+    opensAfterMs: secondLookMs,
+    explains: [...backlog, "stage_hanging", "source_starved"],
+    advice: "Mend the code or the target, and the record passes by itself",
+  },
   stage_hanging: {
     severity: "critical",
     explains: [...backlog, "source_starved"],

@@ -188,6 +188,7 @@ export const methodNames: Readonly<
   "conveyor.router.DeadLetters": {
     ...allOf(byFilter, "List", "Search", "Stats", "Replay", "Discard"),
     Get: { shown: shown.deadLetter },
+    SetAside: byPipeline,
     Keep: {
       fields: { "letters.pipelineId": "storedPipeline?" },
       refusal: refusalOfLetters,
@@ -263,6 +264,7 @@ export const methodNames: Readonly<
       fields: { pipelineId: "storedPipeline", sourceSidecarId: "name?" },
     },
     GetActivity: clusterWide,
+    SetAsideHere: byStoredPipeline,
   },
   "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: nameless },
   "grpc.reflection.v1alpha.ServerReflection": {

@@ -97,6 +97,7 @@ export const methodRoles: Readonly<
     Keep: sidecars,
     Move: nodes,
     Get: operators,
+    SetAside: operators,
   },
   "conveyor.trace.RecordTraces": { TraceRecord: viewers },
   // A router merges the tails of the others.
@@ -147,6 +148,7 @@ export const methodRoles: Readonly<
     GetPendingRecords: nodes,
     GetHeldPartitions: sidecars,
     GetActivity: nodes,
+    SetAsideHere: nodes,
     GetSourceNeeds: sidecars,
   },
   "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: allRoles },

@@ -37,6 +37,8 @@ export class StageCounters {
   /** Undefined until the first error. */
   recentErrors: RecentErrors | undefined;
   deadLettered = 0;
+  /** The latest records that operators have set aside. Undefined until the first one. */
+  namesSetAside: readonly string[] | undefined;
   /** Records that a service filtered, or that no stage behind this one accepts. */
   filtered = 0;
   /** The filtered records that no edge or rule took. */

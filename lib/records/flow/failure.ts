@@ -22,6 +22,8 @@ export interface Failure {
   readonly nextStep?: string;
   /** True if the service breaks the contract, or another one has its address. The records wait under every policy. */
   readonly isSetupFault?: boolean;
+  /** True if the connection was lost during the call, as it is if a record crashes its service. */
+  readonly isLost?: boolean;
 }
 
 const codeNames: Readonly<Record<Code, string>> = {
@@ -55,6 +57,8 @@ export function failureOf(error: ConveyorError): Failure {
     message: error.message,
     ...isRefusedConnection(error) && { nextStep: advice.refused.text },
     ...holderIn(error) && { isSetupFault: true },
+    ...error instanceof UnansweredError && error.reason === "lost" &&
+      { isLost: true },
   };
   const problem = [error, error.cause].map((each) => Object(each).problem)
     .find((each) => each?.kind);

@@ -183,6 +183,8 @@ export class Dashboard {
       case "POST /api/pause":
       case "POST /api/resume":
         return json(await this.#switch(call), reach);
+      case "POST /api/aside":
+        return json(await this.#setAside(call), reach);
       case "GET /api/file": {
         requireFileReader(session);
         const { pipelineText } = await import("./pipeline_text.ts");
@@ -232,6 +234,14 @@ export class Dashboard {
       : await admin.disablePipeline({ pipelineId, drain: false }, by);
     await this.#streams.update();
     return { warnings: error ? [error] : warnings };
+  }
+
+  #setAside(call: Call): Promise<object> {
+    const by = this.#operator(call), { query } = call;
+    return this.#own.letters.setAside({
+      pipelineId: query.text("pipeline"),
+      recordName: query.text("record"),
+    }, by);
   }
 
   async #letters(call: Call): Promise<Response> {

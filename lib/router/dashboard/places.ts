@@ -67,7 +67,7 @@ export interface OwnRouter {
   readonly problems: ClusterProblems["report"];
   readonly letters: Pick<
     ClusterLetterHandler,
-    "discard" | "list" | "replay" | "search"
+    "discard" | "list" | "replay" | "search" | "setAside"
   >;
 }
 

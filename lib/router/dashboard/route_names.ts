@@ -30,6 +30,7 @@ export const routeNames = {
   "GET /api/download": byFilter,
   "POST /api/replay": byPipeline,
   "POST /api/discard": byPipeline,
+  "POST /api/aside": byPipeline,
 } satisfies Record<string, Names | "by view">;
 
 export const viewNames = {

@@ -76,13 +76,15 @@ function merged(errors: readonly ErrorRow[]): ErrorRow[] {
 }
 
 function stuckRow(place: string, stuck: StuckRecord): StuckRow {
-  const { record, payloadBytes, reason, attempts, waitedMs } = stuck;
+  const { record, payloadBytes, reason, attempts, waitedMs, recordName } =
+    stuck;
   const payload = shownBytes(record?.payload, payloadBytes);
   return {
     place,
     reason,
     attempts,
     waitedMs,
+    recordName,
     fields: shownFields(record),
     payload,
   };

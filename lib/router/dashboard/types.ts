@@ -318,6 +318,8 @@ export interface StuckRow
   /** Empty if its call has neither failed nor ended. */
   readonly reason: string;
   readonly waitedMs: number;
+  /** Empty if the record cannot be set aside. */
+  readonly recordName: string;
 }
 
 /** The answer to a pause or a resume. */

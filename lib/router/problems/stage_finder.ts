@@ -24,6 +24,7 @@ import {
 } from "../../records/flow/limit/limiting_stages.ts";
 import type { StageFacts } from "../../records/flow/limit/stage_facts.ts";
 import type { PipelineRun } from "../../records/flow/pipelines/pipeline_run.ts";
+import type { HeldRecord } from "../../records/flow/stages/held_record.ts";
 import type { StageRun } from "../../records/flow/stages/stage_run.ts";
 import { textOf } from "../handlers/stage_status.ts";
 import { HeldSinks } from "./held_sinks.ts";
@@ -51,6 +52,11 @@ export function stageFinder(
           yield* sentLetters(stage);
         }
         if (trouble === undefined) continue;
+        const blocked = stage.blockedRecords;
+        if (blocked.length > 0) {
+          yield blockedRecord(stage, blocked);
+          if (!stage.outage) continue;
+        }
         if (!stage.isGivenUp) {
           if (isTried(stage)) yield waiting(run, stage, trouble, held);
         } else if (stage.settings.onUnavailable === "dead_letter") {
@@ -83,11 +89,44 @@ function waiting(
       ...facts,
       kind: "stage_waiting",
       text,
-      nextStep: repair,
+      nextStep: repair + asideWayOut(stage),
     });
   }
   const text = "The stage has no room for more dead letters";
   return { ...facts, kind: "dead_letters_full", text, nextStep: undefined };
+}
+
+/** A target that fails on everything looks the same, so the text does not blame the record. */
+function blockedRecord(
+  stage: StageRun,
+  records: readonly HeldRecord[],
+): Finding {
+  const first = records[0]!, facts = explained(first.failure);
+  const repair = facts.nextStep ?? problemKinds.record_blocked.advice;
+  const others = records.length > 1
+    ? `, as do the records of ${records.length - 1} other lanes or calls`
+    : "";
+  return {
+    ...idsOf(stage),
+    ...facts,
+    kind: "record_blocked",
+    subject: first.name,
+    text: `The stage holds ${first.label}, which keeps failing${others}`,
+    nextStep:
+      `${repair}. If the record itself is the cause, ${asideStep(first)}. ` +
+      'To do that with each record that keeps failing, set "on_error: dead_letter" on stage "STAGE"',
+  };
+}
+
+function asideWayOut({ held, trouble }: StageRun): string {
+  const record = held.find(({ isSuspect }) => !isSuspect);
+  return record && record.failure.code === trouble?.code
+    ? `. If only its next record has this error, ${asideStep(record)}`
+    : "";
+}
+
+function asideStep({ name }: HeldRecord): string {
+  return `run "conveyor letters set-aside PIPELINE ${name}" to make it a dead letter`;
 }
 
 /** The outage and its dead letters are one problem, which lasts until they are gone. */

@@ -5,6 +5,10 @@ import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { numbers } from "../../fixtures/drivers/open_reader.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
+import {
+  advisedCommand,
+  pickySink,
+} from "../../fixtures/routers/picky_sink.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { natsMissing, NatsServer } from "../servers/nats.ts";
 import { redisMissing, RedisServer } from "../servers/redis.ts";
@@ -70,6 +74,19 @@ ${stages.map((stage) => `  - ${stage}\n`).join("")}edges: [${edges}]
     });
   });
 }
+
+test("a record that blocks behind a buffer is set aside, and replayed", async ({ router, file, push }) => {
+  await using sink = await pickySink(2);
+  const picky = `{ id: out, sink: { url: "${sink.url}" } }`;
+  await router.apply(file().replace(/{ id: out, .*/, picky));
+  await push(["1", "2", "3"]);
+  const command = await advisedCommand((...it) => router.ctl(...it), "orders");
+  assertEquals((await router.ctl(...command)).code, 0);
+  await until(() => sink.stored.length === 2);
+  sink.bad.clear();
+  await router.ctl("letters", "replay", "--all");
+  assertEquals(sink.stored, [1, 3, 2]);
+});
 
 test("a buffer acks while the sink is down, and changes its layout only when drained", async ({ nats, redis, router, file, push, stored, shown }) => {
   assertMatch(await router.apply(file()), /sync_interval: always/);

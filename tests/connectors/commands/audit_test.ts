@@ -8,7 +8,7 @@ import {
   assertMatch,
   assertStringIncludes,
 } from "@std/assert";
-import { RouterServer } from "@conveyor/grpc";
+import { RouterServer, SourceClient } from "@conveyor/grpc";
 import { configureLog } from "../../../lib/base/log.ts";
 import { readSource } from "../../../lib/pack/package_files.ts";
 import { tokenOf, tokensFor } from "../../fixtures/net/role_tokens.ts";
@@ -20,10 +20,16 @@ import {
   changes,
   dashboardChanges,
 } from "../../fixtures/routers/audited_changes.ts";
+import {
+  advisedCommand,
+  pickySink,
+} from "../../fixtures/routers/picky_sink.ts";
+import { numbers } from "../../fixtures/routers/router_setup.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 
-async function changeInDashboard(origin: string): Promise<void> {
+/** `held` selects a blocked record. */
+async function changeInDashboard(origin: string, held: string): Promise<void> {
   const post = async (path: string, more: object) => {
     const headers = { origin, ...more };
     const answer = await fetch(`${origin}/api/${path}`, {
@@ -38,7 +44,9 @@ async function changeInDashboard(origin: string): Promise<void> {
   });
   const cookie = login.get("set-cookie")!.split(";")[0];
   for (const path of Object.keys(dashboardChanges)) {
-    await post(`${path}?pipeline=rows`, { cookie });
+    await post(`${path}?${path === "aside" ? held : "pipeline=rows"}`, {
+      cookie,
+    });
   }
 }
 
@@ -114,6 +122,10 @@ testOrSkip(
     await run("verify mirror --repair", "recopy mirror");
     // A cutover gets its line at its start, even if its checks then refuse it.
     await attempt("cutover mirror");
+    assertMatch(
+      (await attempt("letters set-aside mirror 1")).stderr,
+      /a mirror needs every record/,
+    );
     await run("disable mirror");
 
     // Two readers of one source change in one call.
@@ -131,7 +143,30 @@ testOrSkip(
     await shows("letters", "rows");
     await attempt("letters replay --pipeline rows");
     await run("letters discard --pipeline rows");
-    await changeInDashboard(dashboard);
+
+    await using picky = await pickySink(1, 2);
+    const out = { sink: { url: picky.url } };
+    await Deno.writeTextFile(
+      `${folder}/p.yaml`,
+      JSON.stringify(chain("held", { in: { source: "held" }, out })),
+    );
+    await run(`apply -f ${folder}/p.yaml`);
+    await using source = await SourceClient.connect(
+      `http://${routers[0]}`,
+      "held",
+      {
+        bearerToken: tokenOf("source"),
+      },
+    );
+    const pushed = source.push(numbers(2));
+    const advised = () =>
+      advisedCommand((...words) => attempt(words.join(" ")), "held");
+    await run((await advised()).join(" "));
+    const record = (await advised()).at(-1);
+    await changeInDashboard(dashboard, `pipeline=held&record=${record}`);
+    await pushed;
+    await run("letters discard --pipeline held", "delete held --force");
+
     await apply("rows", { ...query, every: "2h" }, { table: "picky" });
     await run(
       "rollback rows",
@@ -169,7 +204,7 @@ testOrSkip(
       assertMatch(
         log,
         new RegExp(
-          `^${action} .*pipeline=rows.* by=operator \\(dashboard\\)$`,
+          `^${action} .*pipeline=(rows|held).* by=operator \\(dashboard\\)$`,
           "m",
         ),
       );

@@ -63,6 +63,11 @@ export const letterWalks: readonly Walk[] = [
       );
       assertEquals(refused.length, 2, "there is no such pipeline");
 
+      await here.refuses(Code.InvalidArgument, letters.setAside, filter);
+      await here.refuses(Code.NotFound, letters.setAside, {
+        pipelineId,
+        recordName: "none",
+      });
       await here.refuses(Code.InvalidArgument, letters.replay, {});
       await here.refuses(Code.InvalidArgument, letters.discard, {});
       const one = { deadLetterIds: ids.slice(0, 1) };

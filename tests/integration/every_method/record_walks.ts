@@ -188,6 +188,10 @@ export const recordWalks: readonly Walk[] = [
         sources: [{}],
       });
       await here.answers(plane.getActivity, {}, { pipelines: { [name]: {} } });
+      await here.answers(plane.setAsideHere, { ...of, recordName: "none" }, {
+        stageId: "",
+      });
+      await here.refuses(Code.InvalidArgument, plane.setAsideHere, of);
       const { traceRecord } = traceService.methods;
       await here.answers(traceRecord, { sourceId: "nobody" }, { places: [] });
       await here.refuses(Code.InvalidArgument, traceRecord, {});

@@ -195,6 +195,16 @@ export class LaneBatch {
     return most;
   }
 
+  /** The history of a record, for its dead letter. */
+  triesOf(
+    position: number,
+  ): { attempts: number; firstFailureMs: number | undefined } {
+    return {
+      attempts: this.attempts[position]!,
+      firstFailureMs: this.firstFailureMs.get(position),
+    };
+  }
+
   fail(position: number, status: RecordStatus, failure: Failure): void {
     this.statuses[position] = status;
     this.failures.set(position, failure);

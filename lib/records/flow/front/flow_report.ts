@@ -6,6 +6,7 @@ import { idleAdvice } from "../limit/limit_reason.ts";
 import { isHeldBack, limitsOf } from "../limit/limiting_stages.ts";
 import type { StageFacts } from "../limit/stage_facts.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
+import type { HeldRecord } from "../stages/held_record.ts";
 import type { StageRun } from "../stages/stage_run.ts";
 
 export interface PipelineReport {
@@ -35,6 +36,8 @@ export interface StageReport {
   readonly sent: ReadonlyMap<string, number> | undefined;
   /** Why the stage waits. Undefined if it does not wait. */
   readonly trouble: Failure | undefined;
+  /** The oldest record that keeps failing. */
+  readonly blocked?: HeldRecord | undefined;
   /** A refusal that is no trouble yet, because its quota may still fill. */
   readonly awaitedQuota?: Failure | undefined;
   /** How the stage could be faster. */
@@ -91,6 +94,7 @@ function sum(
     latency: counters.latency,
     sent: counters.sent,
     trouble: before?.trouble ?? stage.trouble,
+    blocked: before?.blocked ?? stage.blockedRecords[0],
     awaitedQuota: before?.awaitedQuota ?? stage.awaitedQuota,
     advice: before?.advice ?? (facts && idleAdvice(facts)),
     isHeldBack: before?.isHeldBack || facts && isHeldBack(facts),

@@ -71,10 +71,7 @@ export class BatchOutcomes {
         batch.buffer(position),
         batch.indexes[position]!,
         batch.failures.get(position)!,
-        {
-          attempts: batch.attempts[position]!,
-          firstFailureMs: batch.firstFailureMs.get(position),
-        },
+        batch.triesOf(position),
       );
     }
     if (dropped.length > 0) noteMissed(this.#stage, batch.slotsOf(dropped));

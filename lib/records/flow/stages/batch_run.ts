@@ -12,8 +12,10 @@ import type { CallResult, PlanCall, StageCall } from "../calls/stage_call.ts";
 import { type Failure, unreadableAnswer } from "../failure.ts";
 import type { ServedKind, ServiceInstance } from "../ports.ts";
 import type { Choice, ChosenCall } from "../scheduling/scheduler.ts";
+import { AsideRequest } from "./aside_request.ts";
 import { BatchOutcomes } from "./batch_outcomes.ts";
 import { CallQueue } from "./call_queue.ts";
+import { heldIn, type HeldRecord } from "./held_record.ts";
 import type { LaneStage } from "./lane_stage.ts";
 import {
   type CallingBatch,
@@ -69,6 +71,7 @@ export class BatchRun {
   #retries: RecordRetries | undefined;
   /** True if `#retries` is from before an edit of the failure policies. */
   #areRetriesOld = false;
+  #aside: AsideRequest | undefined;
   #done = 0;
   #state: "ready" | "calling" | "finished" | "closed" = "finished";
   #pause: (Pause & { readonly endMs: number }) | undefined;
@@ -90,6 +93,26 @@ export class BatchRun {
   /** The failure of the record that holds up the lane. */
   get blocked(): Failure | undefined {
     return this.#retries?.blocked;
+  }
+
+  get held(): HeldRecord | undefined {
+    const facts = this.#retries &&
+      heldIn(this.#calling, this.#retries);
+    return facts && {
+      ...facts,
+      setAside: () => {
+        const { outcome } = this.#aside ??= new AsideRequest(
+          this.#calling,
+          facts,
+        );
+        this.#stage.wake();
+        return outcome;
+      },
+      retryNow: () => {
+        this.#pause = undefined;
+        this.#stage.wake();
+      },
+    };
   }
 
   get busy(): boolean {
@@ -121,6 +144,7 @@ export class BatchRun {
    */
   send(nowMs: number, chosen?: ChosenCall): number {
     for (; this.#state === "ready"; chosen = undefined) {
+      if (this.#aside) return this.#setAside(this.#aside);
       if (this.#areRetriesOld) this.#renewRetries();
       const { endMs = nowMs } = this.#pause ?? {};
       if (endMs > nowMs) return endMs - nowMs;
@@ -163,6 +187,20 @@ export class BatchRun {
   close(): void {
     this.#state = "closed";
     this.#outcomes.endCall();
+    this.#aside?.giveUp();
+  }
+
+  #setAside(request: AsideRequest): number {
+    this.#state = "calling";
+    request.store((isStored) => {
+      this.#aside = undefined;
+      if (isStored) {
+        this.#renewRetries();
+        this.#callee.service.forgetFailures();
+      }
+      this.#ended(undefined);
+    });
+    return Infinity;
   }
 
   /** A batch that waits for other calls must not hold them back. */
@@ -350,6 +388,10 @@ export class BatchRun {
     }
     this.#done = done;
     if (this.#state === "closed") return;
+    if (this.#aside?.isWanted === false) {
+      this.#aside.giveUp();
+      this.#aside = undefined;
+    }
     invariant(!this.isFinished, "a batch finishes once");
     invariant(done >= 0, "a batch plans only its own records");
     this.#state = this.#calls.isEmpty ? "finished" : "ready";

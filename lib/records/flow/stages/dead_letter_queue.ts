@@ -90,22 +90,39 @@ export class DeadLetterQueue {
     failure: Failure & Pick<FailedRecord, "sentTo">,
     tried?: Tried,
   ): void {
+    const { run, settings } = this.#stage;
+    const slot = buffer.slots[i]!;
+    this.#noteFailed(slot, failure);
+    const replay = run.context.replays.get(slot);
+    const deadLetter = this.letterOf(buffer, i, failure, tried);
+    this.#bytes += bytesOf(deadLetter);
+    const account = run.context.tracker.accountOf(slot);
+    run.context.budget.addOutputs(account, bytesOf(deadLetter));
+    const isUncounted = tried !== undefined && settings.kind !== "relay";
+    const sinceMs = buffer.queuedMs;
+    const queue = replay ? this.#replayed : this.#waiting;
+    queue.push({ slot, account, sinceMs, deadLetter, isUncounted });
+    if (replay && queue.length === 1) this.tryNow();
+    else this.#put();
+  }
+
+  /** The dead letter that `add` would store. */
+  letterOf(
+    buffer: RecordBuffer,
+    i: number,
+    failure: Failure & Pick<FailedRecord, "sentTo">,
+    tried?: Tried,
+  ): FailedRecord {
     const { attempts = 0, firstFailureMs } = tried ?? {};
     const { run, settings } = this.#stage;
     const nowMs = run.context.ports.clock.nowMs();
     const slot = buffer.slots[i]!;
-    noteError(this.#stage, failure);
-    run.context.tracker.watched.missed(
-      slot,
-      run.pipeline.stages[settings.index]!,
-    );
     const replay = run.context.replays.get(slot);
-    if (replay !== undefined) replay.failure = failure;
     const lineage = buffer.lineageOf(i);
     const sourceRecord = lineage === sourceLineage
       ? undefined
       : replay?.sourceRecord ?? this.#sourceRecordOf(slot);
-    const deadLetter: FailedRecord = {
+    return {
       record: buffer.view.record(i),
       ...sourceRecord && { sourceRecord },
       ...failure.sentTo && { sentTo: failure.sentTo },
@@ -119,15 +136,13 @@ export class DeadLetterQueue {
       lastFailureMs: nowMs,
       replayOf: replay?.letterId,
     };
-    this.#bytes += bytesOf(deadLetter);
-    const account = run.context.tracker.accountOf(slot);
-    run.context.budget.addOutputs(account, bytesOf(deadLetter));
-    const isUncounted = tried !== undefined && settings.kind !== "relay";
-    const sinceMs = buffer.queuedMs;
-    const queue = replay ? this.#replayed : this.#waiting;
-    queue.push({ slot, account, sinceMs, deadLetter, isUncounted });
-    if (replay && queue.length === 1) this.tryNow();
-    else this.#put();
+  }
+
+  /** Settles a record whose dead letter the caller has stored. */
+  settleStored(slot: number, deadLetter: FailedRecord, failure: Failure): void {
+    this.#noteFailed(slot, failure);
+    this.#noteStored(slot, deadLetter);
+    this.#stage.run.settle(Uint32Array.of(slot));
   }
 
   /** Ends the pause after a refusal. */
@@ -164,6 +179,22 @@ export class DeadLetterQueue {
     this.#closed = true;
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
+  }
+
+  #noteFailed(slot: number, failure: Failure): void {
+    const { run: { context, pipeline }, settings } = this.#stage;
+    noteError(this.#stage, failure);
+    context.tracker.watched.missed(slot, pipeline.stages[settings.index]!);
+    const replay = context.replays.get(slot);
+    if (replay !== undefined) replay.failure = failure;
+  }
+
+  #noteStored(slot: number, deadLetter: FailedRecord): void {
+    const { run: { context }, counters } = this.#stage;
+    counters.deadLettered++;
+    context.counters.deadLettered++;
+    context.tracer?.deadLettered(slot, deadLetter);
+    context.deadLetterLog.note(deadLetter);
   }
 
   /** The batch of a record is kept until its ack anyway. A large record that was split is copied for its first part only. */
@@ -204,14 +235,11 @@ export class DeadLetterQueue {
   #stored(queue: Waiting[], count: number): void {
     this.#putting = false;
     if (this.#closed) return;
-    const { run, counters } = this.#stage;
+    const { counters } = this.#stage;
     const batch = this.#remove(queue, count);
     counters.processed += batch.filter((it) => it.isUncounted).length;
-    counters.deadLettered += batch.length;
-    run.context.counters.deadLettered += batch.length;
     for (const { slot, deadLetter } of batch) {
-      run.context.tracer?.deadLettered(slot, deadLetter);
-      run.context.deadLetterLog.note(deadLetter);
+      this.#noteStored(slot, deadLetter);
     }
     this.#settle(queue, batch);
   }

@@ -1,5 +1,6 @@
 /** Names a single record of a batch in the status, and says what its error alone does not show. */
 import { advice, withAdvice } from "../../../base/advice.ts";
+import { quote } from "../../../base/errors.ts";
 import { shownKeyBytesMax } from "../../limits.ts";
 import type { LaneBatch } from "../calls/lane_batch.ts";
 import type { Failure } from "../failure.ts";
@@ -22,14 +23,14 @@ export function stoppedAt(batch: LaneBatch, position: number): Failure {
 /** For a record that `on_error: block` holds. */
 export function blockedAt(batch: LaneBatch, position: number): Failure {
   const failure = batch.failures.get(position)!;
-  const name = nameOf(batch, position);
+  const name = labelOf(batch, position);
   const text = `${failure.message}. "on_error: block" holds ${name}`;
   return { ...failure, message: withAdvice(text, advice.blocked) };
 }
 
-function nameOf(batch: LaneBatch, position: number): string {
+export function labelOf(batch: LaneBatch, position: number): string {
   const ids = batch.idsOf(position), i = batch.indexes[position]!;
   return `record ${ids.sequence(i)} in partition ${ids.partitions[i]} of ${
-    ids.sourceIds[i]
+    quote(ids.sourceIds[i])
   }`;
 }

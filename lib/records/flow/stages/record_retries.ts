@@ -19,6 +19,7 @@ import {
   causeOf,
   type FailureCause,
   fateOf,
+  type RecordFate,
 } from "./error_policy.ts";
 import type { CallingBatch } from "./next_call.ts";
 import { blockedAt, stoppedAt } from "./record_reports.ts";
@@ -36,6 +37,8 @@ import { TurnedAway } from "./turned_away.ts";
 const decoder = new TextDecoder();
 
 export class RecordRetries {
+  /** Defined if the service has answered the latest call with the error of a quota. */
+  refusal: Failure | undefined;
   readonly #calling: CallingBatch;
   readonly #turnedAway: TurnedAway;
   /** The position of the latest record that has failed, and holds up its lane until it passes. */
@@ -61,6 +64,7 @@ export class RecordRetries {
     const { batch, service } = this.#calling;
     const done = batch.positionsWith(positions, RecordStatus.Done);
     for (const position of done) batch.failures.delete(position);
+    this.refusal = undefined;
     this.#turnedAway.passed(positions);
     service.isolation.release(batch);
     return callAgain;
@@ -75,6 +79,7 @@ export class RecordRetries {
     const hint = isQuota ? "quota" : blameByStatus(error);
     const cause = isQuota ? "away" : this.#causeOf(error);
     const symptom = this.#symptomOf(error, hint, call);
+    this.refusal = hint === "quota" ? failure : undefined;
     stage.counters.errors++;
     noteError(stage, failureOf(error));
     if (fateOf(cause, 0, stage.settings) === "wait" && symptom !== "cut") {
@@ -141,6 +146,16 @@ export class RecordRetries {
     const isGone = !hasTimeout ||
       settings.selector.hosted && error instanceof UnansweredError;
     return cause === "other" && isGone ? "away" : cause;
+  }
+
+  /** A replayed record is a dead letter already. It stays one, so that it cannot block its lane again. */
+  #fateAt(position: number, attempts: number): RecordFate {
+    const { stage: { settings, run }, batch } = this.#calling;
+    const isReplay = run.context.replays.has(batch.slots[position]!);
+    const policy = isReplay
+      ? { ...settings, onError: "dead_letter" as const }
+      : settings;
+    return fateOf(this.#causeAt(position), attempts, policy);
   }
 
   /** For a record whose own attempt has failed. */
@@ -251,7 +266,7 @@ export class RecordRetries {
     countFailures(this.#calling, failing);
     const fates = Object.groupBy(
       failing,
-      (at) => fateOf(this.#causeAt(at), batch.attempts[at]!, settings),
+      (at) => this.#fateAt(at, batch.attempts[at]!),
     );
     const { "dead letter": deadLetters = [], retry = [] } = fates;
     this.#planAgain(deadLetters);
@@ -263,9 +278,7 @@ export class RecordRetries {
     const attempts = batch.attemptsOf(retry);
     service.recordFailed(attempts >= settings.retry.maxAttempts);
     if (retry.length === 0) return { ...callAgain, deadLetters };
-    this.#blocked = retry.find((at) =>
-      fateOf(this.#causeAt(at), Infinity, settings) === "retry"
-    );
+    this.#blocked = retry.find((at) => this.#fateAt(at, Infinity) === "retry");
     run.callFailed();
     const ms = backoffMs(settings.retry, attempts, run.context.ports.random);
     return { ...callAgain, deadLetters, pause: { ms, until: "time" } };

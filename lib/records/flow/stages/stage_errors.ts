@@ -13,11 +13,14 @@ import { stuckCallMs, tailRecordBytesMax } from "../../limits.ts";
 import type { Failure } from "../failure.ts";
 import { RecentErrors, shortReason } from "../recent_errors.ts";
 import type { Sighting } from "../tracing/sighting.ts";
+import type { HeldRecord } from "./held_record.ts";
 import { everySlot } from "./oldest_record.ts";
 import type { StageScope } from "./stage_scope.ts";
 
 interface SearchedStage extends StageScope {
   readonly trouble: Failure | undefined;
+  readonly held: readonly HeldRecord[];
+  readonly blockedRecords: readonly HeldRecord[];
   find(slots: ReadonlySet<number>): Iterable<Sighting>;
 }
 
@@ -42,13 +45,25 @@ export function stageErrorsOf(
   };
 }
 
-/** The record with the most failed attempts. If none has any, as in an outage, the oldest one. */
+/** A held record, or else the one with the most failed attempts. If none has any, as in an outage, the oldest one. */
 function stuckRecordOf(
   stage: SearchedStage,
 ): MessageInit<StuckRecord> | undefined {
   const { trouble, counters, run } = stage;
   const nowMs = run.context.ports.clock.monotonicMs();
-  const waitOf = ({ sinceMs = nowMs }: Sighting) => nowMs - sinceMs;
+  const waitOf = ({ sinceMs = nowMs }: Pick<Sighting, "sinceMs">) =>
+    nowMs - sinceMs;
+  const held = stage.blockedRecords[0] ??
+    (trouble && stage.held.find(({ isSuspect }) => !isSuspect));
+  if (held) {
+    return {
+      ...contentOf(held.read()),
+      reason: shortReason(reasonOf(held.failure)),
+      attempts: held.attempts,
+      waitedMs: waitOf(held),
+      recordName: held.name,
+    };
+  }
   const hangs = (each: Sighting) =>
     each.state === RecordState.Processing &&
     Math.min(waitOf(each), nowMs - counters.answeredMs) >= stuckCallMs;

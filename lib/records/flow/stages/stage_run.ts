@@ -15,6 +15,7 @@ import { DeadLetterQueue } from "./dead_letter_queue.ts";
 import type { DedupeRun } from "./dedupe_run.ts";
 import { loadOf, type StageFacts } from "../limit/stage_facts.ts";
 import type { BatchRun } from "./batch_run.ts";
+import type { HeldRecord } from "./held_record.ts";
 import type { Lane } from "./lane.ts";
 import type { LaneQueue } from "./lane_queue.ts";
 import type { LaneStage } from "./lane_stage.ts";
@@ -151,8 +152,24 @@ export class StageRun implements LaneStage {
 
   /** Why the stage waits. Undefined if it does not wait. */
   get trouble(): Failure | undefined {
-    return this.deadLetters.trouble ?? this.#service?.trouble ??
-      this.#working.find(({ blocked }) => blocked)?.blocked;
+    return this.outage ?? this.#working.find(({ blocked }) => blocked)?.blocked;
+  }
+
+  /** The trouble that concerns all its records. */
+  get outage(): Failure | undefined {
+    return this.deadLetters.trouble ?? this.#service?.trouble;
+  }
+
+  /** The records that an operator can set aside, the oldest first. */
+  get held(): readonly HeldRecord[] {
+    return this.#working.flatMap(({ held }) => held ?? []);
+  }
+
+  /** The held records that can be at fault. While the service is away, that is only a record that may have crashed it. */
+  get blockedRecords(): readonly HeldRecord[] {
+    return this.held.filter(({ isSuspect, failure }) =>
+      isSuspect && (!this.#service?.trouble || failure.isLost)
+    );
   }
 
   get awaitedQuota(): Failure | undefined {

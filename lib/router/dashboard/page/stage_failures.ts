@@ -12,6 +12,8 @@ let selected: {
   frame?: Frame | undefined;
   isAsking?: boolean;
   answer?: StageFailures | Error;
+  /** The latest press of "Set aside". It has no outcome until the router has answered. */
+  press?: { readonly record: string; outcome?: true | Error };
 } | undefined;
 
 /** Forgets the records if the user leaves the stage or loses the role. */
@@ -47,6 +49,7 @@ export function stageFailures(nowMs: number): Child {
   return h(
     "div.stack",
     {},
+    asideOutcome(),
     stuck.rows.map(stuckRecord),
     leftOut(stuck),
     h(
@@ -61,7 +64,7 @@ export function stageFailures(nowMs: number): Child {
 }
 
 function stuckRecord(
-  { place, reason, attempts, waitedMs, fields, payload }: StuckRow,
+  { place, reason, attempts, waitedMs, fields, payload, recordName }: StuckRow,
 ): Element {
   const facts = [place, `for ${duration(waitedMs)}`];
   if (attempts > 0) facts.push(plural(attempts, "failed attempt"));
@@ -73,6 +76,7 @@ function stuckRecord(
       {},
       h("h2", {}, "Stuck on this record"),
       h("span.dim.end", {}, facts.join(" · ")),
+      recordName && asideButton(recordName),
     ),
     notice(
       reason ? "bad" : "warn",
@@ -93,6 +97,29 @@ function stuckRecord(
       ) => [h("dt.dim", {}, name), h("dd", {}, value)]),
     ),
   );
+}
+
+function asideButton(record: string): Element {
+  const into = selected!, { pipeline, press } = into;
+  const onclick = async ({ detail: clicks }: MouseEvent): Promise<void> => {
+    // By the second click of a double click, the button can belong to the next record.
+    if (clicks > 1) return;
+    const own: typeof press = into.press = { record };
+    changed();
+    own.outcome = await call("aside", { pipeline, record }, { method: "POST" })
+      .then(() => true as const, (error: Error) => error);
+    changed();
+  };
+  const disabled = press?.record === record &&
+    !(press.outcome instanceof Error);
+  const title = `Makes record ${record} a dead letter`;
+  return h("button", { disabled, onclick, title }, "Set aside");
+}
+
+function asideOutcome(): Child {
+  const { record, outcome } = selected?.press ?? {};
+  if (outcome instanceof Error) return notice("bad", outcome.message);
+  return outcome && notice("good", `Record ${record} is now a dead letter.`);
 }
 
 function recentError(

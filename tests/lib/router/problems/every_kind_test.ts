@@ -74,6 +74,10 @@ const causes: Record<ProblemKind, (world: ProblemWorld) => unknown> = {
   },
   stage_unplaced: ({ is }) => is.nodes = [unfit],
   router_unfit: ({ is }) => is.nodes = [unfit, { nodeId: 2 }],
+  record_blocked: (world) => {
+    world.serve("archive", () => ({ error: Code.Unknown, message: secret }));
+    world.source().push(orders(1, 3));
+  },
   stage_waiting: (world) => {
     world.serve(
       "archive",
