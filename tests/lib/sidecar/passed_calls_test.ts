@@ -143,12 +143,19 @@ Deno.test("a reset with CANCEL is an ordinary failure, also of a passed call, an
 
 const status = (code: Code, more: object) => (call: ServerHttp2Stream) =>
   call.respond({
+    ":status": 200,
     "content-type": "application/grpc",
-    "grpc-status": code,
+    "grpc-status": `${code}`,
     ...more,
   }, { endStream: true });
 
 Deno.test("each answer of a proxy is an outage with an unknown outcome, also of a passed call", async () => {
+  const ofService = await errorAfter(status(Code.NotFound, {}));
+  assertEquals(
+    [ofService.code, causeOf(ofService)],
+    [Code.NotFound, "other"],
+    ofService.message,
+  );
   const ofLinkerd = { "l5d-proxy-error": "service in fail-fast" };
   const ends = [
     ...[
