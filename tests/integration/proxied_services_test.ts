@@ -211,7 +211,7 @@ test("a sink behind nginx gets large batches in parts, also across its restart",
   await router.apply(
     pipeline.replace(
       "sink: store",
-      "sink: store, batch: { max_bytes: 8000000 }",
+      "sink: store, batch: { max_bytes: 8000000 }, on_error: dead_letter",
     ),
   );
   await using source = await SourceClient.connect(router.url, "shop");

@@ -33,6 +33,7 @@ import { recordMutants } from "./records.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
 import { groupMutants } from "./groups.ts";
+import { blameMutants } from "./blame.ts";
 import { schedulingMutants } from "./scheduling.ts";
 import { movedBranchMutants } from "./moved_branches.ts";
 import { serviceNameMutants } from "./service_names.ts";
@@ -47,6 +48,7 @@ export const mutants: readonly Mutant[] = [
   ...recoveryMutants,
   ...diskMutants,
   ...recordMutants,
+  ...blameMutants,
   ...clientMutants,
   ...schedulingMutants,
   ...groupMutants,

@@ -1,0 +1,49 @@
+/** A router passes a call to another one only if both have the same digest of the stage, also during an update. */
+import { assertEquals } from "@std/assert";
+import { pathToFileURL } from "node:url";
+import { digest } from "../../lib/connector/digest.ts";
+import { digestOf } from "../../lib/hosting/placement/stage_digest.ts";
+import { hostedStages } from "../../lib/plan/hosted_stages.ts";
+import { Plan } from "../../lib/plan/plan.ts";
+import { ErrorPolicy } from "../../proto/messages/router.ts";
+import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
+import {
+  lastRelease,
+  packageOf,
+  releaseMissing,
+} from "../fixtures/releases/released_source.ts";
+import { book, orders } from "../fixtures/state/checked_plans.ts";
+import { linePlan } from "../fixtures/state/stored_plans.ts";
+
+const code = "export default (r) => r";
+const hosts = ["127.0.0.1:8080"];
+const functions = [{ code }, { code, hosts }, {
+  code,
+  hosts,
+  secrets: { key: "${env:KEY}" },
+}];
+const { Test, Block, DeadLetter } = ErrorPolicy;
+
+testOrSkip(
+  await releaseMissing(lastRelease),
+  "a function has the digest that the last release gives it, with each on_error",
+  async () => {
+    const root = await packageOf(lastRelease);
+    const load = (path) => import(pathToFileURL(`${root}/${path}`).href);
+    const old = {
+      ...await load("lib/plan/plan.ts"),
+      ...await load("lib/plan/hosted_stages.ts"),
+    };
+    for (const each of functions) {
+      for (const onError of [undefined, Test, Block, DeadLetter]) {
+        const { config } = linePlan("p", [orders, { function: each }, book]);
+        const stages = config.stages.with(1, { ...config.stages[1], onError });
+        const [released] = old.hostedStages(
+          new old.Plan({ ...config, stages }),
+        );
+        const [current] = hostedStages(new Plan({ ...config, stages }));
+        assertEquals(digestOf(current), digest([JSON.stringify(released)]));
+      }
+    }
+  },
+);
