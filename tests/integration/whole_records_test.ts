@@ -9,6 +9,7 @@ import {
   AckStatus,
   AdminClient,
   DeadLetterClient,
+  ErrorPolicy,
   type Record,
   RegistryClient,
   ReplayStatus,
@@ -72,7 +73,7 @@ function pipeline(
       ...stages.map(({ id, stageType, pulled }) => ({
         id,
         stageType,
-        ...!pulled && { retry },
+        ...!pulled && { retry, onError: ErrorPolicy.DeadLetter },
         serviceSelector: pulled
           ? { labels: { "conveyor/delivery": "pull" } }
           : { serviceName: id },
