@@ -48,7 +48,7 @@ export const refusalMutants: readonly Mutant[] = [{
 }, {
   name: "refusals: sqlite blames rows for a broken trigger",
   job: "connectors/sql/refusals",
-  filter: "sqlite",
+  filter: "totals are kept",
   edits: [{
     file: "lib/builtin/sqlite/database.ts",
     from: "    this.prepared(sql);\n    return rowRefusal",

@@ -23,6 +23,7 @@ import {
   stageOf,
 } from "../../fixtures/drivers/direct_stage.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { openTotals } from "../aggregate/totals_sink.ts";
 import { testOnBoth } from "../mysql/change_source.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
 import { pythonMissing, PythonServer } from "../servers/python_server.ts";
@@ -262,3 +263,17 @@ testOrSkip(
     assertEquals(await sql("SELECT n FROM t ORDER BY n"), "1\n2\n4\n5\n");
   },
 );
+
+Deno.test("sqlite blames no event for a trigger that breaks while totals are kept", async () => {
+  using file = new SqliteFile();
+  const options = { path: file.path };
+  await using sink = await openTotals({ connector: "sqlite", options }, "t");
+  await sink.add({ id: 1 });
+  file.exec(
+    "create trigger guard before update on t begin delete from no_table; end",
+  );
+  await assertRejects(() => sink.add({ id: 2 }), ConveyorError, "no_table");
+  file.exec("drop trigger guard");
+  await sink.add({ id: 2 });
+  assertEquals(file.values("select orders from t"), [[2n]]);
+});
