@@ -81,8 +81,9 @@ Deno.test("the library's application pushes, serves and tests as written", async
 });
 
 Deno.test("a Deno project can link to the sources of the package", async () => {
+  const specifier = `jsr:@conveyor/grpc@${denoJson.version}`;
   const manifest = {
-    imports: { "@conveyor/grpc": "jsr:@conveyor/grpc@^0.1.0" },
+    imports: { "@conveyor/grpc": specifier },
     unstable: ["kv"],
   };
   // With these packages, and with versions from the lock, no registry is asked: it may not answer.
@@ -97,10 +98,10 @@ Deno.test("a Deno project can link to the sources of the package", async () => {
     JSON.stringify({
       ...locked,
       workspace: {
-        dependencies: ["jsr:@conveyor/grpc@0.1"],
+        dependencies: [specifier],
         links: {
           ...workspace.links,
-          [`jsr:@conveyor/grpc@${denoJson.version}`]: {
+          [specifier]: {
             dependencies: workspace.dependencies,
           },
         },
