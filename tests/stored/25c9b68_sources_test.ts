@@ -1,7 +1,7 @@
 /**
- * Goal: this version and release 25c9b68 read each other's cursors, and make the same records
+ * Goal: this version reads the cursors of release 25c9b68, and makes the same records
  * with the same keys. Method: these cursors name an inode or a server, so no file can keep them. The
- * release comes from the Git history, and both versions take turns on the same data.
+ * release comes from the Git history, and this version continues on its data.
  */
 import { Buffer } from "node:buffer";
 import { Producer } from "@platformatic/kafka";

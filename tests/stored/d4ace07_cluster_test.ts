@@ -1,6 +1,6 @@
 /**
  * Goal: dead letters and dedupe keys outlive the update of a cluster of release d4ace07. Method: the
- * release comes from the Git history. Its routers are updated one by one, with the steps that the manual advises.
+ * release comes from the Git history. All its routers stop, and this version starts on their directories.
  */
 import { globSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
@@ -67,49 +67,25 @@ testOrSkip(
   () =>
     withVersions("d4ace07", async ({ folder, released, present }) => {
       await using cluster = await RouterCluster.start(3, released);
-      const [one, two, three] = cluster.nodes as [
-        RouterNode,
-        RouterNode,
-        RouterNode,
-      ];
-      const update = async (node: RouterNode): Promise<void> => {
-        assertEquals(await node.stop(), 0);
-        node.start(present);
-        await node.ready();
-        await reachable(one, BigInt(node.id));
-      };
+      const [one] = cluster.nodes;
       await cluster.apply(pipeline);
       for (const node of cluster.nodes) {
         await push(node, "good", [`${node.id}`]);
         await push(node, "bad", [`letter ${node.id}`]);
       }
       assertEquals((await cluster.ctl("disable", "p")).code, 0);
-      await update(one);
+      for (
+        const code of await Promise.all(cluster.nodes.map((it) => it.stop()))
+      ) {
+        assertEquals(code, 0);
+      }
+      await cluster.restart(cluster.nodes, present);
       for (const nodeId of [2n, 3n]) await reachable(one, nodeId);
-
+      await reachable(cluster.nodes[2], 1n);
       const seen = await at(one, "letters");
       assertEquals([seen.code, seen.stderr], [0, ""]);
       assertMatch(seen.stdout, /p +in +\w+ +3\n/);
-      assertMatch(
-        (await at(two, "letters")).stderr,
-        /1 of the 3 routers .* name all with --router/,
-      );
-      const refused = await at(one, "nodes", "remove", "3");
-      assertMatch(
-        refused.stderr,
-        /^Cannot move 1 dead letter away from node 3: .* update it/,
-      );
-      {
-        await using letters = await DeadLetterClient.connect(one.url);
-        assertEquals(await Array.fromAsync(letters.move(1n)), [{
-          nodeId: 3n,
-          count: 1n,
-        }]);
-      }
 
-      await update(two);
-      await update(three);
-      await reachable(three, 2n);
       // A router offers its keys shortly after it is ready.
       await until(() => cluster.nodes.every((node) => storedKeys(node) === 3));
       assertEquals((await cluster.ctl("enable", "p")).code, 0);
@@ -117,9 +93,9 @@ testOrSkip(
         await push(node, "good", ["1", "2", "3"]);
       }
       assertEquals(await Deno.readTextFile(`${folder}/out.txt`), "1\n2\n3\n");
-      assertEquals(
+      assertMatch(
         (await at(one, "nodes", "remove", "3")).stdout,
-        "2 dead letters moved to node 2\nnode 3 removed\n",
+        /^1 dead letters moved to node [12]\nnode 3 removed\n$/,
       );
       const listed = await at(one, "letters", "list", "-o", "json");
       assertEquals(

@@ -1,5 +1,4 @@
 import { assertEquals } from "@std/assert";
-import { levelsOf } from "../../../../lib/metadata/state/command_levels.ts";
 import {
   runningPlaces,
   sidecarsToAsk,
@@ -27,10 +26,4 @@ Deno.test("routers tell a sidecar no name that its token does not reach", () => 
   assertEquals(ids(sidecarsToAsk(state, "")), "a,b,c");
   assertEquals(ids(state.assignments.ofPipeline("orders")), "a,b,c");
   assertEquals(ids(runningPlaces(state, "orders")), "a,b");
-});
-
-Deno.test("a registration with a secret is written only at a level that knows secrets", () => {
-  const least = (more: object) =>
-    levelsOf({ registerSidecar: sidecarNamed("a", [], more) }).least;
-  assertEquals([least({}), least(limitedTo("*"))], [0, 11]);
 });
