@@ -6,19 +6,15 @@
  * deno run -A jsr:@conveyor/grpc/ctl apply -f pipeline.yaml
  * ```
  *
- * A pipeline file has the fields of `conveyor.router.PipelineConfig`:
+ * A pipeline file:
  *
  * ```yaml
  * id: orders
  * enabled: true
  * stages:
- *   - { id: shop, stage_type: source, service_selector: { service_name: shop } }
- *   - id: archive
- *     stage_type: sink
- *     service_selector: { service_name: archive }
- *     batch: { max_records: 200, linger: 20ms }
- * edges:
- *   - { from_stage: shop, to_stage: archive }
+ *   - { id: shop, source: shop }
+ *   - { id: archive, sink: archive }
+ * edges: [shop -> archive]
  * ```
  *
  * @module

@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "b1212cad822e503720a3fc8eaacab0c685a8133ca0a255e6cc391add2a876628";
+  "090717813fce195a080fe1d851fedb2df296744cac88c48f5e60df99b223946c";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

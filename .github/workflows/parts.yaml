@@ -28,7 +28,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          # Tests run the earlier releases.
+          # Tests run releases from the Git history.
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global safe.directory '*'

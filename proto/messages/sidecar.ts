@@ -646,7 +646,9 @@ export interface PushCredits {
   bufferBytes?: bigint | undefined;
 }
 
-/** A batch for a stage on another sidecar. */
+/**
+ * A batch that a sidecar hands to a stage of a router or of another sidecar.
+ */
 export interface ReceiveRecordsRequest {
   /** Id of the pipeline. */
   pipelineId: string;
@@ -663,8 +665,8 @@ export interface ReceiveRecordsRequest {
    */
   lineages: number[];
   /**
-   * History of a replayed dead letter. The batch then has only this record.
-   * Absent for new records.
+   * History of a replayed dead letter. A sidecar refuses such a batch, because
+   * only routers replay.
    */
   replayed?: ReplayedLetter | undefined;
   /**
@@ -698,10 +700,7 @@ export interface ReceiveRecordsResponse {
    * equal ids.
    */
   recordAcks: RecordAck[];
-  /**
-   * Dead letters produced by a replay. The sender must store them, as the
-   * sidecar does not.
-   */
+  /** Always empty. */
   deadLetters: DeadLetter[];
 }
 

@@ -110,7 +110,7 @@ test("The sidecars of the manifests get a token of the role sidecar, and their p
   }
 });
 
-test("With old values, the chart keeps its Secret, and adds no line that older routers refuse", () => {
+test("With old values, the chart keeps its Secret, and adds no line to its tokens", () => {
   const installed = render({});
   assertEquals(Object.keys(installed.secrets), ["conveyor-tokens"]);
   const { tokens, node } = mounted(installed.router, installed.secrets);

@@ -137,7 +137,7 @@ Deno.test("a replay on a data directory ends with 69 if its server stays away", 
   assertMatch((await folder.follow(first, "list")).stdout, /no day/);
 });
 
-Deno.test("once replays a file of the third release, with a corrected line", async () => {
+Deno.test("once replays a file of d4ace07, with a corrected line", async () => {
   const written = new URL(
     "../fixtures/releases/d4ace07/refused.jsonl",
     import.meta.url,

@@ -197,7 +197,7 @@ Deno.test("optional tokens serve and count calls without a role, and /metrics ca
     );
   }));
 
-Deno.test("only the owner can read the files of the data directory, also those of an earlier version", async () => {
+Deno.test("only the owner can read the files of the data directory, also stored ones with wider rights", async () => {
   await using setup = await RouterSetup.start();
   const pathsIn = (folder: string): string[] =>
     [...Deno.readDirSync(folder)].map(({ name }) => `${folder}/${name}`);

@@ -1,4 +1,4 @@
-/** Bugs that break the commands of `copy` that an earlier release has run. */
+/** Bugs that break `copy` for a target that has tables in a stored form. */
 import type { Mutant } from "./mutant.ts";
 
 const job = "connectors/loads/earlier_targets";

@@ -110,9 +110,9 @@ export async function testSettingLevels(): Promise<void> {
       assertEquals(
         wrong,
         [],
-        `Give each new connector or option \`since: ${
+        `Give each new connector or option \`since(${
           level + 1
-        }\`: see ${levelsFile}`,
+        }, …)\`: see ${levelsFile}`,
       );
 
       const known = fieldsOf(

@@ -62,7 +62,7 @@ export async function mirrorChecks(
           },
         },
       ]);
-      // One by one, router 1 is updated before router 2, and router 3 after it. So batches pass in both directions.
+      // In an update node by node, batches pass from each version to the other.
       await applyUnique(update, { routers: [2] });
     },
 

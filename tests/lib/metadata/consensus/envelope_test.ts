@@ -32,7 +32,7 @@ Deno.test("decodeEnvelope() refuses data that is too short or has a higher level
     assertEquals(decodeEnvelope(data.subarray(0, length), 1), undefined);
   }
   assertEquals(decodeEnvelope(data, 1)?.level, 1);
-  // The first release refuses these, because it reads only entries that begin with 1.
+  // A router of level 0 refuses these, because it reads only entries that begin with 1.
   assertEquals(data[0], 2);
   assertEquals(decodeEnvelope(data, 0), undefined);
 });

@@ -183,7 +183,7 @@ Deno.test("a member of a replaced cluster stops, whichever side dials and whatev
   const old = { clusterId: "a", term: 1e12 }, next = { clusterId: "a+1+2" };
   assertEquals(meeting(old, next), ["stops", ""]);
   assertEquals(meeting(next, old), ["", "stops"]);
-  // An earlier release stops for this code.
+  // The replaced node stops for this code.
   const gate = new PeerGate({
     nodeInfo: () => ({ ...nodeInfo, ...next }),
     admit() {},

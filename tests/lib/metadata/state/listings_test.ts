@@ -21,7 +21,7 @@ Deno.test("isSelected() applies labels and groups to the services of pods", () =
   assertEquals(selected("g"), [false, false, true]);
 });
 
-Deno.test("takesCalls() leaves out an old sidecar, a draining one, and an unhealthy service", () => {
+Deno.test("takesCalls() leaves out a sidecar without traits, a draining one, and an unhealthy service", () => {
   const machine = withPods([{ traits: undefined }], [{}], [{}], [{}]);
   const of = (sidecarId: string) => ({ sidecarId, registrationId: "r" });
   machine.run({ setSidecarDraining: { ...of("pod-2"), draining: true } });
