@@ -131,6 +131,8 @@ Deno.test("every method of every service answers through a follower and through 
       // It answers only for a connector that knows times.
       "/conveyor.checkpoint.CheckpointService/ResetSourceToTime",
       ...Object.values(raft.methods).map(({ path }) => path),
+      // It answers only for a blocked record.
+      "/conveyor.router.DeadLetters/SetAside",
       // These answer only for a mirror, which needs the servers of the connector tests.
       "/conveyor.router.SourceAdmin/Verify",
       "/conveyor.router.SourceAdmin/Cutover",

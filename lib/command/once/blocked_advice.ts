@@ -58,8 +58,8 @@ function repeatAdvice(run: StoppedRun, sink: PlannedStage): string | undefined {
   const name = optionStyle() ? "the run" : `stage ${quote(shownId(config))}`;
   const count = written === 1 ? "1 record" : `${written} records`;
   const removal = goesOn
-    ? `A new run with this data directory goes on at this record. If ${name} has written later ones, first remove these from its target`
-    : `A new run starts at the beginning, and ${name} has written ${count}. First remove these from its target`;
+    ? `A new run with this data directory goes on at this record. If ${name} has written later ones, first remove these from the target`
+    : `A new run starts at the beginning, and ${name} has written ${count}. First remove these from the target`;
   if (!facts.table || facts.totals) {
     return `${removal}, unless that target skips repeats`;
   }
