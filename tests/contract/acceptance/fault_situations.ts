@@ -3,6 +3,7 @@
  * Such a server can fail or hang at one record, or at all, and not say why.
  */
 import { assertEquals, assertMatch } from "@std/assert";
+import { DeadLetterClient } from "@conveyor/grpc";
 import { bytesOf } from "../../fixtures/drivers/direct_stage.ts";
 import { rowOf, rowsTo } from "./rows.ts";
 import { assertStored, recordsOf, sinkSituations } from "./sink_situations.ts";
@@ -47,18 +48,25 @@ export const faultSituations = {
     await trial.until(async () => (await target.read()).length >= rows.length);
   },
 
-  /** The status names the row and the timeout. `on_error: dead_letter` frees its lane. */
+  /** The row waits, and a problem names the command that sets it aside. */
   async "endless record"(trial, target): Promise<void> {
     const rows = rowsTo(5);
     const [first, ...others] = recordsOf(target, [endlessRow, ...rows])
       .map((record, at) => ({ ...record, key: bytesOf(`${at}`) }));
-    const stage = { batch, retry: { ...retry, attempt_timeout: "400ms" } };
-    await trial.apply(target.options, stage);
+    await trial.apply(target.options, {
+      batch,
+      retry: { ...retry, attempt_timeout: "400ms" },
+    });
     const isAcked = trial.begin(trial.push([first!]));
-    await trial.until(async () =>
-      /attempt_timeout.* record 1 /.test(await trial.trouble())
-    );
-    await trial.apply(target.options, { ...stage, on_error: "dead_letter" });
+    const command = new RegExp(`letters set-aside ${trial.id} (\\w+)`);
+    let name: string | undefined;
+    await trial.until(async () => {
+      const { open } = await trial.admin.problems();
+      name = command.exec(open.map(({ advice }) => advice).join())?.[1];
+      return name !== undefined;
+    });
+    await using client = await DeadLetterClient.connect(trial.router.url);
+    await client.setAside(trial.id, name!);
     await trial.push(others);
     await trial.until(isAcked);
     assertEquals(new Set(await target.read()), new Set(rows));

@@ -71,7 +71,7 @@ export function heldIn(
   };
 }
 
-/** One record can need more than a whole quota. Only a request for that record alone can show this. */
+/** One record can need more than a whole quota, or more time than a gateway allows. Only a request for that record alone can show this. */
 function isAlone({ stage, calls }: CallingBatch): boolean {
   return stage.hasTimeout &&
     (calls.next.positions.length === 1 ||

@@ -37,7 +37,7 @@ import { TurnedAway } from "./turned_away.ts";
 const decoder = new TextDecoder();
 
 export class RecordRetries {
-  /** Defined if the service has answered the latest call with the error of a quota. */
+  /** Defined if the service or its proxy has answered the latest call with "busy" or "unavailable". */
   refusal: Failure | undefined;
   readonly #calling: CallingBatch;
   readonly #turnedAway: TurnedAway;
@@ -79,7 +79,8 @@ export class RecordRetries {
     const hint = isQuota ? "quota" : blameByStatus(error);
     const cause = isQuota ? "away" : this.#causeOf(error);
     const symptom = this.#symptomOf(error, hint, call);
-    this.refusal = hint === "quota" ? failure : undefined;
+    const isAnswer = hint === "quota" || hint === "unavailable";
+    this.refusal = isAnswer ? failure : undefined;
     stage.counters.errors++;
     noteError(stage, failureOf(error));
     if (fateOf(cause, 0, stage.settings) === "wait" && symptom !== "cut") {
