@@ -2,6 +2,9 @@
  * Goal: an operator frees a blocked lane with one step, wherever the record is. Method: two routers with tokens, and a
  * sidecar. Each request goes to a process that does not hold the record.
  */
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { json } from "node:stream/consumers";
 import {
   assert,
   assertEquals,
@@ -28,6 +31,7 @@ import {
   openPage,
   shows,
 } from "../fixtures/routers/browser.ts";
+import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
 import { advisedCommand, pickySink } from "../fixtures/routers/picky_sink.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { numbers } from "../fixtures/routers/router_setup.ts";
@@ -208,3 +212,34 @@ Deno.test("a blocked record is set aside through any router", {
       fn: () => button(world),
     });
   }));
+
+for (const failure of ["gets a 504", "breaks the connection"]) {
+  Deno.test(`a record that always ${failure} at an http sink can be set aside`, async () => {
+    const stored: number[] = [];
+    await using server = createServer(async (request, response) => {
+      const { n } = await json(request);
+      if (n !== 2) stored.push(n);
+      else if (failure === "gets a 504") response.statusCode = 504;
+      else return request.socket.destroy();
+      response.end();
+    }).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    await using router = await HostedRouter.start();
+    const http = { url: `http://127.0.0.1:${server.address().port}` };
+    const pipeline = chain("hooks", { source: "hooks" }, {
+      connector: { http },
+    });
+    await router.apply(JSON.stringify(pipeline));
+    await using source = await SourceClient.connect(router.url, "hooks");
+    const pushed = source.push(
+      [1, 2, 3].map((n) => ({ key: "a", json: { n } })),
+    );
+    const command = await advisedCommand(
+      (...args) => router.ctl(...args),
+      "hooks",
+    );
+    assertEquals((await router.ctl(...command)).code, 0);
+    await pushed;
+    assertEquals(stored, [1, 3]);
+  });
+}

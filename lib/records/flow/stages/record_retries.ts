@@ -37,7 +37,7 @@ import { TurnedAway } from "./turned_away.ts";
 const decoder = new TextDecoder();
 
 export class RecordRetries {
-  /** Defined if the service or its proxy has answered the latest call with "busy" or "unavailable". */
+  /** Defined if the latest call has reached a server that is away or busy. One record can cause that too. */
   refusal: Failure | undefined;
   readonly #calling: CallingBatch;
   readonly #turnedAway: TurnedAway;
@@ -79,8 +79,9 @@ export class RecordRetries {
     const hint = isQuota ? "quota" : blameByStatus(error);
     const cause = isQuota ? "away" : this.#causeOf(error);
     const symptom = this.#symptomOf(error, hint, call);
-    const isAnswer = hint === "quota" || hint === "unavailable";
-    this.refusal = isAnswer ? failure : undefined;
+    const hasReachedServer = hint === "quota" || hint === "unavailable" ||
+      cause === "away" && call.isUnanswered;
+    this.refusal = hasReachedServer ? failure : undefined;
     stage.counters.errors++;
     noteError(stage, failureOf(error));
     if (fateOf(cause, 0, stage.settings) === "wait" && symptom !== "cut") {
