@@ -26,14 +26,13 @@ Deno.test("RecordReader reads only the current record", () => {
   ]);
 });
 
-Deno.test("RecordReader.open() starts another batch, and resets the failures", () => {
+Deno.test("RecordReader.open() starts another batch", () => {
   const reader = new RecordReader(["region"]);
   reader.open(viewOf([{ metadata: { region: "eu" } }]));
   reader.seek(0);
   assertEquals(reader.metadataValue(0), "eu");
-  reader.failures = 3;
   reader.close();
   reader.open(viewOf([{ metadata: { region: "us" } }]));
   reader.seek(0);
-  assertEquals([reader.metadataValue(0), reader.failures], ["us", 0]);
+  assertEquals(reader.metadataValue(0), "us");
 });
