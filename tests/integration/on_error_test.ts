@@ -11,7 +11,7 @@ import { Api, countOf, type Row } from "./on_error/api.ts";
 import { type Kind, kinds, startServices } from "./on_error/kinds.ts";
 import { type Place, startPlaces } from "./on_error/places.ts";
 
-const policies = ["dead_letter", "block", "test"] as const;
+const policies = ["dead_letter", "block", "default"] as const;
 type Policy = typeof policies[number];
 
 const retry = {
@@ -32,12 +32,10 @@ const failures: Readonly<Record<number, Pick<Row, "status" | "times">>> = {
   [broken]: { status: 500, times: always },
 };
 
-/** The default may blame a row that alone fails for a while, so it gets only the lasting failures. */
-function rowsOf(pipeline: string, policy: Policy): Row[] {
+function rowsOf(pipeline: string): Row[] {
   return Array.from({ length: 16 }, (_, at) => {
     const n = at + 1;
-    const fails = policy !== "test" || failures[n]?.times === always;
-    return { pipeline, n, status: 200, times: 0, ...fails && failures[n] };
+    return { pipeline, n, status: 200, times: 0, ...failures[n] };
   });
 }
 
@@ -57,16 +55,20 @@ async function check(
   const sinks: OnceStage[] = isSink
     ? []
     : [{ id: "out", sink: service("store") }];
-  const rows = rowsOf(id, policy);
+  const rows = rowsOf(id);
   const good = rows.filter(({ times }) => times < always).map(({ n }) => n);
   const seen = api.seen(id);
   const arrived = () => isSink ? seen.accepted : seen.stored;
+  const stated = policy === "default" ? {} : { on_error: policy };
+  const blocks = policy === "block" ||
+    policy === "default" && !kind.hasNoOutage;
   const letters = await run({
     id,
-    stages: [{ ...work, id: "work", retry, on_error: policy }, ...sinks],
+    stages: [{ ...work, id: "work", retry, ...stated }, ...sinks],
     rows,
     broken,
-    keyOf: ({ n }) => kind.isConcurrent || policy === "test" ? `${n}` : "one",
+    blocks,
+    keyOf: ({ n }) => kind.isConcurrent ? `${n}` : "one",
     onBlocked: async (report) => {
       assertStringIncludes(report, 'set "on_error: dead_letter"');
       if (id.startsWith("sidecar")) assertStringIncludes(report, "sidecar pod");
@@ -75,18 +77,22 @@ async function check(
     },
   });
   const dead = sorted(letters.map(([n]) => n));
+  if (kind.hasNoOutage && !blocks) {
+    const attempts = Object.keys(failures).map((n) => [n, 1]);
+    assertEquals(Object.fromEntries(letters), Object.fromEntries(attempts));
+    return assertEquals(arrived(), good.filter((n) => !failures[n]), "arrived");
+  }
   // A run takes no edit.
-  if (policy === "block" && id.startsWith("once")) {
+  if (blocks && id.startsWith("once")) {
     return assertEquals(dead, [bad], "dead letters");
   }
   assertEquals(dead, [bad, broken], "dead letters");
-  if (policy === "test") return assertEquals(sorted(arrived()), good);
   assertEquals(arrived(), good, "arrived");
   const inOrder = kind.isConcurrent ? sorted(seen.accepted) : seen.accepted;
   if (!kind.onlyReads) {
     assertEquals(inOrder, good, `accepted, after the requests ${seen.tried}`);
   }
-  if (policy === "block") return;
+  if (blocks) return;
   const attempts = { [bad]: 1, [broken]: retry.max_attempts };
   assertEquals(Object.fromEntries(letters), attempts, "attempts");
   if (kind.failsWhole || kind.onlyReads) return;

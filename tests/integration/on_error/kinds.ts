@@ -24,6 +24,8 @@ export interface Kind {
   readonly isConcurrent?: true;
   /** True for a lookup, which may ask ahead of a failed row, and again. */
   readonly onlyReads?: true;
+  /** True if each error says that its row is bad, unless the stage states `block`. */
+  readonly hasNoOutage?: true;
 }
 
 /** A timeout is a failure too, and only the rows may cause one. */
@@ -100,6 +102,7 @@ export const kinds: Readonly<Record<string, Kind>> = {
   "function": {
     form: "hosted",
     stage: () => ({ function: { code: throwing, timeout } }),
+    hasNoOutage: true,
   },
   "hosts-throwing": {
     form: "hosted",

@@ -20,6 +20,7 @@ export interface Trial {
   /** The stage under test, and then its sink if it needs one. */
   readonly stages: readonly [OnceStage, ...OnceStage[]];
   readonly rows: readonly Row[];
+  readonly blocks: boolean;
   /** The number of the row that `block` holds. */
   readonly broken: number;
   readonly keyOf: (row: Row) => string;
@@ -72,7 +73,7 @@ async function runInOnce(trial: Trial): Promise<Letter[]> {
     },
   );
   await blocked;
-  const blocks = trial.stages[0].on_error === "block";
+  const { blocks } = trial;
   assertEquals([finished, stop.signal.aborted], [!blocks, blocks], error);
   const lines = await Deno.readTextFile(refused_file!);
   for (const line of lines.trimEnd().split("\n")) {
@@ -106,7 +107,7 @@ async function runInCluster(
   };
   await Promise.all([
     source.push(records, { signal: AbortSignal.timeout(120_000) }),
-    stages[0].on_error === "block" && free(),
+    trial.blocks && free(),
   ]);
   return await Array.fromAsync(lettersOf(cluster, id));
 }
