@@ -35,11 +35,7 @@ export async function describeTable(
     "SELECT engine, dependencies_table AS views FROM system.tables " +
       "WHERE database = {database:String} AND name = {table:String}",
   );
-  if (found === undefined) {
-    throw new WrongTarget(
-      `The table ${name} does not exist, or the user has no right to it`,
-    );
-  }
+  if (found === undefined) throw await absence(server, name);
   const columns = await server.select<Column>(
     "SELECT name, type, is_in_sorting_key AS isKey, default_expression AS defaultSql, " +
       "default_kind IN ('MATERIALIZED', 'ALIAS') AS isComputed FROM system.columns " +
@@ -54,6 +50,19 @@ export async function describeTable(
     );
   }
   return { ...found, name, columns };
+}
+
+/** `system.tables` also hides a table to which the user has no right. `EXISTS` then throws ACCESS_DENIED. */
+async function absence(server: ClickHouse, name: string): Promise<Error> {
+  const [answer] = await server.select<{ result: number }>(
+    "EXISTS TABLE {database:Identifier}.{table:Identifier}",
+  );
+  return answer?.result === 0
+    ? new WrongTarget(`The table ${name} does not exist`)
+    : new ConveyorError(
+      Code.Unavailable,
+      `The server does not list the table ${name} yet`,
+    );
 }
 
 /** Throws FailedPrecondition if the options give a value to a column that the server computes. */

@@ -143,7 +143,8 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
       assertMatch((await check("plain"))[0]!, /ReplacingMergeTree/);
       await sql("CREATE TABLE pairs (p Tuple(Int8, String)) ENGINE Memory");
       assertMatch((await check("pairs")).join(), /the Tuple "p"/);
-      await rejection(check("none"), Code.FailedPrecondition);
+      const absent = await rejection(check("none"), Code.FailedPrecondition);
+      assertMatch(absent.message, /"default.none" does not exist$/);
       await rejection(
         check("plain", { settings: { nonsense: 1 } }),
         Code.FailedPrecondition,

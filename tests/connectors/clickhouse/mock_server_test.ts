@@ -6,6 +6,7 @@ import { checkDatabase } from "../../../lib/builtin/clickhouse/mirror/database_c
 import { MirrorServer } from "../../../lib/builtin/clickhouse/mirror/server.ts";
 import { ClickHouse } from "../../../lib/builtin/clickhouse/server.ts";
 import { driver } from "../../../lib/builtin/clickhouse/sink.ts";
+import { WrongTarget } from "../../../lib/connector/names/wrong_target.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
 import {
   bytesOf,
@@ -24,6 +25,32 @@ Deno.test("clickhouse check refuses wrong credentials", async () => {
   const url = `http://127.0.0.1:${server.addr.port}`;
   const options = optionsOf(clickHouseSink, { url, table: "a" });
   await rejection(driver.check!(options, stageOf()), Code.FailedPrecondition);
+});
+
+Deno.test("clickhouse tells a missing table from a missing right", async () => {
+  // The server lists neither table, and checks the right before it looks for one.
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    (request) => {
+      const { searchParams: given } = new URL(request.url);
+      if (!given.get("query").startsWith("EXISTS")) return new Response();
+      return given.get("param_table") === "absent"
+        ? new Response('{"result":0}\n')
+        : new Response(
+          "Code: 497. DB::Exception: Not enough privileges. (ACCESS_DENIED)",
+          { status: 403 },
+        );
+    },
+  );
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  for (const table of ["absent", "hidden"]) {
+    const options = optionsOf(clickHouseSink, { url, table });
+    const error = await rejection(
+      driver.check!(options, stageOf()),
+      Code.FailedPrecondition,
+    );
+    assertEquals(error instanceof WrongTarget, table === "absent");
+  }
 });
 
 /** A load balancer before two replicas. The second gets a row only if the mirror has asked for that. */
