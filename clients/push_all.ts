@@ -2,10 +2,10 @@
  * Pushes a long input in batches, and stops at the first rejection.
  *
  * Example: the batches 1 to 40 are in flight, and the router rejects batch 3 during a pause. No batch
- * 41 is sent. When the other 39 have ended, the call throws the rejected records of all 40. So the
- * caller knows the result of each record that was sent, and an endless input cannot fill the memory.
+ * 41 is sent. When the other 39 have ended, the call throws the rejected records of all 40, and
+ * those that it has read for batch 41. The input stays open, so the caller can go on with its rest.
  */
-import { batched } from "./batched.ts";
+import { BatchReader } from "./batch_reader.ts";
 import { pushBatchRecords, pushLingerMs } from "./limits.ts";
 import {
   countOf,
@@ -34,6 +34,7 @@ export async function pushBatches(
   onOutcome: ((outcome: RecordOutcome) => void) | undefined,
 ): Promise<PushSummary> {
   const { window } = client;
+  const input = new BatchReader(records);
   const summary = { accepted: 0, duplicate: 0, rejected: 0 };
   const rejections: { readonly batch: number; readonly error: PushError }[] =
     [];
@@ -52,30 +53,39 @@ export async function pushBatches(
     count(error.outcomes);
   }
 
-  async function read(): Promise<void> {
-    let batches = 0;
+  /** Returns the records that it has read, but not sent. */
+  async function send(): Promise<RecordInput<string>[]> {
     let countedBytes = client.addedBytes();
-    for await (const each of batched(records, pushBatchRecords, pushLingerMs)) {
-      if (window.isStopped) return;
-      const batch = batches++;
+    for (let batch = 0; !window.isStopped; batch++) {
+      const each = await input.read(pushBatchRecords, pushLingerMs);
+      if (window.isStopped || each.length === 0) return each;
       const pushed = client.push(each)
         .then(count, (error) => countRejection(batch, error));
       // A subclass can add its batch later, so the next batch counts those bytes.
       const bytes = client.addedBytes() - countedBytes;
       countedBytes += bytes;
       await window.add(pushed, each.length, bytes);
-      if (window.isStopped) return;
     }
+    return [];
   }
 
   // An input that waits for its next record must not delay the error.
-  await Promise.race([read(), window.stopped]);
-  await window.end();
+  void window.stopped.then(() => input.interrupt());
+  let unsent: RecordInput<string>[];
+  try {
+    unsent = await send();
+    await window.end();
+  } catch (error) {
+    input.close();
+    throw error;
+  }
   if (rejections.length === 0) return summary;
   rejections.sort((a, b) => a.batch - b.batch);
+  const rejected = rejections.flatMap(({ error }) => error.records);
   throw new PushError(
     rejections.flatMap(({ error }) => error.outcomes.filter(isRejected)),
-    rejections.flatMap(({ error }) => error.records),
+    [...rejected, ...unsent, ...await input.arrived()],
     summary,
+    input.rest(),
   );
 }

@@ -3,7 +3,7 @@ import { Code, ConveyorError } from "../lib/base/errors.ts";
 import { mayPassLater } from "../lib/records/flow/acks/rejection.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import type { RecordOutcome } from "./push_ledger.ts";
-import type { RecordInit } from "./records.ts";
+import type { RecordInit, RecordInput } from "./records.ts";
 
 /** Number of records by result. */
 export interface PushSummary {
@@ -42,28 +42,39 @@ export class PushError extends ConveyorError {
   readonly outcomes: readonly RecordOutcome[];
   /** Counts the records that the call has sent. They are the first ones of its input. */
   readonly summary: PushSummary;
-  readonly #records: readonly RecordInit[];
+  readonly #records: readonly RecordInput<string>[];
+  readonly #rest: AsyncIterable<RecordInput<string>>;
 
-  /** `records` are the rejected ones. */
+  /** `rest` is absent if the call has read its whole input. */
   constructor(
     outcomes: readonly RecordOutcome[],
-    records: readonly RecordInit[],
+    records: readonly RecordInput<string>[],
     summary: PushSummary,
+    rest?: AsyncIterable<RecordInput<string>>,
   ) {
     const rejected = outcomes.filter(isRejected);
     const lasting = rejected.find(({ error }) => !mayPassLater(error));
     super(
       lasting ? Code.FailedPrecondition : Code.Unavailable,
-      messageFor((lasting ?? rejected[0]!).error, records, summary),
+      messageFor((lasting ?? rejected[0]!).error, records, summary, !!rest),
     );
     this.outcomes = outcomes;
     this.summary = summary;
     this.#records = records;
+    this.#rest = rest ?? { async *[Symbol.asyncIterator]() {} };
   }
 
-  /** The rejected records in order, with their payloads and idempotency keys, for another `push`. A log of the error omits them. */
-  get records(): readonly RecordInit[] {
+  /**
+   * For another `push`: the rejected records in order, with their payloads and idempotency keys. Behind them are those
+   * that `pushAll` has read, but not sent. A log of the error omits them.
+   */
+  get records(): readonly RecordInput<string>[] {
     return this.#records;
+  }
+
+  /** For another `pushAll`: the input behind `records`, which stays open. Empty after `push`. */
+  get rest(): AsyncIterable<RecordInput<string>> {
+    return this.#rest;
   }
 
   /** Also accepts the errors of the other package. */
@@ -101,12 +112,21 @@ export function countOf(outcome: RecordOutcome): keyof PushSummary {
 
 function messageFor(
   reason: string,
-  records: readonly RecordInit[],
-  { accepted, duplicate, rejected }: PushSummary,
+  records: readonly RecordInput<string>[],
+  { accepted, duplicate }: PushSummary,
+  hasRest: boolean,
 ): string {
-  const sent = accepted + duplicate + rejected;
-  const what = sent === 1 ? "the record" : `${rejected} of ${sent} records`;
-  const hasNumbers = records.some(({ id }) => id?.sequenceNumber !== undefined);
+  const read = accepted + duplicate + records.length;
+  const hasNumbers = records.some((it) => it?.id?.sequenceNumber !== undefined);
   const other = hasNumbers ? ", or pass their ids to giveUp()" : "";
-  return `Cannot push ${what}: ${reason}. When the cause is gone, push "records" of this error again${other}`;
+  const advice =
+    `When the cause is gone, push "records" of this error again${other}`;
+  if (hasRest) {
+    return `Cannot push ${records.length} of the first ${read} records: ${reason}. ` +
+      `The rest of the input was not read. ${advice}. Then pass "rest" of this error to pushAll()`;
+  }
+  const what = read === 1
+    ? "the record"
+    : `${records.length} of ${read} records`;
+  return `Cannot push ${what}: ${reason}. ${advice}`;
 }

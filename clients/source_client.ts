@@ -290,7 +290,7 @@ export class SourceClient implements AsyncDisposable {
   /**
    * Pushes records as they come, with at most 20,000 unsettled at a time. Resolves when all are
    * settled. After an error, it pushes no further records. After a rejection, it waits for the
-   * records that it has sent, and throws a `PushError`.
+   * records that it has sent, and throws a `PushError`. To go on, push its `records`, and then its `rest`.
    */
   pushAll(
     records: Records<RecordInput<string>>,

@@ -1,5 +1,6 @@
 /** A push resolves only if its records arrive, and its error leads to their delivery. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { setImmediate } from "node:timers";
 import { pushBatchRecords } from "../../clients/limits.ts";
 import { creditWindowRecords } from "../../lib/records/limits.ts";
 import { AckStatus, Code, PushError, SourceClient } from "../../mod.ts";
@@ -103,51 +104,86 @@ Deno.test("pushAll() stops an endless input, and its error says where to go on",
   const { stored, pause, resume } = await shop(setup);
   const source = await setup.source();
   let read = 0;
-  let isClosed = false;
+  let end = 10 * creditWindowRecords;
   async function* endless() {
-    try {
-      for (; read < 10 * creditWindowRecords; read++) {
-        if (read === 2 * pushBatchRecords) {
-          await until(() => stored.length === read);
-          await pause();
-        }
-        yield { json: read };
+    while (read < end) {
+      if (read === 2 * pushBatchRecords) {
+        await until(() => stored.length === read);
+        await pause();
       }
-    } finally {
-      isClosed = true;
+      yield { json: read++ };
     }
   }
   let reported = 0;
-  const { summary, outcomes, records } = await refusal(
+  const { summary, outcomes, records, rest } = await refusal(
     source.pushAll(endless(), { onOutcome: () => reported++ }),
   );
   assert(read <= creditWindowRecords + 4 * pushBatchRecords, `${read}`);
-  await until(() => isClosed);
   const sent = summary.accepted + summary.rejected;
   assertEquals([reported, outcomes.length], [sent, summary.rejected]);
+  assertEquals(summary.accepted + records.length, read);
+  end = read + 7;
   await resume();
-  await source.pushAll(records);
-  assertEquals(stored, range(sent));
+  await source.push(records);
+  await source.pushAll(rest);
+  assertEquals(stored, range(end));
 });
 
-Deno.test("pushAll() throws while its input waits, and sends no later record", async () => {
+Deno.test("the advice of pushAll() delivers a whole long list, also after a second error", async () => {
   await using setup = await RouterSetup.start();
   const { stored, pause, resume } = await shop(setup);
   const source = await setup.source();
-  const next = Promise.withResolvers(), closed = Promise.withResolvers();
-  async function* slow() {
-    try {
-      yield { json: 1 };
-      yield await next.promise;
-    } finally {
-      closed.resolve();
+  const all = range(2 * creditWindowRecords + 7);
+  await pause();
+  const first = await refusal(source.pushAll(all.map((json) => ({ json }))));
+  assertMatch(first.message, /input was not read.*"records".*"rest".*pushAll/);
+  const second = await refusal(source.pushAll(first.rest));
+  await resume();
+  await source.push([...first.records, ...second.records]);
+  await source.pushAll(second.rest);
+  assertEquals(stored, all);
+});
+
+Deno.test("the error of pushAll() has the records of a batch that it has not sent", async () => {
+  await using setup = await RouterSetup.start();
+  const { stored, pause, resume } = await shop(setup);
+  const source = await setup.source();
+  let read = 0, end = Infinity;
+  async function* steady() {
+    while (read < end) {
+      await new Promise((resolve) => setImmediate(resolve));
+      yield { json: read++ };
     }
   }
   await pause();
-  const { records } = await refusal(source.pushAll(slow()));
+  const { records, rest } = await refusal(source.pushAll(steady()));
+  assertEquals(records.length, read);
+  end = read + 3;
   await resume();
-  next.resolve({ json: 2 });
-  await closed.promise;
   await source.push(records);
-  assertEquals(stored, [1]);
+  await source.pushAll(rest);
+  assertEquals(stored, range(end));
 });
+
+for (const way of ["rest", "input"]) {
+  Deno.test(`pushAll() throws while its input waits, and its ${way} gives the awaited record`, async () => {
+    await using setup = await RouterSetup.start();
+    const { stored, pause, resume } = await shop(setup);
+    const source = await setup.source();
+    const next = Promise.withResolvers();
+    async function* slow() {
+      yield { json: 1 };
+      yield await next.promise;
+      yield { json: 3 };
+    }
+    const input = slow();
+    await pause();
+    const { records, rest } = await refusal(source.pushAll(input));
+    await resume();
+    next.resolve({ json: 2 });
+    await source.push(records);
+    assertEquals(stored, [1]);
+    await source.pushAll({ rest, input }[way]);
+    assertEquals(stored, [1, 2, 3]);
+  });
+}

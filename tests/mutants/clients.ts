@@ -16,6 +16,15 @@ export const clientMutants: readonly Mutant[] = [{
   filter: "stops an endless input",
   edits: [{ file: "clients/push_all.ts", from: "window.stop();", to: "" }],
 }, {
+  name: "client: pushAll drops the record that it has waited for",
+  job: "clients/push_error",
+  filter: "while its input waits",
+  edits: [{
+    file: "clients/batch_reader.ts",
+    from: "[this.#openRead, ...others]",
+    to: "others",
+  }],
+}, {
   name: "client: a refused write resolves",
   job: "clients/sink_client",
   filter: "throws unless",
