@@ -6,6 +6,7 @@ import {
   quote,
 } from "../lib/base/errors.ts";
 import { requiredObject } from "../lib/base/options.ts";
+import { permanent } from "../lib/base/thrown_errors.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import { recordCodec } from "../proto/shared_codecs.ts";
@@ -65,7 +66,9 @@ function checked(
   const { id } = requiredObject(field, given);
   // Bytes, a list or a promise would be sent as an empty record.
   if (isFresh && Object.prototype.toString.call(given) !== "[object Object]") {
-    throw invalidArgument(field, "must be a record, such as { json }", given);
+    throw permanent(
+      invalidArgument(field, "must be a record, such as { json }", given),
+    );
   }
   if (id?.sourceId && id.sourceId !== sourceId) {
     throw invalidArgument(
@@ -146,6 +149,8 @@ function requireEncodable(record: Given, field: string): void {
     recordCodec.encode({ ...record, payload });
   } catch (error) {
     const [bad] = asConveyorError(error).details;
-    throw bad ? notAccepted(`${field}.${bad.field}`, bad.description) : error;
+    throw bad
+      ? permanent(notAccepted(`${field}.${bad.field}`, bad.description))
+      : error;
   }
 }

@@ -1,5 +1,6 @@
 /** Records as a program gives them to a client, and gets them back. */
 import { invalidArgument, messageOf, notAccepted } from "../lib/base/errors.ts";
+import { permanent } from "../lib/base/thrown_errors.ts";
 import type { ByteWriter } from "../lib/data/byte_writer.ts";
 import { lostChange, unwatched } from "../lib/data/copy_watch.ts";
 import { type EventDate, wireEventTime } from "../lib/data/event_date.ts";
@@ -90,7 +91,7 @@ export function withPayload(record: Input): RecordInit {
   try {
     checkStrayData(sent, "sent", warnOnce);
   } catch (error) {
-    throw notAccepted("record", messageOf(error));
+    throw permanent(notAccepted("record", messageOf(error)));
   }
   return sent;
 }
@@ -128,7 +129,7 @@ function withWireFields(record: Input): RecordInit {
       eventTime: wireEventTime(record.eventTime),
     };
   } catch (error) {
-    throw notAccepted("record", messageOf(error));
+    throw permanent(notAccepted("record", messageOf(error)));
   }
 }
 
@@ -156,23 +157,25 @@ function fromView(record: Input): Input {
   if (bytes) return { ...rest, payload: bytes };
   for (const [view, rule] of viewRules) {
     if (!(view in record)) continue;
-    throw invalidArgument(
+    throw permanent(invalidArgument(
       `record.${view}`,
       `${rule}, or be left out for a record without a payload`,
       Reflect.get(record, view),
-    );
+    ));
   }
   return record;
 }
 
 function twoPayloads(one: string, other: string): Error {
-  return notAccepted("record", `it has both "${one}" and "${other}". Keep one`);
+  return permanent(
+    notAccepted("record", `it has both "${one}" and "${other}". Keep one`),
+  );
 }
 
 function utf8Of(field: string, text: unknown): Uint8Array {
   if (typeof text !== "string" || !text.isWellFormed()) {
     const rule = "must be a string of well-formed Unicode";
-    throw invalidArgument(field, rule, text);
+    throw permanent(invalidArgument(field, rule, text));
   }
   return bytesWrittenBy(writeText, text);
 }
@@ -207,7 +210,7 @@ function withChange(given: Input): Input {
     if (record === given) requireOnePayload(record);
     return record;
   } catch (error) {
-    throw notAccepted("record", messageOf(error));
+    throw permanent(notAccepted("record", messageOf(error)));
   }
 }
 
@@ -244,6 +247,6 @@ function jsonBytes(json: unknown): Uint8Array {
   } catch (error) {
     if (!(error instanceof UnwritableValue)) throw error;
     const field = ["record.json", ...error.path].join(".");
-    throw notAccepted(field, `it ${error.message}`);
+    throw permanent(notAccepted(field, `it ${error.message}`));
   }
 }

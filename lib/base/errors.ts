@@ -176,17 +176,30 @@ export function invalidArgument(
   return notAccepted(field, `${rule}, found ${shown}`, { found: shown });
 }
 
-/** InvalidArgument with the name of the field and what is wrong with it. */
+/** InvalidArgument with the name of the field and what is wrong with it. It blames a record only with `permanent`. */
 export function notAccepted(
   field: string,
   description: string,
   problem?: Problem,
 ): ConveyorError {
-  return new ConveyorError(
-    Code.InvalidArgument,
-    `Cannot accept "${field}": ${description}`,
-    { details: [{ field, description }], problem },
+  return ofProgram(
+    new ConveyorError(
+      Code.InvalidArgument,
+      `Cannot accept "${field}": ${description}`,
+      { details: [{ field, description }], problem },
+    ),
   );
+}
+
+const programMark = Symbol.for("@conveyor/grpc error of a program");
+
+/** Marks an error about the options or arguments of a program. If a handler throws it, its code blames no record. */
+export function ofProgram(error: ConveyorError): ConveyorError {
+  return Object.defineProperty(error, programMark, { value: true });
+}
+
+export function isOfProgram(thrown: unknown): boolean {
+  return programMark in Object(thrown);
 }
 
 /**

@@ -2,7 +2,7 @@
  * What an error of a user's code means for its record. Functions, closures and the kit share these
  * rules. `on_error` decides about all other errors.
  */
-import { Code, ConveyorError, messageOf } from "./errors.ts";
+import { Code, ConveyorError, isOfProgram, messageOf } from "./errors.ts";
 import { blame } from "./blame.ts";
 
 /** True if the record is at fault, so that no retry can help. */
@@ -38,6 +38,7 @@ function codeOf(thrown: unknown): Code | undefined {
     thrown,
   );
   if (permanent === true) return Code.InvalidArgument;
+  if (isOfProgram(thrown)) return undefined;
   // A bundle can have its own copy of the class.
   if (thrown instanceof ConveyorError || name === "ConveyorError") return code;
   return blame({ status }) === "quota" ? Code.ResourceExhausted : undefined;

@@ -1,5 +1,5 @@
 /** Decides whether the error of a function fails its whole call, or only its record. */
-import { Code, ConveyorError, messageOf } from "../base/errors.ts";
+import { Code, ConveyorError, isOfProgram, messageOf } from "../base/errors.ts";
 import { blamesRecord, reasonToWait } from "../base/thrown_errors.ts";
 import { notTried } from "./record_order.ts";
 
@@ -34,6 +34,6 @@ export function throwIfOfCall(error: unknown, acceptsNotTried: boolean): void {
       cause: error,
     });
   }
-  if (error instanceof ConveyorError) throw error;
+  if (error instanceof ConveyorError && !isOfProgram(error)) throw error;
   throwIfWaiting(error, acceptsNotTried);
 }

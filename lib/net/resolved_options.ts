@@ -3,7 +3,12 @@
  * grpc-js.
  */
 import { readFile } from "node:fs/promises";
-import { Code, ConveyorError, invalidArgument } from "../base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  invalidArgument,
+  ofProgram,
+} from "../base/errors.ts";
 import { systemReasonOf } from "../base/platform.ts";
 import {
   callTimeoutMs,
@@ -182,16 +187,18 @@ async function pem(
   try {
     return await readFile(file, "utf8");
   } catch (cause) {
-    throw new ConveyorError(
-      Code.InvalidArgument,
-      `Cannot read "${name}File" at "${file}": ${systemReasonOf(cause)}`,
-      {
-        cause,
-        details: [{
-          field: `${name}File`,
-          description: systemReasonOf(cause),
-        }],
-      },
+    throw ofProgram(
+      new ConveyorError(
+        Code.InvalidArgument,
+        `Cannot read "${name}File" at "${file}": ${systemReasonOf(cause)}`,
+        {
+          cause,
+          details: [{
+            field: `${name}File`,
+            description: systemReasonOf(cause),
+          }],
+        },
+      ),
     );
   }
 }

@@ -126,4 +126,12 @@ export const refusalMutants: readonly Mutant[] = [{
     from: "return result.isBad",
     to: "return true",
   }],
+}, {
+  name: "refusals: a wrong option blames a record",
+  job: "integration/wrong_options",
+  edits: [{
+    file: "lib/base/thrown_errors.ts",
+    from: "if (isOfProgram(thrown)) return undefined;",
+    to: "",
+  }],
 }];

@@ -12,6 +12,7 @@ import {
   Code,
   ConveyorError,
   type NoAnswer,
+  ofProgram,
   UnansweredError,
 } from "../../base/errors.ts";
 import { proxyErrorHeader } from "../../base/gateway.ts";
@@ -295,10 +296,14 @@ export function metadataToGrpc(
   const metadata = new grpc.Metadata();
   for (const [key, values] of Object.entries(entries)) {
     if (isReserved(key)) {
-      throw new ConveyorError(
-        Code.InvalidArgument,
-        `Cannot send metadata "${key}": ${reservedRule}`,
-        { details: [{ field: `metadata.${key}`, description: reservedRule }] },
+      throw ofProgram(
+        new ConveyorError(
+          Code.InvalidArgument,
+          `Cannot send metadata "${key}": ${reservedRule}`,
+          {
+            details: [{ field: `metadata.${key}`, description: reservedRule }],
+          },
+        ),
       );
     }
     for (const value of Array.isArray(values) ? values : [values]) {
@@ -308,16 +313,18 @@ export function metadataToGrpc(
           typeof value === "string" ? value : Buffer.from(value),
         );
       } catch (cause) {
-        throw new ConveyorError(
-          Code.InvalidArgument,
-          `Cannot send metadata "${key}": ${(cause as Error).message}`,
-          {
-            cause,
-            details: [{
-              field: `metadata.${key}`,
-              description: (cause as Error).message,
-            }],
-          },
+        throw ofProgram(
+          new ConveyorError(
+            Code.InvalidArgument,
+            `Cannot send metadata "${key}": ${(cause as Error).message}`,
+            {
+              cause,
+              details: [{
+                field: `metadata.${key}`,
+                description: (cause as Error).message,
+              }],
+            },
+          ),
         );
       }
     }
