@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "090717813fce195a080fe1d851fedb2df296744cac88c48f5e60df99b223946c";
+  "bc3160717d9b695606a19ee4bb7206c9a987430fbdbcd305561bda1c90d951f1";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

@@ -243,7 +243,7 @@ export type PipelineCondition = {
     /** Pattern for the value: a text in which "*" matches any characters, or "re:" and an RE2 expression. The expression may match a part of the value; "^" and "$" anchor it to the ends. */
     pattern: string;
   } | undefined;
-  /** True if this CEL expression over `record` is true. If it does not compile, the pipeline is refused. If it fails on a record, it counts as false. A record has: type, source_id (string), partition, sequence (uint: 3u), key (bytes), metadata (map of strings), event_time (timestamp) and, if it is JSON, json or payload: record.json.delay / 60 > 5. Arithmetic with JSON numbers uses doubles; comparisons of integers are exact. */
+  /** True if this CEL expression over `record` is true. If it does not compile, the pipeline is refused. A missing or null field means no match. If it fails on a value, the record becomes a dead letter. A record has: type, source_id (string), partition, sequence (uint: 3u), key (bytes), metadata (map of strings), event_time (timestamp) and, if it is JSON, json or payload: record.json.delay / 60 > 5. Arithmetic with JSON numbers uses doubles; comparisons of integers are exact. */
   expression?: string | undefined;
   /** True if all of these conditions are true. */
   and?: {

@@ -12,8 +12,8 @@ export const conditionInputMutants: readonly Mutant[] = [{
   name: "inputs: a time with microseconds and an offset fails",
   edits: [{
     file: values,
-    from: "(?:\\.\\d+)?(?:[Zz]",
-    to: "(?:\\.\\d{3})?(?:[Zz]",
+    from: "(?:\\.\\d+)?)?(?:[Zz]",
+    to: "(?:\\.\\d{3})?)?(?:[Zz]",
   }],
   job: timesJob,
   filter: "a long fraction",

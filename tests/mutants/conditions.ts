@@ -83,4 +83,20 @@ export const conditionMutants: readonly Mutant[] = [{
   }],
   job: "integration/failed_conditions",
   filter: "no other edge or pipeline",
+}, {
+  name: "conditions: a missing field ends a filter",
+  job: "lib/records/pipeline/expression",
+  edits: [{
+    file: "lib/records/pipeline/expression_steps.ts",
+    from: "if (value === missing) value = ifMissing;",
+    to: "",
+  }],
+}, {
+  name: "conditions: two times compare as texts",
+  job: "lib/records/pipeline/text_mismatch",
+  edits: [{
+    file: "lib/records/pipeline/text_mismatch.ts",
+    from: "if (hasOneForm) return byTexts;",
+    to: "if (a) return byTexts;",
+  }],
 }];

@@ -4,6 +4,8 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import * as expressions from "../../lib/records/pipeline/expression.ts";
+import { environment } from "../../lib/records/pipeline/expression_environment.ts";
+import { childrenOf } from "../../lib/records/pipeline/expression_tree.ts";
 import * as readers from "../../lib/records/pipeline/record_reader.ts";
 import * as views from "../../proto/record_view.ts";
 import { viewOf } from "../fixtures/flow/pipelines.ts";
@@ -76,8 +78,25 @@ function outcomes(
   }).flat();
 }
 
+const newFailure =
+  /a number, not a boolean|a boolean, not a number|not a time.*order of texts/;
+
+/** True if a part has such a failure. The message of the whole can be that of another part. */
+function hasNewFailure(source: string, batch: Uint8Array, record: number) {
+  const nodes = [environment.parse(source).ast];
+  for (const node of nodes) nodes.push(...childrenOf(node));
+  const parts = nodes.map(({ start, end }) => source.slice(start, end));
+  return outcomes(current, readCurrent, parts, batch)
+    .some((each) => each.record === record && newFailure.test(each.outcome));
+}
+
 function isIntended(source: string, old: string, now: string): boolean {
   const fails = now.startsWith("fails");
+  // The release compared a number with a boolean, and two times as texts, without a warning.
+  if (newFailure.test(now)) return true;
+  // A missing field no longer ends these calls.
+  const goesOn = /\b(has|filter|exists_one|map)\(/.test(source);
+  if (goesOn && /No such key|null/.test(old)) return true;
   // A text as another value, and an empty text as 0, fail if they decide.
   if (old.endsWith("warning")) return fails || old.startsWith(now);
   if (!old.startsWith("fails")) return false;
@@ -113,6 +132,9 @@ async function compare(
   for (const [at, { source, record, outcome: old }] of expected.entries()) {
     const now = found[at]!.outcome;
     if (isIntended(source, old, now)) continue;
+    if (now.startsWith("fails") && hasNewFailure(source, bytes, record)) {
+      continue;
+    }
     assertEquals(now, old, `${source} on record ${record} ${note}`);
   }
   return found.map(({ outcome }) => `is ${outcome}`).join("\n");
@@ -173,5 +195,19 @@ testOrSkip(
       "record.json.id % 5 == 0 || record.json.a.b == 1",
       "record.json.z[0].b == 2",
     ], recordsOf([...payloads, ""]));
+  },
+);
+
+testOrSkip(
+  missing,
+  "two comparisons that the release got wrong now fail",
+  async () => {
+    const text = await compare(
+      ["record.json.t > record.json.u", "record.json.flag == true"],
+      recordsOf([
+        '{"t":"2026-06-01T08:00:00+02:00","u":"2026-06-01T07:00:00Z","flag":1}',
+      ]),
+    );
+    assertEquals(text.match(/not a \w+/g), ["not a time", "not a boolean"]);
   },
 );

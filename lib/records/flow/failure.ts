@@ -90,9 +90,17 @@ export function stopping(what: string): ConveyorError {
 /** The failure of a record that no stage takes. */
 export const noRoute: Failure = { code: "NOT_FOUND", message: letters.noRoute };
 
-/** The failure of a record on which a condition fails. */
-export function conditionFailure(reason: string): Failure {
-  return { code: "INVALID_ARGUMENT", message: letters.undecided + reason };
+/** The failure of a record on which a condition fails. Other edges have taken it to the stages `sentTo`. */
+export function conditionFailure(
+  reason: string,
+  sentTo: readonly string[],
+): Failure {
+  const stages = sentTo.map((id) => `"${id}"`).join(", ");
+  const others = stages && `. On other edges, the record went to ${stages}`;
+  return {
+    code: "INVALID_ARGUMENT",
+    message: letters.undecided + reason + others,
+  };
 }
 
 /** The failure of a sink that answers PENDING. The router always sends `require_ack`, and never calls Flush. */

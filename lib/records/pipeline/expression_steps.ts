@@ -206,25 +206,26 @@ function elementOf(
 }
 
 function hasStep(path: ExpressionNode): Step {
-  const field = pathStep(path, true);
+  const field = pathStep(path);
   return (cel, scope) => {
     const value = field(cel, scope);
     return value instanceof Error ? value : value !== undefined;
   };
 }
 
-/** The path in `has(a.b.c)` has no handles. Its last field is undefined if it is missing. */
-function pathStep(node: ExpressionNode, isLast: boolean): Step {
+/** The path in `has(a.b.c)` has no handles. It gives undefined if one of its fields is missing. */
+function pathStep(node: ExpressionNode, isLast = true): Step {
   if (node.op !== ".") return stepOf(node);
   const [left, name] = node.args;
   const before = pathStep(left, false);
   return (cel, scope) => {
     const holder = before(cel, scope);
-    if (holder instanceof Error) return holder;
+    if (holder === undefined || holder instanceof Error) return holder;
     const value = fieldOf(holder, name, true, node, cel);
     if (value !== undefined || isLast) return value;
     const isRecord = holder instanceof ExpressionRecord;
-    return isRecord ? absence(holder, name, left) : missing;
+    const error = isRecord ? absence(holder, name, left) : missing;
+    return error === missing ? undefined : error;
   };
 }
 
@@ -296,7 +297,10 @@ function callStep(node: CheckedNode & { op: "call" | "rcall" }): Step {
   return (cel, scope) => constant ??= step(cel, scope);
 }
 
-/** `all` and `exists` throw the error of the first element that has one. If that is `missing`, it can hide a failure. */
+/**
+ * `all` and `exists` throw the error of the first element that has one. If that is `missing`, it can hide a failure.
+ * The other loops would end at it. So their test is false for that element.
+ */
 function loopStep(node: CheckedNode & { op: "rcall" }): Step {
   const [name, items, [, ...bodies]] = node.args;
   const loop = node.meta.alternate!, itemsStep = stepOf(items);
@@ -304,8 +308,11 @@ function loopStep(node: CheckedNode & { op: "rcall" }): Step {
   for (const body of bodies) {
     const isTest = name !== "map" || body !== bodies.at(-1);
     const step = isTest ? booleanStep(body) : stepOf(body);
+    const isQuantifier = name === "all" || name === "exists";
+    const ifMissing = isQuantifier ? missing : isTest ? false : gapOf(body);
     installThrowing(body, (cel, scope) => {
-      const value = attempt(step, cel, scope);
+      let value = attempt(step, cel, scope);
+      if (value === missing) value = ifMissing;
       if (value instanceof Error && value !== missing) failure ??= value;
       return value;
     });
@@ -321,6 +328,17 @@ function loopStep(node: CheckedNode & { op: "rcall" }): Step {
       failure = undefined;
     }
   };
+}
+
+/** The value of `map` for an element with a missing field. A list of a known type cannot hold null. */
+function gapOf(body: ExpressionNode): false | null | Error {
+  const type = `${(body as CheckedNode).checkedType}`;
+  if (type === "bool") return false;
+  return type === "dyn" ? null : new Error(
+    `${
+      sourceOf(body)
+    } needs a field that an element lacks. Leave such elements out first, as in filter(i, i.price != null)`,
+  );
 }
 
 /** For a variable, and for the literal of a list or a map. */

@@ -39,6 +39,7 @@ export function inspectExpression(root: ExpressionNode): ExpressionTree {
   let fault: string | undefined;
   let timeFault: string | undefined;
   let hugeInteger: bigint | undefined;
+  const variables: unknown[] = [];
   const visit = (node: ExpressionNode, depth: number): void => {
     loops = Math.max(loops, depth);
     if (node.op === "call" || node.op === "rcall") {
@@ -46,11 +47,16 @@ export function inspectExpression(root: ExpressionNode): ExpressionTree {
       fault ??= checkCall(node);
       if (node.op === "rcall" && loopNames.has(node.args[0])) {
         visit(node.args[1], depth);
+        variables.push(node.args[2][0]?.args);
         for (const arg of node.args[2]) visit(arg, depth + 1);
+        variables.pop();
         return;
       }
     }
-    if (node.op === "id" && node.args === "google") {
+    if (
+      node.op === "id" && node.args === "google" &&
+      !variables.includes("google")
+    ) {
       Object.assign(node, { args: replacedPrefix + node.args });
     }
     if (node.op === "value" && node.args instanceof Uint8Array) {

@@ -6,17 +6,22 @@
  * - "1" fails, because it is equal as a number, and differs as a text.
  * - "2" is false in both ways.
  * - "1,0" fails, because its number is unknown.
+ * - true fails too, because SQLite and MySQL write a boolean as a number.
  */
 import type { ExpressionNode } from "./expression_environment.ts";
 import { wrap } from "./expression_library.ts";
 import { childrenOf, sourceOf } from "./expression_tree.ts";
-import { Timestamp } from "./time_values.ts";
+import { nanosOfText, Timestamp } from "./time_values.ts";
 
 type Kind = "number" | "boolean" | "time";
 type Sides = readonly [ExpressionNode, ExpressionNode];
 
-/** Compares a text with a value of another type. The result is never true. */
-type Equals = (text: string, other: unknown, sides: Sides) => false | Error;
+/** Compares a text or a boolean with a value of another type. The result is never true. */
+type Equals = (
+  value: string | boolean,
+  other: unknown,
+  sides: Sides,
+) => false | Error;
 
 const orders = new Set(["<", "<=", ">", ">=", "+"]);
 const arithmetic = new Set(["-", "*", "/", "%"]);
@@ -34,14 +39,16 @@ export function watchTexts(root: ExpressionNode): void {
     else if (op === "in") watchMembership(node, sides, equals);
     else if (orders.has(op) || arithmetic.has(op) || op === "-_") {
       watchOperator(node, sides);
-      if (/[<>]/.test(op) && sides.every(isCell)) watchOrder(node, sides);
+      if (!/[<>]/.test(op)) continue;
+      if (sides.every(isCell)) watchOrder(node, sides);
+      if (sides.every(mayBeTime)) watchTimeOrder(node, sides);
     } else if (node.op === "call" && conversions.has(node.args[0])) {
       watchConversion(node, node.args[0], sides[0]);
     }
   }
 }
 
-/** `x == "n/a"` and `x == 1 || x == "1"` are meant for mixed values. */
+/** `x == "n/a"`, `x == 1 || x == "1"` and `x == 1 || x == true` are meant for mixed values. */
 function equalsAmong(nodes: readonly ExpressionNode[]): Equals {
   const literals = new Set(
     nodes.filter(({ op }) => op === "value")
@@ -50,6 +57,13 @@ function equalsAmong(nodes: readonly ExpressionNode[]): Equals {
   return (text, other, [textNode, otherNode]) => {
     const kind = kindOf(other);
     if (kind === undefined) return false;
+    if (typeof text === "boolean") {
+      const isMeant = textNode.op === "value"
+        ? literals.has(`${Number(text)}`)
+        : otherNode.op === "value" && literals.has(`${Number(other) !== 0}`);
+      return kind === "number" && !isMeant &&
+        booleanMismatch(textNode, otherNode);
+    }
     const spelt = numberOf(text, kind);
     if (spelt !== undefined && spelt !== Number(other)) return false;
     const isMeant = textNode.op === "value" && kind !== "time"
@@ -65,18 +79,20 @@ function watchEquality(
   equals: Equals,
 ): void {
   wrap(node, (handle) => (a, b, c, d) => {
-    if (typeof a !== "string" && typeof b !== "string") {
-      return handle(a, b, c, d);
-    }
+    if (!isTextOrBoolean(a) && !isTextOrBoolean(b)) return handle(a, b, c, d);
     if (typeof a === typeof b) return (a === b) === (node.op === "==");
-    const error = typeof a === "string"
+    const error = isTextOrBoolean(a) && typeof b !== "string"
       ? equals(a, b, [left, right])
       : equals(b, a, [right, left]);
     return error || node.op === "!=";
   });
 }
 
-/** A list with texts and other values is meant for both. */
+function isTextOrBoolean(value: unknown): value is string | boolean {
+  return typeof value === "string" || typeof value === "boolean";
+}
+
+/** A list with texts, booleans and other values is meant for each of them. */
 function watchMembership(
   node: ExpressionNode,
   [left, right]: Sides,
@@ -86,16 +102,21 @@ function watchMembership(
   wrap(node, (handle) => (value, list, c, d) => {
     if (!Array.isArray(list)) return handle(value, list, c, d);
     if (value === null) return list.includes(null);
-    const isText = typeof value === "string";
     const isMeant = list.some((each) =>
-      (typeof each === "string") === isText && each !== null
+      isTextOrBoolean(value)
+        ? typeof each === typeof value
+        : !isTextOrBoolean(each) && each !== null
     );
     if (isMeant) return handle(value, list, c, d);
+    // A list with texts and other values is also meant for a value that is no text.
+    const isMixed = typeof value !== "string" &&
+      list.some((each) => typeof each !== "string" && each !== null);
     for (const [at, each] of list.entries()) {
+      if (each === null || isMixed && typeof each === "string") continue;
       const item = items[at] ?? right;
-      const error = isText
+      const error = isTextOrBoolean(value) && typeof each !== "string"
         ? equals(value, each, [left, item])
-        : each !== null && equals(each, value, [item, left]);
+        : equals(each, value, [item, left]);
       if (error) return error;
     }
     return false;
@@ -116,7 +137,7 @@ function watchOperator(node: ExpressionNode, sides: Sides): void {
 }
 
 /** Two cells compare as texts, so "9" is above "10". `string()` or a literal in quotes asks for that order. */
-function watchOrder(node: ExpressionNode, [left]: Sides): void {
+function watchOrder(node: ExpressionNode, [left, right]: Sides): void {
   wrap(node, (handle) => (a, b, c, d) => {
     const byTexts = handle(a, b, c, d);
     if (typeof a !== "string" || typeof b !== "string") return byTexts;
@@ -125,11 +146,39 @@ function watchOrder(node: ExpressionNode, [left]: Sides): void {
     // Long ids can differ in digits that a double lacks.
     const isClear = handle(x, y, c, d) === byTexts || x === y && a.length > 15;
     if (isClear) return byTexts;
-    const { message } = textMismatch("number", left);
-    return new Error(
-      `${message}. For the order of texts, write string(${sourceOf(left)})`,
-    );
+    return wrongOrder("number", left, right);
   });
+}
+
+/** As a text, 08:00+02:00 is behind 07:00Z. `string()` asks for that order. */
+function watchTimeOrder(node: ExpressionNode, [left, right]: Sides): void {
+  wrap(node, (handle) => (a, b, c, d) => {
+    const byTexts = handle(a, b, c, d);
+    if (typeof a !== "string" || typeof b !== "string") return byTexts;
+    const hasOneForm = a.length === b.length && a[10] === b[10] &&
+      a.endsWith("Z") && b.endsWith("Z");
+    if (hasOneForm) return byTexts;
+    const x = nanosOfText(a), y = nanosOfText(b);
+    if (x === undefined || y === undefined) return byTexts;
+    const byTimes = x === y
+      ? node.op.endsWith("=")
+      : x < y === node.op.startsWith("<");
+    return byTimes === byTexts ? byTexts : wrongOrder("time", left, right);
+  });
+}
+
+function wrongOrder(kind: Kind, ...sides: Sides): Error {
+  const name = sourceOf(sides.find(({ op }) => op !== "value") ?? sides[0]);
+  const [a, b] = sides.map((side) => `${converters[kind]}(${sourceOf(side)})`);
+  return new Error(
+    `${name} is text, not a ${kind}. Write ${a} and ${b}. For the order of texts, write string(${name})`,
+  );
+}
+
+/** True for a field, a variable, and the literal of a time. */
+function mayBeTime({ op, args }: ExpressionNode): boolean {
+  if (op !== "value") return op === "." || op === "[]" || op === "id";
+  return typeof args === "string" && nanosOfText(args) !== undefined;
 }
 
 /** The library reads an empty text as the integer 0. */
@@ -197,6 +246,21 @@ export function textMismatch(
   }
   const wayOut = kind === "time" || name.startsWith("record.metadata")
     ? `Write ${converted}`
-    : `Cells of CSV are text unless the source has "types": add "types: infer" or a type for this column, or write ${converted}`;
+    : `Write ${converted}. If it is a cell of CSV, you can instead add "types: infer" or a type for this column to the source`;
   return new Error(`${name} is text, not a ${kind}. ${wayOut}`);
+}
+
+function booleanMismatch(
+  boolean: ExpressionNode,
+  number: ExpressionNode,
+): Error {
+  return new Error(
+    boolean.op === "value"
+      ? `${
+        sourceOf(number)
+      } is a number, not a boolean. Write 1 for true, and 0 for false`
+      : `${
+        sourceOf(boolean)
+      } is a boolean, not a number. Compare it with true or false`,
+  );
 }

@@ -54,25 +54,39 @@ function fractionOf(nanos: bigint): string {
 }
 
 const timeForm =
-  /^\d{4}-\d\d-\d\d[Tt ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d+)?(?:[Zz]|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)?$/;
-const fractionAt = "2026-06-01T08:00:00.".length;
+  /^\d{4}-\d\d-\d\d[Tt ](?:[01]\d|2[0-3]):[0-5]\d(?::[0-5]\d(?:\.\d+)?)?(?:[Zz]| ?[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)?$/;
+const minutesEnd = "2026-06-01T08:00".length;
 
-/** Reads RFC 3339, also with a space for the T, and with an offset such as +02 or +0200. A time without a zone is in UTC. */
+/** Undefined if `textTime` cannot read the text. */
+export function nanosOfText(text: string): bigint | undefined {
+  try {
+    return timeForm.test(text) ? textTime(text).nanos : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Reads RFC 3339, also without seconds, with a space for the T or before the offset, and with an offset such as +02 or
+ * +0200. A time without a zone is in UTC.
+ */
 export function textTime(text: string): Timestamp {
   if (!timeForm.test(text)) {
     throw new RangeError(
       "timestamp() needs a text such as 2026-06-01T08:00:00Z or 2026-06-01 08:00:00.5+02",
     );
   }
+  const hasSeconds = text[minutesEnd] === ":";
   const seconds = dayMsOf(text) / 1_000 + 3_600 * pairAt(text, 11) +
-    60 * pairAt(text, 14) + pairAt(text, 17);
+    60 * pairAt(text, 14) + (hasSeconds ? pairAt(text, 17) : 0);
   let nanos = 0;
-  let at = fractionAt - 1;
+  let at = hasSeconds ? minutesEnd + ":00".length : minutesEnd;
   if (text[at] === ".") {
     for (let unit = 1e8; isDigit(text, ++at); unit = Math.floor(unit / 10)) {
       nanos += unit * digitAt(text, at);
     }
   }
+  if (text[at] === " ") at++;
   const utcSeconds = BigInt(seconds - offsetSeconds(text, at));
   return new Timestamp(utcSeconds * nanosPerSecond + BigInt(nanos));
 }

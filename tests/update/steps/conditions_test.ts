@@ -22,6 +22,13 @@ const since = "timestamp('2026-06-01T00:00:00Z')";
 /** The old condition, the mended one, a value that has always matched, and one that now fails. */
 const steps = [
   ["X > 1000", "double(X) > 1000", 2500, "2500.00"],
+  ["X == true", "X == true || X == 1", true, 1],
+  [
+    "X < '2026-06-01T07:00:00Z'",
+    "timestamp(X) < timestamp('2026-06-01T07:00:00Z')",
+    "2026-06-01T06:00:00Z",
+    "2026-06-01T08:00:00+02:00",
+  ],
   ["int(X) < 10", "(X == '' ? 0 : int(X)) < 10", "3", ""],
   [
     `timestamp(X) > ${since}`,
@@ -43,6 +50,7 @@ for (const [old, mended, good, bad] of steps) {
       );
     const first = await write(old).run("once p.yaml --data-dir d");
     assertMatch(first.stderr, /^1 dead letter/m);
+    assertMatch(first.stderr, /the record went to "archive"/);
     assertEquals(folder.lines("alerts.jsonl"), [lines[0]]);
     await write(mended).follow(first, "replay them");
     assertEquals(folder.lines("alerts.jsonl"), lines);

@@ -37,7 +37,7 @@ export function endUnrouted(
     const ids = takers.get(i)?.map((at) => run.pipeline.stages[at]!.id) ?? [];
     const sentTo = new Set([...sentBefore(stage, slot), ...ids]);
     deadLetters.add(buffer, i, {
-      ...reason === undefined ? noRoute : conditionFailure(reason),
+      ...reason === undefined ? noRoute : conditionFailure(reason, [...sentTo]),
       ...sentTo.size > 0 && { sentTo: [...sentTo] },
     });
   }

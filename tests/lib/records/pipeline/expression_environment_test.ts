@@ -109,7 +109,7 @@ Deno.test("expressions read a JSON payload", () => {
     "record.payload.items.exists_one(i, i.sku == 'a')",
     "record.payload.items.filter(i, i.qty > 1).size() == 1",
     "record.payload.items.map(i, i.sku) == ['a', 'b']",
-    "has(record.payload.deep.a.b) && !has(record.payload.deep.x)",
+    "has(record.payload.deep.a.b) && !has(record.payload.deep.x.y)",
     "record.payload.nil == null",
     "record.payload.name == 'Ünï'",
     "record.payload.constructor == 'x'",
@@ -121,7 +121,6 @@ Deno.test("expressions read a JSON payload", () => {
   check("missing", [
     "record.payload.missing == 1",
     "record.payload.items[2].sku == 'b'",
-    "has(record.payload.deep.x.y)",
   ]);
   check("fails", [
     "record.payload.name + 1 == 4",

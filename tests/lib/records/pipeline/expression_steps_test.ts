@@ -27,7 +27,6 @@ Deno.test("a missing field gives all records one error, without a throw", () => 
     "true && record.metadata['x'].startsWith('a')",
     "record.json.y > 1 || !(record.json.a.x in [1])",
     "size(record.json.nil.x) > 0 ? true : false",
-    "has(record.json.x.y)",
     "record.json.x.exists(each, each == 1)",
   ];
   for (const source of sources) {
@@ -37,8 +36,8 @@ Deno.test("a missing field gives all records one error, without a throw", () => 
   }
 });
 
-Deno.test("a missing field is no value in a loop", () => {
-  const source = "[0, 1].map(n, n == 0 ? 1 : record.json.x)[0] == 1";
+Deno.test("a missing field is no value in a list", () => {
+  const source = "[0].exists(n, [1, record.json.x][n] == 1)";
   assertStrictEquals(resultsOf(source)[0], missing);
 });
 

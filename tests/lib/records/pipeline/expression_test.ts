@@ -115,14 +115,50 @@ Deno.test("Expression.test() has no value if it needs a field that is missing or
     "timestamp(X.a) > timestamp(0)",
     "X.a.all(x, x > 0)",
     "X.list.exists(x, X.a)",
-    "X.list.filter(x, X.a > x) == []",
     "[X.a][0] > 1",
     "(1 / 0 == 1 || true) && X.a",
   ];
   assertEach('{"list":[1]}', "missing", texts);
   assertEach('{"list":[1],"a":null}', "missing", texts);
   assertEach('{"a":null}', true, ["X.a == null", "X.a != 1", "X.a in [null]"]);
-  assertEach("", "missing", ["X.a > 1", "has(X.a)"]);
+  assertEach("", "missing", ["X.a > 1"]);
+});
+
+Deno.test("has() is false if a parent is missing", () => {
+  for (const payload of ["", "{}", '{"a":null}', '{"a":{}}']) {
+    assertEach(payload, true, ["!has(X.a.b)", "!has(X.a.b.c)"]);
+  }
+});
+
+Deno.test("a missing field concerns only its element of a loop", () => {
+  assertEach('[{"p":null},{"p":9},{}]', true, [
+    "X.filter(i, i.p > 5).size() == 1",
+    "X.exists_one(i, i.p > 5)",
+    "X.map(i, i.p > 5, i.p) == [9]",
+    "X.map(i, i.p).size() == 3",
+    "9 in X.map(i, i.p)",
+    "X.map(i, i.p * 2).exists(p, p > 10)",
+    "X.map(i, i.p > 5).exists(b, b)",
+    "X.filter(i, i.p != null).map(i, string(i.p)) == ['9']",
+    "X.map(i, i.p > 5).filter(b, b).size() == 1",
+  ]);
+  assertEach('[{"p":9},{}]', "missing", [
+    "X.map(i, i.p).all(p, p > 5)",
+    "X.map(i, i.p)[1] > 5",
+  ]);
+  assertEach('[{},{"p":9},{"p":"a"}]', "fails", [
+    "'9' in X.map(i, string(i.p))",
+    "X.filter(i, i.p > 5).size() > 0",
+    "X.exists_one(i, i.p > 5)",
+    "X.map(i, i.p * 2).size() > 0",
+  ]);
+});
+
+Deno.test("a loop variable can have the name google", () => {
+  assertEach('[{"p":9}]', true, [
+    "X.exists(google, google.p == 9)",
+    "X.all(google, X.all(i, i.p == google.p)) && type(duration('1s')) == google.protobuf.Duration",
+  ]);
 });
 
 Deno.test("Expression.test() fails on a value, also beside a missing field", () => {

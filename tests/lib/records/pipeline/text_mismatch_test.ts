@@ -28,8 +28,14 @@ function fateOf(pipeline: CompiledPipeline, x: unknown): string {
   return failures?.get(0) ?? (targets.length > 0 ? "taken" : "filtered");
 }
 
+const [six, seven] = ["2026-06-01T08:00:00+02:00", "2026-06-01T07:00:00Z"];
+
 const cases: readonly [string, unknown, RegExp][] = [
-  ["X > 10", "50", /x is text, not a number.*"types: infer".*double\(record/],
+  [
+    "X > 10",
+    "50",
+    /x is text, not a number. Write double\(record.*"types: infer"/,
+  ],
   ["10 >= X", "5", /x is text/],
   ["X > 10", "", /x is text/],
   ["X * X > 10", "5", /x is text/],
@@ -71,6 +77,28 @@ const cases: readonly [string, unknown, RegExp][] = [
   ["X > 1 || record.payload.y > 1", "5", /x is text/],
   ["X == '7'", 7, /x is a number, not text. Write '7' without quotes/],
   ["X in ['7', '8']", 7, /x is a number/],
+  [
+    "X[0] > X[1]",
+    [six, seven],
+    /not a time. Write timestamp\(.* and timestamp\(/,
+  ],
+  ["X[0] <= X[1]", [six, seven], /not a time/],
+  ["X[0] < X[1]", ["2026-06-01T07:00:00.5Z", seven], /not a time/],
+  [`X > '${seven}'`, six, /x is text, not a time/],
+  ["X[0] > X[1]", ["2026-06-02T08:00:00+02:00", seven], /taken/],
+  ["X[0] >= X[1]", [six, six], /taken/],
+  ["timestamp(X[0]) < timestamp(X[1])", [six, seven], /taken/],
+  ["string(X[0]) > X[1]", [six, seven], /taken/],
+  ["X == true", 1, /x is a number, not a boolean. Write 1 for true/],
+  ["false != X", 0, /x is a number, not a boolean/],
+  ["X in [true]", 1, /x is a number, not a boolean/],
+  ["X == 1", true, /x is a boolean, not a number/],
+  ["X in [1, 2]", true, /x is a boolean, not a number/],
+  ["X == 1", 1, /taken/],
+  ["X == true || X == 1", 0, /filtered/],
+  ["X == true || X == 1", false, /filtered/],
+  ["X in [true, 1]", 0, /filtered/],
+  ["X == true", null, /filtered/],
   // Neither a missing value nor a condition for mixed values is a mismatch.
   ["record.payload.y > 10", "50", /filtered/],
   ["X > 10", null, /filtered/],

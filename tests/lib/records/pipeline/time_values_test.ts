@@ -42,11 +42,27 @@ Deno.test("textTime() reads RFC 3339 as Temporal does, and refuses the same days
   }
 });
 
+Deno.test("textTime() reads a time without seconds, and a space before the offset", () => {
+  const texts = [
+    "2026-06-01 08:00:00 +0200",
+    "2026-06-01 08:00:00.000 +02:00",
+    "2026-06-01T08:00+02:00",
+    "2026-06-01 04:30 -0130",
+    "2026-06-01T06:00Z",
+    "2026-06-01T06:00",
+  ];
+  for (const text of texts) {
+    assertEquals(`${textTime(text)}`, "2026-06-01T06:00:00Z", text);
+  }
+});
+
 Deno.test("textTime() guesses no other form", () => {
   const texts = [
     "",
     "2026-06-01",
-    "2026-06-01T08:00",
+    "2026-06-01T08",
+    "2026-06-01T08:00.5Z",
+    "2026-06-01 08:00:00 ",
     "2026-06-01T08:00:00.Z",
     "2026-06-01T08:00:00+020",
     "2026-06-01T08:00:00Z\n",
