@@ -1,7 +1,7 @@
 /** Goal: a handler that gives a client a wrong option makes no dead letter. Method: its first calls have the mistake. */
 import { assertEquals } from "@std/assert";
 import { serveSink, serveTransform } from "@conveyor/grpc/connector";
-import { SinkClient, SourceClient } from "../../mod.ts";
+import { SinkClient } from "../../mod.ts";
 import { local } from "../fixtures/routers/kit_line.ts";
 import { RouterSetup } from "../fixtures/routers/router_setup.ts";
 import { runTidily } from "../fixtures/routers/run_tidily.ts";
