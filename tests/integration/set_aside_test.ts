@@ -182,9 +182,12 @@ async function button({ cluster, admin }: World): Promise<void> {
   await setAside.click();
   await pushed;
   assertEquals([sink.stored, faults], [[1, 4], []]);
-  const lines = cluster.nodes[0]!.process.lines
-    .filter((line) => /set-aside.*\(dashboard\)/.test(line));
-  assertEquals(lines.length, 2);
+  // The other router acks the push before this one writes its audit.
+  const audited = () =>
+    cluster.nodes[0]!.process.lines
+      .filter((line) => /set-aside.*\(dashboard\)/.test(line)).length;
+  await until(() => audited() >= 2);
+  assertEquals(audited(), 2);
 }
 
 Deno.test("a blocked record is set aside through any router", {

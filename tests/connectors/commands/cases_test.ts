@@ -19,7 +19,7 @@ stages:
       code: |
         let count = 0;
         export default async (record) => {
-          if (record.json.total < 0) throw new Error("negative total");
+          if (record.json.total < 0) throw Object.assign(new Error("negative total"), { permanent: true });
           if (record.json.rate) record.json.rate = await (await fetch("http://API/" + record.json.rate)).json();
           return { ...record, key: String(++count) };
         };

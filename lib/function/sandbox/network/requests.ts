@@ -360,7 +360,11 @@ function standInFor(
     URL.parse(each.url)?.href === url &&
     (each.method?.toUpperCase() ?? method) === method
   );
-  if (!found) throw new TypeError(`no stand-in answers ${method} ${url}`);
+  if (!found) {
+    // A trial has no outage, so a retry cannot help.
+    const error = new TypeError(`no stand-in answers ${method} ${url}`);
+    throw Object.assign(error, { permanent: true });
+  }
   const { body, status = 200, headers = {} } = found;
   return new Response(body || null, { status, headers });
 }
