@@ -16,7 +16,11 @@ import {
 import { throughProxy } from "../../../base/proxies.ts";
 import { retryAfterMs } from "../../../base/retry_after.ts";
 import { replaces, sentOnce, withSeenCuts } from "../../../base/seen_cuts.ts";
-import { blamesRecord, reasonToWait } from "../../../base/thrown_errors.ts";
+import {
+  blamesRecord,
+  permanent,
+  reasonToWait,
+} from "../../../base/thrown_errors.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import { JsonDocument } from "../../../data/json_document.ts";
 import type { Effect } from "../../../records/pipeline/types.ts";
@@ -362,8 +366,7 @@ function standInFor(
   );
   if (!found) {
     // A trial has no outage, so a retry cannot help.
-    const error = new TypeError(`no stand-in answers ${method} ${url}`);
-    throw Object.assign(error, { permanent: true });
+    throw permanent(new TypeError(`no stand-in answers ${method} ${url}`));
   }
   const { body, status = 200, headers = {} } = found;
   return new Response(body || null, { status, headers });
