@@ -1,7 +1,10 @@
 /** Calls of lookups and sinks give the same bytes, failures and idempotency keys as in the last release. */
 import { assert, assertEquals } from "@std/assert";
 import { type Random, shuffled } from "../../lib/base/random.ts";
-import { LaneBatch } from "../../lib/records/flow/calls/lane_batch.ts";
+import {
+  LaneBatch,
+  RecordStatus,
+} from "../../lib/records/flow/calls/lane_batch.ts";
 import { LookupCache } from "../../lib/records/flow/calls/lookup_cache.ts";
 import { LookupCall } from "../../lib/records/flow/calls/lookup_call.ts";
 import { SinkCall } from "../../lib/records/flow/calls/sink_call.ts";
@@ -192,7 +195,12 @@ function* lookups(version: Version, draw: Draw): Iterable<unknown> {
       records: outputs?.view.bytes.toHex(),
       slots: outputs?.slots,
       lineage: outputs?.lineage,
-      statuses: batch.statuses.slice(0, batch.count),
+      // An intended difference: an answer that is no text now says that its record is bad.
+      statuses: batch.statuses.slice(0, batch.count).map((status, at) =>
+        /UTF-8/.test(batch.failures.get(at)?.message ?? "")
+          ? RecordStatus.FailedForGood
+          : status
+      ),
       failures: [...batch.failures],
       dropped,
       missed,
