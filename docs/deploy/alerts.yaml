@@ -40,7 +40,7 @@ groups:
           summary: "{{ with $labels.instance }}Router {{ . }}{{ else }}More than one router{{ end }} meets a router with another history, so two clusters may run the same pipelines."
           action: Run "conveyor problems", and do what it says.
       - alert: ConveyorStageStuck
-        expr: max without (kind) (conveyor:problem{kind=~"stage_waiting|stage_hanging|dead_letters_full"})
+        expr: max without (kind) (conveyor:problem{kind=~"stage_waiting|record_blocked|stage_hanging|dead_letters_full"})
         for: 2m
         keep_firing_for: 1m
         annotations:
@@ -50,7 +50,7 @@ groups:
       - alert: ConveyorStageSlow
         expr: |-
           conveyor:problem{kind="stage_slow"}
-          unless on (cluster, namespace, pipeline) conveyor:problem{kind=~"stage_waiting|stage_hanging|dead_letters_full"}
+          unless on (cluster, namespace, pipeline) conveyor:problem{kind=~"stage_waiting|record_blocked|stage_hanging|dead_letters_full"}
         keep_firing_for: 1m
         annotations:
           summary: Over 5,000 records have waited at stage {{ $labels.stage }} of pipeline {{ $labels.pipeline }} for 10 minutes.
@@ -58,7 +58,7 @@ groups:
       - alert: ConveyorSourceBehind
         expr: |-
           conveyor:problem{kind="source_behind"}
-          unless on (cluster, namespace, pipeline) conveyor:problem{kind=~"stage_waiting|stage_hanging|dead_letters_full|stage_slow|records_old"}
+          unless on (cluster, namespace, pipeline) conveyor:problem{kind=~"stage_waiting|record_blocked|stage_hanging|dead_letters_full|stage_slow|records_old"}
         for: 1m
         keep_firing_for: 1m
         annotations:
@@ -67,7 +67,7 @@ groups:
       - alert: ConveyorRecordsOld
         expr: |-
           conveyor:problem{kind="records_old"}
-          unless on (cluster, namespace, pipeline) conveyor:problem{kind=~"stage_waiting|stage_hanging|dead_letters_full|stage_slow"}
+          unless on (cluster, namespace, pipeline) conveyor:problem{kind=~"stage_waiting|record_blocked|stage_hanging|dead_letters_full|stage_slow"}
         for: 1m
         keep_firing_for: 1m
         annotations:
@@ -77,7 +77,7 @@ groups:
       - alert: ConveyorServiceSlow
         expr: |-
           histogram_quantile(0.99, sum by (cluster, namespace, pipeline, stage, le) (rate(conveyor_stage_latency_seconds_bucket[5m]))) > 5
-          unless on (cluster, namespace, pipeline) conveyor:problem{kind=~"stage_waiting|stage_hanging|dead_letters_full|stage_slow|records_old|source_behind"}
+          unless on (cluster, namespace, pipeline) conveyor:problem{kind=~"stage_waiting|record_blocked|stage_hanging|dead_letters_full|stage_slow|records_old|source_behind"}
         for: 10m
         keep_firing_for: 1m
         labels: { severity: warning }
@@ -87,7 +87,7 @@ groups:
       - alert: ConveyorRecordsLate
         expr: |-
           histogram_quantile(0.99, sum by (cluster, namespace, pipeline, le) (rate(conveyor_pipeline_latency_seconds_bucket[5m]))) > 10
-          unless on (cluster, namespace, pipeline) conveyor:problem{kind=~"stage_waiting|stage_hanging|dead_letters_full|stage_slow|records_old|source_behind"}
+          unless on (cluster, namespace, pipeline) conveyor:problem{kind=~"stage_waiting|record_blocked|stage_hanging|dead_letters_full|stage_slow|records_old|source_behind"}
           unless on (cluster, namespace, pipeline) ALERTS{alertname="ConveyorServiceSlow"}
         for: 10m
         keep_firing_for: 1m
@@ -152,7 +152,7 @@ groups:
           action: Replace its files. The router reads them without a restart.
       # Every kind without a rule above, also those of later versions.
       - alert: ConveyorProblem
-        expr: conveyor:problem{kind!~"router_unreachable|no_leader|other_history|stage_waiting|stage_hanging|dead_letters_full|stage_slow|source_behind|records_old|source_failing|gap|dead_letters|dead_letters_expiring|records_rejected|records_never_taken|overloaded|calls_without_role|certificate"}
+        expr: conveyor:problem{kind!~"router_unreachable|no_leader|other_history|stage_waiting|record_blocked|stage_hanging|dead_letters_full|stage_slow|source_behind|records_old|source_failing|gap|dead_letters|dead_letters_expiring|records_rejected|records_never_taken|overloaded|calls_without_role|certificate"}
         for: 1m
         keep_firing_for: 1m
         annotations:

@@ -14,6 +14,7 @@ const alertOfKind: Record<string, string> = {
   no_leader: "NoLeader",
   other_history: "OtherHistory",
   stage_waiting: "StageStuck",
+  record_blocked: "StageStuck",
   stage_hanging: "StageStuck",
   dead_letters_full: "StageStuck",
   stage_slow: "StageSlow",

@@ -57,3 +57,19 @@ for (const [old, mended, good, bad] of steps) {
     assertEquals(folder.lines("archive.jsonl"), lines);
   });
 }
+
+Deno.test("has(a.b) && leaves out the records that lack a.b, as before", async () => {
+  const lines = ['{"a":{"b":{}}}', '{"a":{}}'];
+  const lacks = "!has(record.json.a.b.c)";
+  const matches = [
+    [lacks, lines],
+    [`has(record.json.a.b) && ${lacks}`, [lines[0]]],
+  ] as const;
+  for (const [expression, expected] of matches) {
+    using folder = new OnceFolder()
+      .write("orders.jsonl", `${lines.join("\n")}\n`)
+      .write("p.yaml", pipelineWith(expression));
+    await folder.run("once p.yaml");
+    assertEquals(folder.lines("alerts.jsonl"), expected);
+  }
+});
