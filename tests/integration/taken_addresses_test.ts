@@ -148,7 +148,7 @@ async function applyLine(
   return stored;
 }
 
-/** Waits for more refusals than any record has attempts, and than an inquiry waits for. */
+/** Waits for more refusals than any record has attempts. */
 async function untilOftenRefused(setup: RouterSetup): Promise<void> {
   const admin = await setup.admin();
   await until(async () => {
