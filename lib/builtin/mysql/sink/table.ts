@@ -17,6 +17,7 @@ import {
 } from "../../../sql/table.ts";
 import { type Connection, quoted } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
+import { wordsOf } from "../faults.ts";
 import { chosenIn, sqlTypeOf } from "./column_types.ts";
 import { type Literal, literalFor } from "./literals.ts";
 import { partsOf } from "./table_names.ts";
@@ -81,7 +82,7 @@ export async function readCatalog(
   ).catch((error) => {
     if (error.errno === noSuchTable) return [];
     if (!wrongNames.includes(error.errno)) throw error;
-    throw new WrongTarget(tableMisfit(options, error.message).message);
+    throw new WrongTarget(tableMisfit(options, wordsOf(error)).message);
   }) as [object[]?, Shown[]?, KeyPart[]?];
   if (!created) return undefined;
   const version = versionIn(created);
