@@ -137,7 +137,7 @@ for (const isNear of [false, true]) {
     const busy = new Set([2]);
     kept.fault = (number) => {
       if (busy.delete(number)) fail(Code.Unavailable);
-      if (number === 4) fail(Code.Internal);
+      if (number === 4) fail(Code.InvalidArgument);
     };
     for (let pushes = 0; pushes < 5; pushes++) await push();
     assertEquals(counts, upTo(5));
