@@ -2,6 +2,11 @@ import { assert, assertEquals } from "@std/assert";
 import * as library from "../../mod.ts";
 import { sources } from "../fixtures/sources.ts";
 
+/** `AsyncIterable` is a type of the language that has no value. */
+function isBuiltIn(name: string): boolean {
+  return name in globalThis || name === "AsyncIterable";
+}
+
 /** `deno doc --lint` checks all other signatures. */
 Deno.test("mod.ts exports the types that its constructors take", () => {
   const exported = sources.filter(({ path }) =>
@@ -22,7 +27,7 @@ Deno.test("mod.ts exports the types that its constructors take", () => {
     );
   assert(taken.includes("LeaseKeeper"));
   assertEquals(
-    taken.filter((name) => !exported.includes(name) && !(name in globalThis)),
+    taken.filter((name) => !exported.includes(name) && !isBuiltIn(name)),
     [],
   );
 });
