@@ -157,14 +157,18 @@ Deno.test("a record that hangs fails although further calls keep coming", async 
   ]);
 });
 
-Deno.test("after a test of a failing server, the newest record of each key arrives last", async () => {
+Deno.test("after the dead letter of a failing record, the newest record of each key arrives last", async () => {
   await using api: LoopbackApi = new LoopbackApi(async (url) => {
     if (numberIn(url) > 0) return new Response("fine");
     await until(() => api.requests.includes("/5"));
     return new Response(null, { status: 500 });
   });
   const retry = { initial_backoff: "1ms", max_backoff: "2ms" };
-  using folder = askingFolder(api, { rows: 6, keys: 2, stage: { retry } });
+  using folder = askingFolder(api, {
+    rows: 6,
+    keys: 2,
+    stage: { retry, on_error: "dead_letter" },
+  });
   await folder.once("", 1);
   assertEquals(answeredIn(folder).sort(), [1, 2, 3, 4, 5]);
   assertEquals(api.requests.findLast((path) => /[135]/.test(path)), "/5");
