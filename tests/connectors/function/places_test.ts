@@ -104,11 +104,10 @@ function fed({ host, url }: LoopbackApi, timeoutMs = 60_000) {
       takeMore: () => true,
       isRated: false,
       replacesNothing: false,
-      lacksTests: () => false,
-      lend: () => undefined,
     };
     const answer = await it.call(request, { ...noLimits, feed, lostAnswer });
-    return readAnswer(answer, codes.length).outcomes;
+    const { outcomes, halt } = readAnswer(answer, codes.length);
+    return halt ? [...outcomes, halt.message] : outcomes;
   };
   return { call, [Symbol.asyncDispose]: () => it.close() };
 }
