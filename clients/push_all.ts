@@ -3,7 +3,7 @@
  *
  * Example: the batches 1 to 40 are in flight, and the router rejects batch 3 during a pause. No batch
  * 41 is sent. When the other 39 have ended, the call throws the rejected records of all 40, and
- * those that it has read for batch 41. The input stays open, so the caller can go on with its rest.
+ * the records that it has read for batch 41. The input stays open, so the caller can go on with its rest.
  */
 import { BatchReader } from "./batch_reader.ts";
 import { pushBatchRecords, pushLingerMs } from "./limits.ts";

@@ -1,6 +1,6 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Finds the stage that late records wait for: one that fails, or that limits the pipeline. A stage that hangs
+ * Finds the stage that late records wait for: a stage that fails, or that limits the pipeline. A stage that hangs
  * reports no limit. The cause is then the last stage with a backlog.
  */
 import { backlogCalls, stageQueueRecords } from "../../records/limits.ts";

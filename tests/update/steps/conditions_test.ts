@@ -19,7 +19,7 @@ edges:
 
 const since = "timestamp('2026-06-01T00:00:00Z')";
 
-/** The old condition, the mended one, a value that has always matched, and one that now fails. */
+/** The old condition, the mended one, a value that has always matched, and a value that now fails. */
 const steps = [
   ["X > 1000", "double(X) > 1000", 2500, "2500.00"],
   ["X == true", "X == true || X == 1", true, 1],
