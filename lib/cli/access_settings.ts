@@ -2,12 +2,7 @@
 import type { AccessOptions } from "../net/access/access.ts";
 import type { Configuration } from "./configuration.ts";
 import { omitUndefined } from "./omit_undefined.ts";
-import type { Setting, SettingRule } from "./setting.ts";
-
-const demand: SettingRule = {
-  kind: "choice",
-  choices: ["required", "optional"],
-};
+import type { Setting } from "./setting.ts";
 
 export const accessSettings: readonly Setting[] = [
   {
@@ -21,16 +16,24 @@ export const accessSettings: readonly Setting[] = [
   {
     key: "access.tokens",
     flag: "tokens",
-    option: "access.required",
-    rule: demand,
+    option: ["access.required", "access.tokensDisabled"],
+    rule: { kind: "choice", choices: ["required", "optional", "disabled"] },
     help:
-      "optional serves and logs calls without their role (default: required with a tokens file)",
+      "optional serves and logs calls without their role; disabled serves every caller, " +
+      "also on other machines (default: required with a tokens file)",
+  },
+  {
+    key: "access.tls",
+    flag: "tls",
+    option: "access.tlsDisabled",
+    rule: { kind: "choice", choices: ["disabled"] },
+    help: "disabled serves other machines without TLS",
   },
   {
     key: "access.metrics_token",
     flag: "metrics-token",
     option: "access.requiredForMetrics",
-    rule: demand,
+    rule: { kind: "choice", choices: ["required", "optional"] },
     fallback: "optional",
     help: "whether /metrics needs the token of a viewer",
   },
@@ -53,10 +56,14 @@ export async function accessOf(
   const text = (key: string) => isSet(key) ? read(key) : undefined;
   const isRequired = (key: string) =>
     isSet(key) ? config.text(key) === "required" : undefined;
+  const isDisabled = (key: string) =>
+    config.text(key) === "disabled" || undefined;
   return omitUndefined({
     tokens: await text("access.tokens_file"),
     required: isRequired("access.tokens"),
     requiredForMetrics: isRequired("access.metrics_token"),
     nodeToken: (await text("access.node_token_file"))?.trim(),
+    tokensDisabled: isDisabled("access.tokens"),
+    tlsDisabled: isDisabled("access.tls"),
   });
 }

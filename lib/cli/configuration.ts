@@ -98,10 +98,11 @@ export class Configuration {
 
   /** Also finds `services[0].url` and `peers.2`, if `services` and `peers` are settings. */
   #placeOfOption(name: string): string | undefined {
-    const setting = this.#settings.find(({ option }) =>
-      option !== undefined &&
-      (name === option || name.startsWith(`${option}.`) ||
-        name.startsWith(`${option}[`))
+    const setting = this.#settings.find(({ option = [] }) =>
+      [option].flat().some((each) =>
+        name === each || name.startsWith(`${each}.`) ||
+        name.startsWith(`${each}[`)
+      )
     );
     return setting && this.placeOf(setting.key);
   }

@@ -36,8 +36,8 @@ export interface Setting {
   readonly isArgument?: boolean;
   /** Its variable, if the name does not follow from the flag. */
   readonly variable?: string;
-  /** The option that it sets. Errors of the program use this name. */
-  readonly option?: string;
+  /** The option or options that it sets. Errors of the program use these names. */
+  readonly option?: string | readonly string[];
   readonly rule: SettingRule;
   /** Default of the option, for the help. */
   readonly fallback?: SettingValue;

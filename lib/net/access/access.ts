@@ -28,6 +28,10 @@ export interface AccessOptions {
   readonly requiredForMetrics?: boolean;
   /** A token with the role `node`, or `sidecar` in a sidecar. It is sent to routers and sidecars, never to services. @default none */
   readonly nodeToken?: string;
+  /** True to serve every caller without a token, also from other machines: for a closed network or a mesh. @default false */
+  readonly tokensDisabled?: boolean;
+  /** True to serve other machines without TLS: for a closed network or a mesh. @default false */
+  readonly tlsDisabled?: boolean;
 }
 
 export const accessNames: readonly string[] = optionNames<AccessOptions>({
@@ -35,6 +39,8 @@ export const accessNames: readonly string[] = optionNames<AccessOptions>({
   required: true,
   requiredForMetrics: true,
   nodeToken: true,
+  tokensDisabled: true,
+  tlsDisabled: true,
 });
 
 /** The credentials of a caller. */
@@ -51,6 +57,8 @@ export const anonymous = "None";
 export class Access {
   /** True if a caller without a token or a known certificate is refused. */
   readonly isRequired: boolean;
+  /** True if the operator has said that no caller needs a token. */
+  readonly tokensDisabled: boolean;
   readonly #isRequiredForMetrics: boolean;
   /** A router sets them when it has its state. */
   facts: NameFacts = noFacts;
@@ -62,6 +70,9 @@ export class Access {
   constructor(options: AccessOptions = {}) {
     const { tokens } = requiredObject("access", options);
     if (tokens !== undefined) this.setTokens(tokens);
+    this.tokensDisabled = waiverOption("tokensDisabled", options, {
+      "access.tokens": tokens,
+    });
     const demand = (
       name: "required" | "requiredForMetrics",
       fallback: boolean,
@@ -130,6 +141,21 @@ export class Access {
     const name = quote(names[0]);
     return `it has no token, and its certificate ${name} is not in the tokens file`;
   }
+}
+
+/** Reads a waiver. Throws InvalidArgument if an option of `waived` is set too. */
+export function waiverOption(
+  name: "tokensDisabled" | "tlsDisabled",
+  options: AccessOptions | undefined,
+  waived: { readonly [option: string]: unknown },
+): boolean {
+  const isSet = booleanOption(`access.${name}`, options?.[name], false);
+  const other = Object.keys(waived).find((key) => waived[key] !== undefined);
+  if (!isSet || other === undefined) return isSet;
+  throw notAccepted(
+    `access.${name}`,
+    `it disables what "${other}" turns on; remove one of the two`,
+  );
 }
 
 /** Says which role a caller needs and lacks. Undefined if it has one of `permitted`. */

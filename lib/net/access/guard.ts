@@ -26,7 +26,12 @@ import {
   expiryMetric,
   warnOfExpiries,
 } from "../tls/expiry.ts";
-import { Access, accessNames, type AccessOptions } from "./access.ts";
+import {
+  Access,
+  accessNames,
+  type AccessOptions,
+  waiverOption,
+} from "./access.ts";
 import { CallGate, type LimitedCaller, type OtherCall } from "./call_gate.ts";
 import { exposureWarning, type Listened } from "./exposure.ts";
 import { refuseUnknownOptions } from "../../base/unknown_options.ts";
@@ -69,6 +74,7 @@ export class Guard {
     this.access = new Access(access);
     if (this.access.hasTokens) this.#gate = new CallGate(this.access);
     if (grpc.tls !== undefined) requireServerTls(grpc.tls);
+    waiverOption("tlsDisabled", access, { "tls.cert": grpc.tls });
     if (access?.nodeToken !== undefined) this.#setNodeToken(access.nodeToken);
     this.#grpc = grpc;
     this.#dialTls = dialTls;

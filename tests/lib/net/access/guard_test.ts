@@ -51,3 +51,12 @@ Deno.test("Guard.renew() keeps the old values if the new ones are invalid, and r
   assertEquals(dial.tls, pair("client"));
   assertEquals((dial.bearerToken as () => string)(), "new");
 });
+
+Deno.test("Guard refuses a waiver together with what it waives", () => {
+  const tokens = { access: { tokens: "", tokensDisabled: true } };
+  assertEquals(fieldOf(() => new Guard(tokens)), "access.tokensDisabled");
+  const tls = { grpc: { tls: pair("server") }, access: { tlsDisabled: true } };
+  assertEquals(fieldOf(() => new Guard(tls)), "access.tlsDisabled");
+  const { access } = new Guard({ access: { tokensDisabled: true } });
+  assertEquals(access.tokensDisabled, true);
+});
