@@ -17,7 +17,7 @@ export type PipelineInit = Omit<MessageInit<PipelineConfig>, "edges"> & {
 export interface ChangePipelineOptions extends CallOptions {
   /** Called with each warning, such as a connector's server that is down. @default ignored */
   readonly onWarning?: (warning: string) => void;
-  /** If you store one pipeline: the pipelines that you stop next. Their keys are no reason for `own_keys`. @default none */
+  /** If you store one pipeline: the pipelines that you delete next. It may share their idempotency keys without stating `own_keys`. @default none */
   readonly replaces?: readonly string[];
 }
 

@@ -2,7 +2,7 @@
 
 /** What protoDigest() was when this was made. */
 export const descriptorSetDigest =
-  "bc3160717d9b695606a19ee4bb7206c9a987430fbdbcd305561bda1c90d951f1";
+  "061af4ae5bbe40a481a92e6a2ca1f9fa51a5e4e7262f52ca00e13322771506bb";
 
 /** A google.protobuf.FileDescriptorSet of every .proto and what they import, as base64. */
 export const descriptorSetBase64: string = [

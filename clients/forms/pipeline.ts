@@ -169,7 +169,7 @@ export type PipelineStage = {
   on_unavailable?: "block" | "dead_letter" | "drop" | undefined;
   /** Largest number of records that wait before the stage; 0: the router's default. When it is reached, earlier stages wait. */
   queue_records?: number | `\${${string}}` | undefined;
-  /** Whether a sink extends each idempotency key by the stages that the record has passed. Absent: as in the previous version of the stage; the router sets it for a new stage whose keys would collide. */
+  /** Whether a sink extends each idempotency key by the stages that the record has passed. Absent: as in the previous version of the stage; a new stage gets it if two paths of the pipeline reach its target, and must state it if another pipeline does. */
   own_keys?: boolean | undefined;
   /** Node ids of the routers that run its connector or function. Empty: all routers, or for a stage with local files the routers that have them. */
   routers?: ReadonlyArray<number | `\${${string}}`> | undefined;

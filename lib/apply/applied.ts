@@ -1,6 +1,5 @@
 /** Stores a pipeline through a client, unless the router has the same one. */
 import { hostedCount } from "../metadata/state/pipeline_outline.ts";
-import { keyWarnings } from "../plan/key_collisions.ts";
 import { Plan } from "../plan/plan.ts";
 import { removalWarnings } from "../plan/removal_checks.ts";
 import { othersAmong } from "../plan/shared_uses.ts";
@@ -45,7 +44,6 @@ export async function applied(
     const plan = new Plan(stored);
     const warnings = [
       ...plan.warnings,
-      ...keyWarnings(plan, all),
       ...removalWarnings(plan, othersAmong(plan, all)),
     ];
     for (const warning of warnings) options.onWarning?.(warning);

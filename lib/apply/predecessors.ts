@@ -5,7 +5,7 @@
  *   stored   old: orders -> clean_v1 -> book
  *   file     new: orders -> clean_v2 -> book
  *
- * If the command prunes old, pauses it, or leads it away from book, then new replaces old.
+ * If the command prunes old, or leads it away from book, then new replaces old. A paused pipeline can come back.
  */
 import type { PipelineConfig } from "../../proto/messages/router.ts";
 import { Plan } from "../plan/plan.ts";
@@ -53,13 +53,13 @@ function endedUses(
   before: PipelineConfig | undefined,
   after: readonly FilePipeline[],
 ): EndedUse[] {
-  if (!before?.enabled) return [];
+  if (before === undefined) return [];
   if (after.some(({ config }) => isUnchanged(before, config))) return [];
   const kept = new Set(after.flatMap(namesOf));
   return producerKeyNames(new Plan(before)).filter((name) => !kept.has(name))
     .map((name) => ({ id: before.id, name, kept }));
 }
 
-function namesOf({ config, plan }: FilePipeline): readonly string[] {
-  return config.enabled ? producerKeyNames(plan) : [];
+function namesOf({ plan }: FilePipeline): readonly string[] {
+  return producerKeyNames(plan);
 }

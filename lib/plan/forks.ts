@@ -1,16 +1,10 @@
 /**
  * Tells whether one record can take two paths of a pipeline. It compiles no condition.
  *
- *   in -> a -> out, in -> b -> out        possible and certain
- *   the same, with a condition before b   only possible
- *   one rule for a, and another for b     neither, because only the first matching rule counts
+ *   in -> a -> out, in -> b -> out        it can, also with conditions on these edges
+ *   one rule for a, and another for b     it cannot, because only the first matching rule counts
  */
-import {
-  type Condition,
-  LookupMissPolicy,
-  type PipelineConfig,
-  type Stage,
-} from "../../proto/messages/router.ts";
+import type { PipelineConfig } from "../../proto/messages/router.ts";
 import { reachable, reversed } from "../records/pipeline/graph.ts";
 
 /** Indexes of stages. */
@@ -28,9 +22,9 @@ export class Paths {
   readonly #back: readonly Stages[];
   readonly #exits: readonly Exits[];
 
-  constructor(exits: readonly Exits[]) {
-    this.#exits = exits;
-    this.next = exits.map(({ next }) => next);
+  constructor(config: PipelineConfig) {
+    this.#exits = exitsOf(config);
+    this.next = this.#exits.map(({ next }) => next);
     this.#back = reversed(this.next);
   }
 
@@ -55,41 +49,14 @@ export class Paths {
   }
 }
 
-/** The paths that a record may take, and those on which no setting can stop it. */
-export function pathsOf(
-  { stages, edges }: PipelineConfig,
-): Readonly<Record<"possible" | "certain", Paths>> {
+function exitsOf({ stages, edges }: PipelineConfig): readonly Exits[] {
   const indexes = new Map(stages.map(({ id }, at) => [id, at]));
   const indexOf = (id: string) => indexes.get(id) ?? [];
   const edgesFrom = Map.groupBy(edges, ({ fromStage }) => fromStage);
-
-  function exitsOf({ id, routingRules }: Stage, isCertain: boolean): Exits {
-    if (routingRules.length === 0) {
-      const next = (edgesFrom.get(id) ?? [])
-        .filter((edge) => !isCertain || takesAll(edge))
-        .flatMap(({ toStage }) => indexOf(toStage));
-      return { next, forks: [next] };
-    }
-    const forks = routingRules.map((it) => it.targetStages.flatMap(indexOf));
-    const getsAll = (at: number) =>
-      routingRules.some(takesAll) && forks.every((fork) => fork.includes(at));
-    const next = [...new Set(forks.flat())];
-    return { next: isCertain ? next.filter(getsAll) : next, forks };
-  }
-
-  return {
-    possible: new Paths(stages.map((stage) => exitsOf(stage, false))),
-    certain: new Paths(stages.map((stage) => ({
-      ...exitsOf(stage, true),
-      ...dropsRecords(stage) && { next: [] },
-    }))),
-  };
-}
-
-function takesAll({ condition }: { condition?: Condition | undefined }) {
-  return condition === undefined || condition.always !== undefined;
-}
-
-function dropsRecords({ dedupe, lookup }: Stage): boolean {
-  return dedupe !== undefined || lookup?.onMiss === LookupMissPolicy.Drop;
+  return stages.map(({ id, routingRules }) => {
+    const forks = routingRules.length > 0
+      ? routingRules.map(({ targetStages }) => targetStages.flatMap(indexOf))
+      : [(edgesFrom.get(id) ?? []).flatMap(({ toStage }) => indexOf(toStage))];
+    return { next: [...new Set(forks.flat())], forks };
+  });
 }

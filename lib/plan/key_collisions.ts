@@ -1,29 +1,35 @@
 /**
- * Finds the sink stages that can send one idempotency key with different outputs to one target, which
- * would drop all but the first. A new stage then gets `own_keys`. A stage that has written keeps its
- * keys, because its target knows repeats by them.
+ * Finds the sink stages that can send one idempotency key with different outputs to one target, which would drop all
+ * but the first.
  *
- * On a path from or to a connector, a possible collision is enough for that. Between services, it must be certain.
+ *   a new stage, and two paths of its pipeline     it gets `own_keys`
+ *   a new stage, and another pipeline              refused, because one pipeline may replace the other
+ *   a stored stage that begins to collide          refused, because its target knows repeats by its keys
+ *   a stage that states `own_keys`                 accepted
  */
 import {
   type PipelineConfig,
   type Stage,
   StageType,
 } from "../../proto/messages/router.ts";
-import { quote } from "../base/errors.ts";
+import { type FieldViolation, quote } from "../base/errors.ts";
 import { hostedCount, hostedName } from "../metadata/state/pipeline_outline.ts";
 import { reachable, reachableTwice } from "../records/pipeline/graph.ts";
 import { connectorOf } from "../records/pipeline/hosted_settings.ts";
 import type { OtherPipelines } from "./other_pipelines.ts";
 import type { Plan } from "./plan.ts";
-import { producerCollisions } from "./producer_keys.ts";
+import {
+  type Collision,
+  producerJoins,
+  producerRivals,
+} from "./producer_keys.ts";
 import type { PlannedStage } from "./reading.ts";
-import { othersAmong } from "./shared_uses.ts";
+import { shownId } from "./shown_ids.ts";
 
 /** A sink stage that passes on the keys of its sources unchanged. */
 interface KeyedSink {
   readonly stage: Stage;
-  readonly name: string;
+  readonly pipeline: PipelineConfig;
   readonly scope: string;
   /** The makers of its keys, once for each path. */
   readonly origins: readonly string[];
@@ -32,65 +38,59 @@ interface KeyedSink {
 /** The origin of a stage that selects its sources by group or labels, or that pulls from a stage. */
 const anyOrigin = "";
 
-/** The form of a pipeline to store. It replaces `before`, and `stored` has at least the rivals of both. */
-export function withOwnKeys(
-  plan: Plan,
-  before: Plan | undefined,
-  stored: readonly Plan[],
-): Plan {
+/** The form of a pipeline to store in place of `before`. It depends on no other pipeline. */
+export function withOwnKeys(plan: Plan, before: Plan | undefined): Plan {
   const carried = plan.withStages(
     withKeysOf(before?.config, plan.config).stages,
   );
-  const written = before ? keyedSinks(before) : [];
-  const collided = before ? collisions(before, stored) : [];
-  // A stage that has moved to another target is new there. But if it collided before, the target may only have a new name.
-  const keepsKeys = ({ name, scope }: KeyedSink): boolean =>
-    written.some((each) => each.name === name && each.scope === scope) ||
-    collided.some((each) => each.name === name);
-  const marked = collisions(carried, stored).filter((sink) => !keepsKeys(sink));
-  return withMarks(carried, marked);
-}
-
-/** Gives `own_keys` to each new stage whose service or consumers would surely get a producer's key twice. */
-export function withServiceKeys(
-  plan: Plan,
-  before: Plan | undefined,
-  others: OtherPipelines,
-): Plan {
   const storedIds = new Set(before?.config.stages.map(({ id }) => id));
-  const marked = producerCollisions(plan, others)
-    .filter(({ isCertain }) => isCertain)
-    .filter(({ stage }) => !stage.connector && !storedIds.has(stage.id));
-  return withMarks(plan, marked);
-}
-
-/** The stages to which the router has given `own_keys` in `keyed`. Neither the file nor the stored version sets it. */
-export function markedStageIds(
-  plan: Plan,
-  before: Plan | undefined,
-  keyed: Plan,
-): readonly string[] {
-  const { stages } = withKeysOf(before?.config, plan.config);
-  return keyed.config.stages
-    .filter(({ ownKeys }, at) => ownKeys && !stages[at]!.ownKeys)
-    .map(({ id }) => id);
-}
-
-export function markWarning(stageId: string): string {
-  return `Stage ${quote(stageId)} gets "own_keys: true", ` +
-    "which changes its idempotency keys, because a record can reach its target in two ways. " +
-    "Write that into the file, or a new cluster can give other keys. " +
-    'If the target needs the original keys, or this pipeline replaces another one, set "own_keys: false"';
-}
-
-function withMarks(plan: Plan, marked: readonly { stage: Stage }[]): Plan {
-  return plan.withStages(
-    plan.config.stages.map((stage) =>
-      marked.some((each) => each.stage === stage)
-        ? { ...stage, ownKeys: true }
-        : stage
+  const joinedIds = idsOf([
+    ...connectorCollisions(carried, []),
+    ...producerJoins(carried),
+  ]).difference(storedIds);
+  return carried.withStages(
+    carried.config.stages.map((stage) =>
+      joinedIds.has(stage.id) ? { ...stage, ownKeys: true } : stage
     ),
   );
+}
+
+/** The stages of `plan` that must state `own_keys`. `stored` has at least the rivals of `plan` and `before`. */
+export function keyFaults(
+  plan: Plan,
+  before: Plan | undefined,
+  stored: readonly Plan[],
+  others: OtherPipelines,
+): readonly FieldViolation[] {
+  const collisionsOf = (version: Plan) => [
+    ...connectorCollisions(version, stored),
+    ...producerJoins(version),
+    ...producerRivals(version, others),
+  ];
+  const collisions = collisionsOf(plan);
+  if (collisions.length === 0) return [];
+  // A stored stage that collides already counts as `own_keys: false`.
+  const acceptedIds = idsOf(before ? collisionsOf(before) : []);
+  return plan.config.stages.flatMap(({ id }, at) => {
+    const found = collisions.find(({ stage }) => stage.id === id);
+    if (found === undefined || acceptedIds.has(id)) return [];
+    return { field: `stages[${at}].own_keys`, description: ruleFor(found) };
+  });
+}
+
+function ruleFor({ scope, rival }: Collision): string {
+  const start = `must be set, because ${rival ?? "another path"} can bring ` +
+    `the same idempotency key to ${scope}, where one output would be dropped as a repeat. `;
+  return start +
+    (rival
+      ? 'Set "own_keys: true" to keep both outputs. ' +
+        'Set "own_keys: false" if this pipeline replaces the other one, or if the target needs the original key'
+      : 'To keep both outputs, set "own_keys: true" while no record is in flight, as it changes the keys of the stage. ' +
+        'Set "own_keys: false" if no record takes both paths, or if the target needs the original key');
+}
+
+function idsOf(collisions: readonly Collision[]): Set<string> {
+  return new Set(collisions.map(({ stage }) => stage.id));
 }
 
 /** `config`, in which each sink that does not set `own_keys` has the value of `before`. */
@@ -108,36 +108,6 @@ export function withKeysOf(
       : { ownKeys, ...stage };
   });
   return { ...config, stages };
-}
-
-/** One warning for each stage of `plan` whose keys collide. Without `others`, `stored` must have all pipelines. */
-export function keyWarnings(
-  plan: Plan,
-  stored: readonly Plan[],
-  others: OtherPipelines = othersAmong(plan, stored),
-): readonly string[] {
-  const start = (stage: Stage, scope: string, rival: string) =>
-    `Stage ${
-      quote(stage.id)
-    }: its idempotency keys can collide in ${scope} with those of ${rival}`;
-  const advice =
-    'Set "own_keys: true" on the stage, which changes its keys, or "own_keys: false" to keep this';
-  const ofConnectors = collisions(plan, stored);
-  const ofProducers = producerCollisions(plan, others)
-    .filter(({ stage }) => !ofConnectors.some((it) => it.stage === stage));
-  return [
-    ...ofConnectors.map(({ stage, scope, rival }) =>
-      start(stage, scope, rival ? quote(rival) : "another path to it") +
-      `, so one of two outputs of a record is dropped as a repeat. ${advice}`
-    ),
-    ...ofProducers.map(({ stage, scope, rival }) =>
-      start(stage, scope, rival) +
-      `. If a record takes both ways, a target that drops repeats loses one output. ${advice}` +
-      (stage.connector
-        ? ""
-        : '. A sink service gets own keys only if it states "exactly_once"')
-    ),
-  ];
 }
 
 /** The names under which an index keeps `plan`: each scope alone, and with each origin. */
@@ -161,10 +131,11 @@ function keyName(scope: string, origin?: string): string {
   return JSON.stringify([scope, origin]);
 }
 
-function collisions(
+/** The collisions on paths from or to a connector. */
+function connectorCollisions(
   plan: Plan,
   stored: readonly Plan[],
-): readonly (KeyedSink & { readonly rival?: string })[] {
+): readonly Collision[] {
   const own = keyedSinks(plan);
   if (own.length === 0) return [];
   const all = [
@@ -173,18 +144,21 @@ function collisions(
       keyedSinks,
     ),
   ];
-  return own.flatMap((sink) => {
+  return own.flatMap((sink): Collision[] => {
     const { stage, scope, origins } = sink;
     if (stage.ownKeys === false) return [];
     const rival = all.find((other) =>
       other !== sink && other.scope === scope &&
       other.origins.some((origin) => mayShare(origin, origins))
     );
-    if (rival) return [{ ...sink, rival: rival.name }];
+    if (rival && !own.includes(rival)) {
+      const name = quote(shownId(rival.pipeline));
+      return [{ stage, scope, rival: `pipeline ${name}` }];
+    }
     const isJoin = origins.some((origin, at) =>
       mayShare(origin, origins.slice(at + 1))
     );
-    return isJoin ? [sink] : [];
+    return rival || isJoin ? [{ stage, scope }] : [];
   });
 }
 
@@ -234,7 +208,7 @@ function findKeyedSinks(plan: Plan): readonly KeyedSink[] {
     const origins = reaching.flatMap(({ origin, twice }) =>
       twice.has(at) ? [origin, origin] : [origin]
     );
-    return [{ stage, name: hostedName(pipelineId, stage.id), scope, origins }];
+    return [{ stage, pipeline: plan.config, scope, origins }];
   });
 }
 

@@ -1,21 +1,16 @@
 /**
- * Finds the sinks that get the idempotency key of a producer twice. A service may read that key, so
- * `key_collisions.ts` changes it only if the collision is certain.
+ * Finds the sinks that can get the idempotency key of a producer twice.
  *
- *   p: orders -> debit -> book, orders -> credit -> book     certain
- *   p: orders -> debit -> book, q: orders -> credit -> book  certain
- *   either, with a condition before credit                   possible
- *   p and q both: orders -> debit -> book                    possible, because q may replace p
- *   p: orders -> book, q: refunds -> book                    none
+ *   p: orders -> debit -> book, orders -> credit -> book     two paths, also with a condition before credit
+ *   p: orders -> debit -> book, q: orders -> credit -> book  two pipelines, also if one is disabled
+ *   p: orders -> book, q: refunds -> book                    no collision
  */
 import { type Stage, StageType } from "../../proto/messages/router.ts";
 import { quote } from "../base/errors.ts";
 import { hostedName } from "../metadata/state/pipeline_outline.ts";
-import { hashOfNames } from "../records/flow/lineage.ts";
 import { reachable, reachableTwice } from "../records/pipeline/graph.ts";
 import { connectorOf } from "../records/pipeline/hosted_settings.ts";
-import { workOf } from "./edits/renames.ts";
-import { type Paths, pathsOf } from "./forks.ts";
+import { Paths } from "./forks.ts";
 import {
   type Extent,
   type OtherPipelines,
@@ -27,12 +22,13 @@ import type { Plan } from "./plan.ts";
 import { isPulled } from "./pull_checks.ts";
 import type { PlannedStage } from "./reading.ts";
 
-export interface ProducerCollision {
+/** A sink stage that does not state `own_keys`, and whose target can get one key twice. */
+export interface Collision {
   readonly stage: Stage;
+  /** The name of the target in a message. */
   readonly scope: string;
-  /** Says who else brings the key there. */
-  readonly rival: string;
-  readonly isCertain: boolean;
+  /** Names the other pipelines that bring the key there. Undefined for a second path of the stage's own pipeline. */
+  readonly rival?: string;
 }
 
 interface Target extends Extent {
@@ -46,46 +42,35 @@ interface Sink {
   readonly target: Target;
   /** The producers whose records can reach it. */
   readonly producers: readonly string[];
-  /** Names the target with each producer all of whose records reach it. */
-  readonly feeds: readonly string[];
-  /** Equal for two sinks if the stages before them do the same. */
-  readonly work: string;
-  /** Set if a second path of its own pipeline leads to its target. */
-  readonly join: "certain" | "possible" | undefined;
+  /** True if a second path of its own pipeline leads to its target. */
+  readonly isJoined: boolean;
 }
 
-export function producerCollisions(
+export function producerJoins(plan: Plan): readonly Collision[] {
+  return undecidedSinks(plan).filter(({ isJoined }) => isJoined)
+    .map(({ stage, target }) => ({ stage, scope: target.scope }));
+}
+
+export function producerRivals(
   plan: Plan,
   others: OtherPipelines,
-): readonly ProducerCollision[] {
-  return sinksOf(plan).flatMap((sink) => {
-    const { stage, target, producers, feeds, work, join } = sink;
-    if (stage.ownKeys === false) return [];
-    // A disabled pipeline gets its warning when it is applied or enabled.
-    const uses = plan.config.enabled ? producers.map(running) : producers;
-    const rival = join
-      ? "another path to it"
-      : others.having(uses.flatMap((it) => overlapNames(it, target)));
-    if (rival === undefined) return [];
-    const isCertain = join === "certain" ||
-      feeds.some((feed) => others.count(feed) > others.count(feed + work));
-    return [{ stage, scope: target.scope, rival, isCertain }];
+): readonly Collision[] {
+  return undecidedSinks(plan).flatMap(({ stage, target, producers }) => {
+    const names = producers.flatMap((it) => overlapNames(it, target));
+    const rival = others.having(names);
+    return rival === undefined ? [] : [{ stage, scope: target.scope, rival }];
   });
 }
 
 /** The names under which an index keeps `plan`. */
 export function producerKeyNames(plan: Plan): readonly string[] {
-  return sinksOf(plan).flatMap(({ target, producers, feeds, work }) => [
-    ...producers.flatMap((producer) => useNames(producer, target)),
-    ...producers.flatMap((producer) =>
-      plan.config.enabled ? useNames(running(producer), target) : []
-    ),
-    ...feeds.flatMap((feed) => [feed, feed + work]),
-  ]);
+  return sinksOf(plan).flatMap(({ target, producers }) =>
+    producers.flatMap((producer) => useNames(producer, target))
+  );
 }
 
-function running(producer: string): string {
-  return `running ${producer}`;
+function undecidedSinks(plan: Plan): readonly Sink[] {
+  return sinksOf(plan).filter(({ stage }) => stage.ownKeys === undefined);
 }
 
 const knownSinks: WeakMap<Plan, readonly Sink[]> = new WeakMap();
@@ -97,43 +82,28 @@ function sinksOf(plan: Plan): readonly Sink[] {
 }
 
 function findSinks(plan: Plan): readonly Sink[] {
-  const { stages, enabled } = plan.config;
+  const { stages } = plan.config;
   const sources = stages.flatMap((stage, at) =>
     stage.stageType === StageType.Source && !connectorOf(stage) ? at : []
   );
   if (sources.length === 0) return [];
-  const { possible, certain } = pathsOf(plan.config);
-  const fed = reachable(possible.next, sources);
-  const selection = (at: number) => selectionOf(stages[at]!);
+  const paths = new Paths(plan.config);
   // One address can serve several sources.
   const producer = (at: number) =>
-    stages[at]!.address ? selection(at) : serviceOf(stages[at]!);
+    stages[at]!.address ? selectionOf(stages[at]!) : serviceOf(stages[at]!);
   // Two stages that read one producer are a fork too.
-  const possibleForks = possible.forksAt(fed)
+  const forks = paths.forksAt(reachable(paths.next, sources))
     .concat([...Map.groupBy(sources, producer).values()]);
-  const certainForks = certain.forksAt(fed)
-    .concat([...Map.groupBy(sources, selection).values()]);
-  const targets = keyedTargets(plan, possible);
-  const sinksAt = (test: (target: Target) => boolean) =>
-    targets.filter(({ target }) => test(target)).map(({ at }) => at);
+  const targets = keyedTargets(plan, paths);
 
   return targets.map(({ at, target }) => {
-    const before = possible.leadingTo([at]), feeding = certain.leadingTo([at]);
-    const same = sinksAt(({ name }) => name === target.name);
-    const overlapping = sinksAt((other) => overlap(target, other));
+    const before = paths.leadingTo([at]);
+    const overlapping = targets.filter((it) => overlap(target, it.target));
     return {
       stage: stages[at]!,
       target,
       producers: sources.filter((it) => before.has(it)).map(producer),
-      // A disabled pipeline may never run beside the other one.
-      feeds: sources.filter((it) => enabled && feeding.has(it))
-        .map((it) => JSON.stringify([selection(it), target.name])),
-      work: digestOf(stages.filter((_, it) => before.has(it))),
-      join: certain.meet(certainForks, at, same)
-        ? "certain"
-        : possible.meet(possibleForks, at, overlapping)
-        ? "possible"
-        : undefined,
+      isJoined: paths.meet(forks, at, overlapping.map((it) => it.at)),
     };
   });
 }
@@ -168,8 +138,7 @@ function targetOf(
   if (isPulled(config)) return whole("its consumers", `pulled ${ownName}`);
   if (facts.keyScope) return whole(facts.keyScope);
   const service = config.address?.url ?? config.serviceSelector?.serviceName;
-  // A callback has the name of its stage. It cannot promise to drop repeats.
-  if (!service || service === ownName) return undefined;
+  if (!service) return undefined;
   const name = selectionOf(config);
   const within = [name, serviceOf(config)];
   return { scope: `the service ${quote(service)}`, name, within };
@@ -191,19 +160,4 @@ function selectionOf(stage: Stage): string {
   const part = groupId || stage.address?.name || [];
   const parts = [part, Object.entries(labels).sort()].flat();
   return [serviceOf(stage), ...parts].join("\0");
-}
-
-/** A digest keeps the code of functions out of the index. */
-function digestOf(stages: readonly Stage[]): string {
-  const works = stages.filter(({ stageType }) =>
-    stageType === StageType.Transform || stageType === StageType.Lookup
-  ).map((stage) =>
-    JSON.stringify([
-      workOf(stage),
-      selectionOf(stage),
-      Object.entries(stage.config).sort(),
-      stage.lookup?.keyFields,
-    ])
-  );
-  return `#${hashOfNames(...works.sort())}`;
 }

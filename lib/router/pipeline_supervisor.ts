@@ -15,10 +15,7 @@ import { runnable } from "../plan/compile.ts";
 import { storedPlan } from "../plan/stored_plan.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
 import { runnablePipeline } from "../records/flow/pipelines/runnable_pipeline.ts";
-import {
-  warnOfCollisions,
-  warnOfDisabled,
-} from "../hosting/stages/hosted_lifecycle.ts";
+import { warnOfDisabled } from "../hosting/stages/hosted_lifecycle.ts";
 import { offsetLookupTimeoutMs, pipelinesSliceMs } from "./limits.ts";
 import {
   changedRegistrations,
@@ -257,7 +254,6 @@ export class PipelineSupervisor {
     this.invalidIds.delete(pipelineId);
     this.#running.set(pipelineId, pipeline);
     this.#pipelines.setPipeline(compiled);
-    warnOfCollisions(storedPlan(pipeline), this.#replicated.state.pipelines);
   }
 
   /** The old version finishes its records. */

@@ -205,8 +205,9 @@ export interface Stage {
   queueRecords: number;
   /**
    * Whether a sink extends each idempotency key by the stages that the record
-   * has passed. Absent: as in the previous version of the stage; the router
-   * sets it for a new stage whose keys would collide.
+   * has passed. Absent: as in the previous version of the stage; a new stage
+   * gets it if two paths of the pipeline reach its target, and must state it if
+   * another pipeline does.
    */
   ownKeys?: boolean | undefined;
   /**
@@ -662,8 +663,8 @@ export interface CreatePipelineRequest {
    */
   restoredVersion: bigint;
   /**
-   * Ids of pipelines that the caller stops next. Their idempotency keys are no
-   * reason for `own_keys`.
+   * Ids of pipelines that the caller stops next. The pipeline may share their
+   * idempotency keys.
    */
   replaces?: string[] | undefined;
 }

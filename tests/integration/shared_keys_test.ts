@@ -2,7 +2,7 @@
  * Goal: a sink that drops repeats has both outputs of a record that reaches it in two ways, and otherwise gets the
  * key of the producer. Method: each order becomes a debit and a credit, and a ledger keeps one entry for each key.
  */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { type Record, runOnce, Sidecar, SourceClient } from "@conveyor/grpc";
 import {
   serveSink,
@@ -22,7 +22,7 @@ import { until } from "../fixtures/time/until.ts";
 const local = { address: "127.0.0.1:0", signals: false };
 const sides = ["credit", "debit"];
 const bothSides = ["credit 1", "credit 2", "debit 1", "debit 2"];
-const marked = /^Stage "out" gets "own_keys: true"[^"]*"own_keys: false"$/;
+const refusal = "own_keys must be set";
 const producerKeys = ["order-1", "order-2"];
 const entryOf = (recordType: string) => (record: Record) => ({
   ...record,
@@ -80,6 +80,13 @@ function pipeline(
   };
 }
 
+/** One pipeline for each way. A later one states `own_keys`, as its refusal advises. */
+function pipelinesOf(ways: string[][], out: object, source?: object) {
+  return ways.map((way, at) =>
+    pipeline(`p${at}`, way, { ...out, ...at > 0 && { own_keys: true } }, source)
+  );
+}
+
 /** Serves two orders, and returns the address. */
 async function ordersAt(setup: RouterSetup): Promise<string> {
   const server = await serveSource(async function* ({ sourceId, positions }) {
@@ -108,9 +115,8 @@ for (const ways of [[sides], sides.map((side) => [side])]) {
   Deno.test(`a named sink has both entries once, with ${ways.length} pipelines`, async () => {
     await using setup = await RouterSetup.start();
     const { ledger, apply } = await booksOf(setup);
-    const all = ways.map((way, at) => pipeline(`p${at}`, way));
-    assertMatch(await apply(...all), marked);
-    assertEquals(await apply(...all), "");
+    const all = pipelinesOf(ways, { sink: "book" });
+    assertEquals(await apply(...all, ...all), "");
     const source = await setup.source();
     await source.push([...ordersFrom(1), ...ordersFrom(3)]);
     assertEquals([ledger.entries, ledger.writes], [bothSides, 8]);
@@ -121,9 +127,7 @@ for (const ways of [[sides], sides.map((side) => [side])]) {
     const { ledger, apply } = await booksOf(setup);
     const sink = { url: setup.ownDialed(await ledger.serve()).url };
     const source = { url: await ordersAt(setup) };
-    await apply(
-      ...ways.map((way, at) => pipeline(`p${at}`, way, { sink }, { source })),
-    );
+    await apply(...pipelinesOf(ways, { sink }, { source }));
     await until(() => ledger.writes >= 4);
     assertEquals(ledger.entries, bothSides);
   });
@@ -179,7 +183,7 @@ Deno.test("a sink behind a sidecar has both entries", async () => {
 Deno.test("the sink of a single run has both entries", async () => {
   const ledger = new Ledger();
   await using book = await ledger.serve();
-  const { warnings } = await runOnce({
+  await runOnce({
     ...pipeline("p", sides),
     stages: [
       { id: "in", source: [1, 2] },
@@ -188,35 +192,45 @@ Deno.test("the sink of a single run has both entries", async () => {
     ],
   });
   assertEquals(ledger.entries, bothSides);
-  assertMatch(warnings.join(), marked);
 });
 
-Deno.test("a sink behind conditions gets the producer's keys", async () => {
+for (const isStated of [false, true]) {
+  Deno.test(`a sink behind a condition has ${isStated ? "the producer's keys with own_keys: false" : "both entries"}`, async () => {
+    await using setup = await RouterSetup.start();
+    const { ledger, apply } = await booksOf(setup);
+    const condition = { record_type: "credit" };
+    const edges = [
+      "in -> debit -> out",
+      { from_stage: "in", to_stage: "credit", condition },
+      "credit -> out",
+    ];
+    const out = { sink: "book", ...isStated && { own_keys: false } };
+    await apply({ ...pipeline("p", sides, out), edges });
+    await (await setup.source()).push(ordersFrom(1));
+    if (isStated) assertEquals(ledger.keys, producerKeys);
+    else assertEquals(ledger.entries, ["credit 1", "debit 1", "debit 2"]);
+  });
+}
+
+Deno.test("a sink that states nothing has each part of a split, and each entry of two paths", async () => {
   await using setup = await RouterSetup.start();
-  const { ledger, apply } = await booksOf(setup);
-  const edges = sides.flatMap((side) => [
-    { from_stage: "in", to_stage: side, condition: { record_type: side } },
-    `${side} -> out`,
-  ]);
-  assertMatch(
-    await apply({ ...pipeline("p", sides), edges }),
-    /own_keys: false/,
-  );
-  const source = await setup.source();
-  await source.push(ordersFrom(1));
-  const silenced = pipeline("p", sides, { sink: "book", own_keys: false });
-  assertEquals(await apply({ ...silenced, edges }), "");
-  await source.push(ordersFrom(3));
-  assertEquals(ledger.keys, producerKeys);
+  const ledger = new Ledger(), admin = await setup.admin();
+  for (const side of sides) await setup.transform(side, entryOf(side));
+  await setup.transform("split", (it) => sides.map((to) => entryOf(to)(it)));
+  const book = setup.ownDialed(await serveSink(ledger.write, local));
+  for (const [source, way] of [["a", ["split"]], ["b", sides]] as const) {
+    const out = { sink: { url: book.url } };
+    await admin.apply(pipeline(source, [...way], out, { source }));
+    await (await setup.source(source)).push([{ json: 1 }, { json: 2 }]);
+  }
+  assertEquals(ledger.entries, [...bothSides, ...bothSides].sort());
 });
 
-Deno.test("a stored sink keeps the producer's keys until its user follows the warning", async () => {
+Deno.test("a second path to a stored sink is refused until its stage states own_keys", async () => {
   await using setup = await RouterSetup.start();
   const { ledger, apply } = await booksOf(setup);
-  assertMatch(
-    await apply(pipeline("p", ["debit"]), pipeline("p", sides)),
-    /own_keys: true/,
-  );
+  await apply(pipeline("p", ["debit"]));
+  await assertRejects(() => apply(pipeline("p", sides)), Error, refusal);
   const source = await setup.source();
   await source.push(ordersFrom(1));
   assertEquals(ledger.keys, producerKeys);
@@ -229,79 +243,43 @@ Deno.test("a stored sink keeps the producer's keys until its user follows the wa
   assertEquals(ledger.entries, [...earlier, ...bothSides].sort());
 });
 
-Deno.test("a successor keeps the producer's keys, and its predecessor gets a warning when it returns", async () => {
+Deno.test("a successor of a paused pipeline is refused, and keeps the producer's keys with own_keys: false", async () => {
   await using setup = await RouterSetup.start();
   const { ledger, apply } = await booksOf(setup);
   const admin = await setup.admin();
   const old = pipeline("old", ["debit"]);
-  const next = pipeline("next", ["credit"]);
   await apply(old);
-  await admin.applyAll([next, { ...old, enabled: false }]);
+  const replace = (out?: object) =>
+    admin.applyAll([
+      pipeline("next", ["credit"], out),
+      { ...old, enabled: false },
+    ]);
+  await assertRejects(() => replace(), Error, refusal);
+  await replace({ sink: "book", own_keys: false });
   await (await setup.source()).push(ordersFrom(1));
   assertEquals(ledger.keys, producerKeys);
-
-  const warnings: string[] = [];
-  const onWarning = (text: string) => warnings.push(text);
-  await admin.enablePipeline("old", { onWarning });
-  assertMatch(warnings.splice(0).join(), /collide .* pipeline "next"/);
-  const outcomes = await admin.applyAll([next], { onWarning });
-  assertEquals(outcomes, { next: "unchanged" });
-  assertMatch(warnings.join(), /collide .* pipeline "old"/);
 });
 
-Deno.test("a new cluster gives the same keys if the file has the option that apply has named", async () => {
+Deno.test("two pipelines have the same keys in each order of their applies", async () => {
   const first = pipeline("sales", ["debit"]);
-  const keysAfter = async (pipelines: Pipeline[], said: RegExp) => {
-    await using setup = await RouterSetup.start();
-    const { ledger, apply } = await booksOf(setup);
-    assertMatch(await apply(...pipelines), said);
-    await (await setup.source()).push(ordersFrom(1));
-    return [ledger.keys, ledger.entries];
-  };
-  const mended = pipeline("bonus", ["credit"], {
+  const second = pipeline("bonus", ["credit"], {
     sink: "book",
     own_keys: true,
   });
-  assertEquals(
-    await keysAfter([mended, first], /^$/),
-    await keysAfter([first, pipeline("bonus", ["credit"])], marked),
-  );
-});
-
-Deno.test("--diff and --dry-run show own_keys before apply sets it", async () => {
-  await using setup = await RouterSetup.start();
-  const path = `${setup.dataDir}/pipelines.yaml`;
-  const router = ["--router", setup.url];
-  const run = async (pipelines: readonly object[], ...flags: string[]) => {
-    const texts = pipelines.map((each) => JSON.stringify(each));
-    Deno.writeTextFileSync(path, texts.join("\n---\n"));
-    const { code, stdout, stderr } = await ctl(["apply", "-f", path, ...flags]);
-    assertEquals(code, 0, stderr);
-    const notices = stderr.matchAll(
-      /pipeline "(\w+)"(?: in a new cluster)?: Stage "out" gets "own_/g,
-    );
-    const added = stdout.match(/^\+.*own_keys: true/gm) ?? [];
-    return [[...notices].map(([, id]) => id), added.length];
+  const keysAfter = async (earlier: Pipeline, later: Pipeline) => {
+    await using setup = await RouterSetup.start();
+    const { ledger, apply } = await booksOf(setup);
+    await apply(earlier);
+    if (later === second) {
+      const silent = pipeline("bonus", ["credit"]);
+      await assertRejects(() => apply(silent), Error, refusal);
+    }
+    await apply(later);
+    await (await setup.source()).push(ordersFrom(1));
+    assertEquals(ledger.entries, bothSides);
+    return ledger.keys;
   };
-  const [old, next] = [
-    pipeline("old", ["debit"]),
-    pipeline("next", ["credit"]),
-  ];
-  assertEquals(await run([old, next], "--dry-run"), [["next"], 0]);
-  assertEquals(await run([old, next], "--diff", ...router), [["next"], 1]);
-  await run([old], ...router);
-  assertEquals(await run([next], "--dry-run", ...router), [["next"], 0]);
-  assertEquals(await run([next], "--diff", "--short", ...router), [
-    ["next"],
-    1,
-  ]);
-  assertEquals(await run([next], "--diff", "--prune", ...router), [[], 0]);
-  const paused = { ...old, enabled: false };
-  assertEquals(await run([next, paused], "--diff", ...router), [[], 0]);
-  const renamed = { ...pipeline("new", sides), was: "old" };
-  assertEquals(await run([renamed], "--diff", ...router), [[], 0]);
-  await run([next], ...router);
-  assertEquals(await run([old, next], "--diff", ...router), [[], 0]);
+  assertEquals(await keysAfter(second, first), await keysAfter(first, second));
 });
 
 type Written = ReturnType<typeof pipeline>;
@@ -313,8 +291,6 @@ const replacements: {
   ) => Promise<unknown>;
 } = {
   "apply --prune": (setup, _, next) => prune(setup, [next]),
-  "a pause in applyAll": async (setup, old, next) =>
-    await (await setup.admin()).applyAll([next, { ...old, enabled: false }]),
   "an edit in the router's applyAll": ({ router }, old, next) => {
     const out = { id: "out", sink: "other" };
     const stages = [...old.stages.slice(0, -1), out];
@@ -383,8 +359,11 @@ Deno.test("a pipeline that leaves one sink still collides at its other sink", as
     edges: [...old.edges, "debit -> copy"],
   });
   const successor = pipeline("successor", ["credit"], { sink: "archive" });
-  const rival = pipeline("rival", ["credit"]);
-  await (await setup.admin()).applyAll([successor, rival, old]);
+  const admin = await setup.admin();
+  const applyWith = (out?: object) =>
+    admin.applyAll([successor, pipeline("rival", ["credit"], out), old]);
+  await assertRejects(() => applyWith(), Error, refusal);
+  await applyWith({ sink: "book", own_keys: true });
   await (await setup.source()).push(ordersFrom(1));
   assertEquals([ledger.entries, archive.keys], [bothSides, producerKeys]);
 });
@@ -393,5 +372,8 @@ Deno.test("a new reader warns that it takes the backlog of a paused one", async 
   await using setup = await RouterSetup.start();
   const { apply } = await booksOf(setup);
   await apply({ ...pipeline("old", ["debit"]), enabled: false });
-  assertMatch(await apply(pipeline("next", ["credit"])), /"old" will miss/);
+  assertMatch(
+    await apply(pipeline("next", ["credit"], { sink: "other" })),
+    /"old" will miss/,
+  );
 });

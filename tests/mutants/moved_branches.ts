@@ -1,4 +1,4 @@
-/** Bugs that lose or repeat the records of a moved branch, or that set `own_keys` in silence. */
+/** Bugs that lose or repeat the records of a moved branch. */
 import type { Mutant } from "./mutant.ts";
 
 const flow = "lib/records/flow/pipelines";
@@ -75,25 +75,6 @@ export const movedBranchMutants: readonly Mutant[] = [
       file: "lib/sidecar/source_places.ts",
       from: "flow.holdRestarts()",
       to: "() => {}",
-    }],
-  },
-  {
-    name: "silent keys: apply does not name own_keys",
-    job: "lib/plan/producer_keys",
-    edits: [{
-      file: "lib/router/handlers/pipeline_checks.ts",
-      from: "...markedStageIds(plan, before, keyed).map(markWarning),",
-      to: "",
-    }],
-  },
-  {
-    name: "silent keys: a preview overlooks the earlier files",
-    job: "integration/shared_keys",
-    filter: "--diff and --dry-run",
-    edits: [{
-      file: "lib/apply/own_keys_preview.ts",
-      from: "store(pipelines, keyed.config);",
-      to: "",
     }],
   },
 ];

@@ -513,8 +513,8 @@ export const recordMutants: readonly Mutant[] = [{
   job: "integration/shared_keys",
   edits: [{
     file: "lib/plan/producer_keys.ts",
-    from: 'join === "certain" ||',
-    to: "",
+    from: "paths.meet(forks, at, overlapping.map((it) => it.at))",
+    to: "false",
   }],
 }, {
   name: "two pipelines bring a producer's key to one service",
@@ -533,23 +533,41 @@ export const recordMutants: readonly Mutant[] = [{
     to: "if (false)",
   }],
 }, {
-  name: "a producer's key changes behind conditions",
+  name: "a path behind a condition brings a producer's key again",
   job: "integration/shared_keys",
   edits: [{
     file: "lib/plan/forks.ts",
-    from: "!isCertain || takesAll(edge)",
-    to: "true",
+    from: "Map.groupBy(edges, ",
+    to: "Map.groupBy(edges.filter((it) => !it.condition), ",
+  }],
+}, {
+  name: "the parts of a split share a key at a sink that states nothing",
+  job: "integration/shared_keys",
+  filter: "states nothing",
+  edits: [{
+    file: "lib/records/flow/calls/sink_call.ts",
+    from: "this.#mayShareKeys() ||",
+    to: "needsKeys && this.#mayShareKeys() ||",
+  }],
+}, {
+  name: "an edit adds a second path to a stored stage",
+  job: "integration/shared_keys",
+  filter: "a stored sink",
+  edits: [{
+    file: "lib/plan/key_collisions.ts",
+    from: "acceptedIds.has(id)",
+    to: "before",
   }],
 }, {
   name: "a producer's key changes at a stored stage",
   job: "integration/shared_keys",
   edits: [{
     file: "lib/plan/key_collisions.ts",
-    from: " && !storedIds.has(stage.id)",
+    from: ".difference(storedIds)",
     to: "",
   }],
 }, {
-  name: "a producer's key changes at the successor of a pruned pipeline",
+  name: "the successor of a pruned pipeline is refused for its keys",
   job: "integration/shared_keys",
   edits: [{
     file: "lib/plan/shared_uses.ts",

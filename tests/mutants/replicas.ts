@@ -165,7 +165,7 @@ export const replicaMutants: readonly Mutant[] = [{
   filter: "too busy",
   edits: [{
     file: "lib/records/flow/calls/sink_call.ts",
-    from: "(exactlyOnce || mayNeedKeys)",
+    from: "exactlyOnce || mayNeedKeys",
     to: "exactlyOnce",
   }],
 }, {

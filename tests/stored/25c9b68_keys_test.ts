@@ -172,7 +172,7 @@ testOrSkip(
 
 testOrSkip(
   missing,
-  "a pipeline of release 25c9b68 keeps its colliding keys, with a warning, until it sets own_keys",
+  "a pipeline of release 25c9b68 keeps its colliding keys until it sets own_keys",
   () =>
     withVersions("25c9b68", async ({ released, present }) => {
       const keys: string[] = [];
@@ -209,11 +209,11 @@ testOrSkip(
       }
       await using router = await WatchedRouter.start(present);
       for (const more of [{}, { parallelism: 2 }]) {
-        assertMatch(await router.apply(pipeline(more)), /keys can collide/);
+        await router.apply(pipeline(more));
         assertEquals(await keysOf(router), first);
       }
       for (const more of [{ own_keys: true }, {}]) {
-        assert(!(await router.apply(pipeline(more))).includes("collide"));
+        await router.apply(pipeline(more));
         const mended = await keysOf(router);
         assert(mended.length === 2 && mended.includes(first[0]!));
       }

@@ -7,7 +7,6 @@ import { denoVersion } from "../../base/platform.ts";
 import { hasDeno, runInDeno } from "../../cli/deno_launcher.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient } from "../../apply/admin_client.ts";
-import { withPreviewedKeys } from "../../apply/own_keys_preview.ts";
 import type { FilePipeline } from "../../apply/pipeline_file.ts";
 import type { Call } from "../command.ts";
 import { pipelinesIn } from "../pipeline_file/pipeline_folders.ts";
@@ -18,7 +17,7 @@ import { dryRun } from "./dry_run.ts";
 import { noteMissingServices } from "./missing_services.ts";
 import { lineDiff } from "./line_diff.ts";
 import { confirmPrune, listPruned, prune } from "./prune.ts";
-import { noteEffects, noteOwnKeys } from "./preview.ts";
+import { noteEffects } from "./preview.ts";
 import { applyAll } from "./apply_all.ts";
 
 /** If any pipeline of any file is invalid, none is applied. */
@@ -41,11 +40,8 @@ export async function apply(call: Call): Promise<void> {
   const pipelines = await pipelinesIn(paths, call.read);
   if (isDry) await dryRun(call, pipelines);
   const configs = pipelines.map(({ config }) => config);
-  if (isDry && !isDiff) {
-    const changes = configs.map((config) => ({ config }));
-    const hasRouter = (isPrune || call.session.namesRouter) &&
-      await noteEffects(call, changes);
-    await noteOwnKeys(call, pipelines, hasRouter);
+  if (isDry && !isDiff && (isPrune || call.session.namesRouter)) {
+    await noteEffects(call, configs.map((config) => ({ config })));
   }
   if (isDry && !isDiff && !isPrune) return;
 
@@ -72,7 +68,6 @@ async function showDiff(
   admin: AdminClient,
   pipelines: readonly FilePipeline[],
 ): Promise<void> {
-  const preview = await noteOwnKeys(call, pipelines, true);
   const changed: PipelineConfig[] = [], renamed = new Set<string>();
   const write = call.flags.isSet("short") ? shortText : textOf;
   const present = async (id: string | undefined) =>
@@ -81,7 +76,7 @@ async function showDiff(
     const stored = await present(config.id) ?? await present(config.was);
     if (stored && stored.id !== config.id) renamed.add(stored.id);
     const before = stored ? escaped(write(stored)) : "";
-    const after = withKeysOf(stored, withPreviewedKeys(config, preview));
+    const after = withKeysOf(stored, config);
     const lines = lineDiff(before, escaped(write(after)));
     const outcome = lines.length === 0
       ? "unchanged"

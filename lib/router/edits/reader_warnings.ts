@@ -3,9 +3,6 @@ import { log } from "../../base/log.ts";
 import type { State } from "../../metadata/state/state.ts";
 import { pauseWarnings, resumeWarnings } from "../../plan/paused_readers.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
-import { keyWarnings } from "../../plan/key_collisions.ts";
-import { othersIn } from "../../plan/shared_uses.ts";
-import { Ids } from "../../plan/shown_ids.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 
 /** `switchedIds` has the stored ids of the pipelines that one command has enabled or disabled. It deletes the retired ones. */
@@ -28,16 +25,12 @@ export function warnOfPausedReaders(
   return warnings;
 }
 
-/** Waits for the sources of a pipeline that was enabled. Its keys can collide from now on. */
+/** Waits for the sources of a pipeline that was enabled. */
 export async function startWarnings(
   { pipelines }: State,
   hosted: Pick<HostedLifecycle, "kept">,
   pipelineId: string,
 ): Promise<string[]> {
   const stored = pipelines.get(pipelineId);
-  if (stored === undefined) return [];
-  const plan = storedPlan(stored);
-  const collisions = keyWarnings(plan, [], othersIn(plan, pipelines));
-  const { text } = Ids.showing(plan.config);
-  return [...await hosted.kept(plan), ...collisions.map(text)];
+  return stored ? [...await hosted.kept(storedPlan(stored))] : [];
 }

@@ -149,7 +149,7 @@ export class JointHandler {
     const stepOf = ({ pipelineId, enabled }: Switch): Step => ({
       setPipelineEnabled: { pipelineId, enabled, author: authorOf(call) },
     });
-    // The stops come first. A successor then keeps its producer's keys, and finds its ports free.
+    // The stops come first. A successor then finds its ports free.
     for (const each of [...enabled, ...disabled, ...retired]) {
       addStep(draft, stepOf(each));
     }
@@ -173,7 +173,7 @@ export class JointHandler {
   }
 
   async #checkAll(
-    { apply: configs, successors }: ChangePipelinesRequest,
+    { apply: configs, successors, disable, retire }: ChangePipelinesRequest,
     draft: DraftPipelines,
     call: CallContext,
   ): Promise<readonly Verdict[]> {
@@ -182,7 +182,7 @@ export class JointHandler {
     const refused: PipelineConfig[] = [];
     const byId = new Map(successors.map((it) => [it.pipelineId, it.replaces]));
     for (const config of configs) {
-      const replaces = byId.get(config.id) ?? [];
+      const replaces = [...byId.get(config.id) ?? [], ...disable, ...retire];
       // Thousands of checks in one turn would delay the heartbeats.
       await new Promise<void>((resolve) => systemScheduler.soon(resolve));
       call.signal.throwIfAborted();

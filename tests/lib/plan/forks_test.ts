@@ -11,16 +11,16 @@ import {
   when,
 } from "../../fixtures/state/checked_plans.ts";
 
-Deno.test("two paths change a producer's key only if a record surely takes both", async () => {
+Deno.test("two paths change a producer's key if a record can take both", async () => {
   await assertDoes("marks", diamond());
   await assertDoes("marks", diamond({ book: pulled }));
-  await assertDoes("warns", diamond(), diamond());
+  await assertDoes("nothing", diamond(), diamond());
   await assertDoes("nothing", diamond({ book: { ...book, own_keys: false } }));
-  await assertDoes("nothing", diamond({ book: { sink: "p/book" } }));
+  await assertDoes("marks", diamond({ book: { sink: "p/book" } }));
   const parts = { orders, debit, credit, book };
   const ends = ["debit -> book", "credit -> book"];
   await assertDoes(
-    "warns",
+    "marks",
     graph(parts, ["orders -> debit", when("orders", "credit"), ...ends]),
   );
   await assertDoes(
@@ -28,7 +28,7 @@ Deno.test("two paths change a producer's key only if a record surely takes both"
     graph(parts, [when("orders", "debit"), "debit -> credit", ...ends]),
   );
   const dedupe = { key: "json.id", within: "1h" };
-  await assertDoes("warns", diamond({ credit: { dedupe } }));
+  await assertDoes("marks", diamond({ credit: { dedupe } }));
 });
 
 Deno.test("the paths of two rules never collide, and those of one rule do", async () => {

@@ -1,7 +1,8 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
-import { keyWarnings, withOwnKeys } from "../../../lib/plan/key_collisions.ts";
+import { keyFaults, withOwnKeys } from "../../../lib/plan/key_collisions.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
+import { othersAmong } from "../../../lib/plan/shared_uses.ts";
 
 const url = "http://127.0.0.1:1";
 const on = (name: string, options: object) => ({
@@ -25,10 +26,16 @@ const line = (source: object, a: object, id = "p") =>
   pipeline({ in: source, a }, ["in -> a"], id);
 
 /** The stages that get `own_keys`. */
-function marked(plan: Plan, ...stored: Plan[]): string {
-  const before = stored.find(({ config }) => config.id === plan.config.id);
-  return withOwnKeys(plan, before, stored).config.stages
+function marked(plan: Plan, before?: Plan): string {
+  return withOwnKeys(plan, before).config.stages
     .flatMap(({ id, ownKeys }) => ownKeys ? [id] : []).join();
+}
+
+function refusals(plan: Plan, ...stored: Plan[]): string {
+  const before = stored.find(({ config }) => config.id === plan.config.id);
+  const keyed = withOwnKeys(plan, before);
+  return keyFaults(keyed, before, stored, othersAmong(plan, stored))
+    .map(({ field, description }) => `${field} ${description}`).join();
 }
 
 Deno.test("withOwnKeys() marks two sinks only if they use their keys at one target", () => {
@@ -60,11 +67,13 @@ Deno.test("withOwnKeys() marks two sinks only if they use their keys at one targ
   assertEquals(marked(fork(index("x"), index("y"))), "");
 });
 
-Deno.test("withOwnKeys() marks the sink of a second pipeline if the sources can share keys", () => {
+Deno.test("keyFaults() refuses the sink of a second pipeline if the sources can share keys", () => {
   const second = (one: object, other: object) =>
-    marked(line(one, index("x")), line(other, index("x"), "q"));
+    refusals(line(one, index("x")), line(other, index("x"), "q"));
   const hook = (port: number) => on("http", { listen: `127.0.0.1:${port}` });
-  assertEquals([second(shop, shop), second(hook(1), hook(2))], ["a", "a"]);
+  for (const refusal of [second(shop, shop), second(hook(1), hook(2))]) {
+    assertMatch(refusal, /^stages\[1\].own_keys .* pipeline "q" .* index "x"/);
+  }
   assertEquals([second(file, file), second(shop, { source: "till" })], [
     "",
     "",
@@ -78,7 +87,7 @@ Deno.test("withOwnKeys() marks a sink at which two paths from a service join", (
       "in -> change -> a",
     ]);
   assertEquals([marked(join(shop)), marked(join(file))], ["a", ""]);
-  assertEquals(keyWarnings(join(file), []), []);
+  assertEquals(refusals(join(file)), "");
 });
 
 Deno.test("withOwnKeys() keeps the keys of a stage that has written to its target", () => {
@@ -86,12 +95,8 @@ Deno.test("withOwnKeys() keeps the keys of a stage that has written to its targe
   const one = line(file, index("x"));
   assertEquals(marked(both, both), "");
   assertEquals(marked(fork(index("y"), index("y")), both), "");
-  assertMatch(
-    keyWarnings(both, [both])[0]!,
-    /"a".*index "x".*"p\/b".*own_keys/,
-  );
-  assertEquals(marked(both, one), "b");
-  assertEquals(keyWarnings(withOwnKeys(both, one, [one]), [one]), []);
-  assertEquals(marked(both, fork(index("x"), index("y"))), "b");
-  assertEquals(marked(one, withOwnKeys(both, undefined, [])), "a");
+  assertEquals(refusals(both, both), "");
+  assertEquals([marked(both, one), refusals(both, one)], ["b", ""]);
+  assertMatch(refusals(both, fork(index("x"), index("y"))), /another path/);
+  assertEquals(marked(one, withOwnKeys(both, undefined)), "a");
 });

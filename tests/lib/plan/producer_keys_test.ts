@@ -21,7 +21,7 @@ Deno.test("two stages collide only at the same target, and from the same produce
   });
   await assertDoes("marks", fork(book, book));
   await assertDoes("marks", fork(at("localhost"), at("127.0.0.1")));
-  await assertDoes("warns", fork(book, inZone("a")));
+  await assertDoes("marks", fork(book, inZone("a")));
   await assertDoes("nothing", fork(inZone("a"), inZone("b")));
   await assertDoes("nothing", fork(at("localhost", "a"), at("localhost", "b")));
   await assertDoes("nothing", fork(pulled, pulled));
@@ -34,19 +34,20 @@ Deno.test("two stages collide only at the same target, and from the same produce
   await assertDoes("nothing", merge("team/refunds"));
 });
 
-Deno.test("a second pipeline keeps a producer's key if it may replace the first", async () => {
+Deno.test("a second pipeline must state own_keys", async () => {
   const first = linePlan("p", [orders, debit, book]);
   const second = linePlan("q", [orders, credit, book]);
-  await assertDoes("marks", second, first);
-  await assertDoes("warns", second, first, second);
-  await assertDoes("warns", linePlan("q", [orders, debit, book]), first);
   const paused = linePlan("p", [orders, debit, book], { enabled: false });
-  await assertDoes(
-    "nothing",
-    second,
-    paused,
-  );
-  await assertDoes("warns", paused, second);
+  await assertDoes("refuses", second, first);
+  await assertDoes("refuses", linePlan("q", [orders, debit, book]), first);
+  await assertDoes("refuses", second, paused);
+  await assertDoes("refuses", paused, second);
+  await assertDoes("nothing", second, first, second);
+  const stating = (own_keys: boolean) =>
+    linePlan("q", [orders, credit, { ...book, own_keys }]);
+  await assertDoes("nothing", stating(false), first);
+  await assertDoes("nothing", first, stating(true));
+  await assertDoes("refuses", first, stating(false));
   await assertDoes("nothing", first, first);
   await assertDoes(
     "nothing",

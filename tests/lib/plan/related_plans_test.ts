@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { keyWarnings } from "../../../lib/plan/key_collisions.ts";
+import { keyFaults } from "../../../lib/plan/key_collisions.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
 import {
   deletedSharingSink,
@@ -35,7 +35,8 @@ Deno.test("keyRivals() finds a pipeline exactly if the keys of a connector colli
   for (const stored of all("old")) {
     const { pipelines } = machineWith([stored]).state;
     for (const plan of plans) {
-      const { length } = keyWarnings(plan, [stored], othersAmong(plan, []));
+      const others = othersAmong(plan, []);
+      const { length } = keyFaults(plan, undefined, [stored], others);
       assertEquals(keyRivals([plan], pipelines).length, length);
       collisions += length;
     }

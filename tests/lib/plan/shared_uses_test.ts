@@ -1,5 +1,6 @@
-import { assertEquals, assertMatch } from "@std/assert";
-import { keyWarnings } from "../../../lib/plan/key_collisions.ts";
+import { assertEquals } from "@std/assert";
+import { producerRivals } from "../../../lib/plan/producer_keys.ts";
+import { othersAmong } from "../../../lib/plan/shared_uses.ts";
 import {
   book,
   credit,
@@ -11,9 +12,7 @@ import { linePlan } from "../../fixtures/state/stored_plans.ts";
 Deno.test("a list of pipelines names the rival, and never the pipeline itself", () => {
   const first = linePlan("p", [orders, debit, book]);
   const second = linePlan("q", [orders, credit, book]);
-  assertMatch(
-    keyWarnings(second, [first, second]).join(),
-    /"book" with those of pipeline "p"\./,
-  );
-  assertEquals(keyWarnings(first, [first]), []);
+  const [found] = producerRivals(second, othersAmong(second, [first, second]));
+  assertEquals(found.rival, 'pipeline "p"');
+  assertEquals(producerRivals(first, othersAmong(first, [first])), []);
 });

@@ -6,9 +6,7 @@
  * and lineage.
  */
 import type { RecordIds } from "../../../../proto/record_ids.ts";
-import type { RecordView } from "../../../../proto/record_view.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import { sharesKey } from "../lineage.ts";
 
 /** Follows the source id: a zero byte, partition, sequence number and lineage. */
 const tailBytes = 1 + 4 + 8 + 8;
@@ -20,21 +18,13 @@ const out = new ByteWriter();
 let sourceId = "";
 const source = new ByteWriter();
 
-/** The key for record `i` of `view`. Undefined if the record has the right key. The next call overwrites it. */
-export function newIdempotencyKey(
-  view: RecordView,
+/** The key for a record that has none. The next key overwrites it. */
+export function identityKey(
+  ids: RecordIds,
   i: number,
   lineage: number,
-): ByteWriter | undefined {
-  const own = view.idempotencyKey(i);
+): ByteWriter {
   out.length = 0;
-  if (own.length === 0) writeIdentity(view.ids, i, lineage);
-  else if (sharesKey(lineage)) writeExtended(own, lineage);
-  else return undefined;
-  return out;
-}
-
-function writeIdentity(ids: RecordIds, i: number, lineage: number): void {
   if (ids.sourceIds[i] !== sourceId) {
     sourceId = ids.sourceIds[i]!;
     source.length = 0;
@@ -49,13 +39,16 @@ function writeIdentity(ids: RecordIds, i: number, lineage: number): void {
   view.setUint32(at + 13, lineage / twoTo32 >>> 0);
   view.setUint32(at + 17, lineage >>> 0);
   out.length += tailBytes;
+  return out;
 }
 
-/** The highest of the lineage's 53 bits is set, so it always has 14 hexadecimal digits. */
-function writeExtended(own: Uint8Array, lineage: number): void {
+/** The key for a record that shares `own`. The highest of the lineage's 53 bits is set, so it always has 14 hexadecimal digits. */
+export function extendedKey(own: Uint8Array, lineage: number): ByteWriter {
+  out.length = 0;
   out.raw(own).byte(slash);
   writeHex(lineage / twoTo32 | 0, 6);
   writeHex(lineage | 0, 8);
+  return out;
 }
 
 function writeHex(value: number, digits: number): void {

@@ -1,8 +1,8 @@
 // Pure: no I/O, no clock, no randomness.
-/** Calls a sink. A sink that drops repeated records gets an idempotency key with each record. */
+/** Calls a sink. A sink that drops repeated records gets an idempotency key with each record. No sink gets one key for two records. */
 import { blockRequest, cutAtBlocks, hasBlockRows } from "./block_call.ts";
 import { callIds, joinTagged } from "./equal_ids.ts";
-import { newIdempotencyKey } from "./idempotency_key.ts";
+import { extendedKey, identityKey } from "./idempotency_key.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
 import { answeredPending } from "../failure.ts";
 import { childLineage, sharesKey } from "../lineage.ts";
@@ -75,11 +75,12 @@ export class SinkCall implements StageCall {
   encode(batchId: string): Uint8Array {
     const { retry, selector: { serviceName } } = this.#settings;
     const { exactlyOnce = false, mayNeedKeys = false } = this.#instance;
-    const needsKeys = (exactlyOnce || mayNeedKeys) && !this.#hasRightKeys();
-    const blocks = this.#hasBlocks && !needsKeys &&
+    const needsKeys = exactlyOnce || mayNeedKeys;
+    const changesKeys = this.#mayShareKeys() || needsKeys && this.#lacksKeys();
+    const blocks = this.#hasBlocks && !changesKeys &&
       blockRequest(this.#batch, this.positions);
     if (blocks) return blocks;
-    this.#join(needsKeys);
+    this.#join(changesKeys ? this.#withKeys(needsKeys) : undefined);
     const request = join.writeRequest(serviceName, batchId, {
       requireAck: true,
       timeoutMs: retry.attemptTimeoutMs,
@@ -161,28 +162,29 @@ export class SinkCall implements StageCall {
     }
   }
 
-  #join(needsKeys: boolean): void {
+  #join(records: RecordRewriter | undefined): void {
     const batch = this.#batch, { positions } = this;
-    const records = needsKeys ? this.#withKeys() : undefined;
     if (this.#isTagged) return joinTagged(join, batch, positions, records);
     if (records === undefined) return batch.joinTo(join, positions);
     join.clear();
     join.addAll(records);
   }
 
-  /** True if each record has an idempotency key that no other record has. Connectors make such keys. */
-  #hasRightKeys(): boolean {
-    return !this.#settings.extendsKeys &&
-      this.#batch.buffers.every(({ view, lineage }) =>
-        view.hasAllKeys &&
-        !(typeof lineage === "number"
+  #mayShareKeys(): boolean {
+    return this.#settings.extendsKeys ||
+      this.#batch.buffers.some(({ lineage }) =>
+        typeof lineage === "number"
           ? sharesKey(lineage)
-          : lineage.some(sharesKey))
+          : lineage.some(sharesKey)
       );
   }
 
-  /** The records, each with its idempotency key. */
-  #withKeys(): RecordRewriter {
+  #lacksKeys(): boolean {
+    return this.#batch.buffers.some(({ view }) => !view.hasAllKeys);
+  }
+
+  /** The records with distinct idempotency keys. A record without a key gets one only with `needsKeys`. */
+  #withKeys(needsKeys: boolean): RecordRewriter {
     const batch = this.#batch;
     keyed.reset();
     for (const position of this.positions) {
@@ -191,9 +193,13 @@ export class SinkCall implements StageCall {
       const parent = buffer.lineageOf(i);
       const sharing = this.#settings.extendsKeys || sharesKey(parent);
       const lineage = childLineage(parent, this.#stageHash, 0, sharing);
-      const key = newIdempotencyKey(buffer.view, i, lineage);
-      if (key === undefined) keyed.add(buffer.view, i);
-      else keyed.addWithKey(buffer.view, i, key);
+      const { view } = buffer;
+      const own = view.idempotencyKey(i);
+      if (own.length > 0 && sharing) {
+        keyed.addWithKey(view, i, extendedKey(own, lineage));
+      } else if (own.length === 0 && needsKeys) {
+        keyed.addWithKey(view, i, identityKey(view.ids, i, lineage));
+      } else keyed.add(view, i);
     }
     return keyed;
   }

@@ -1,5 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { newIdempotencyKey } from "../../../../../lib/records/flow/calls/idempotency_key.ts";
+import {
+  extendedKey,
+  identityKey,
+} from "../../../../../lib/records/flow/calls/idempotency_key.ts";
 import {
   childLineage,
   sourceLineage,
@@ -7,11 +10,8 @@ import {
 import type { RecordView } from "../../../../../proto/record_view.ts";
 import { viewOf } from "../../../../fixtures/flow/record_buffers.ts";
 
-/** The key that a sink gets. */
 function keyOf(view: RecordView, i: number, lineage: number): string {
-  return (newIdempotencyKey(view, i, lineage)?.written ??
-    view.idempotencyKey(i))
-    .toHex();
+  return identityKey(view.ids, i, lineage).written.toHex();
 }
 
 const ids = [
@@ -26,14 +26,14 @@ const ids = [
   },
 ];
 
-Deno.test("newIdempotencyKey() makes the keys that sinks have stored", () => {
+Deno.test("identityKey() makes the keys that sinks have stored", () => {
   assertEquals(
     keyOf(viewOf([{ id: ids[1] }]), 0, 5),
     "6100" + "00000001" + "0000000100000001" + "0000000000000005",
   );
 });
 
-Deno.test("newIdempotencyKey() is different for each part of the id, and for each lineage", () => {
+Deno.test("identityKey() is different for each part of the id, and for each lineage", () => {
   const view = viewOf(ids.map((id) => ({ id })));
   const keys = new Set<string>();
   for (let i = 0; i < ids.length; i++) {
@@ -44,15 +44,12 @@ Deno.test("newIdempotencyKey() is different for each part of the id, and for eac
   assertEquals(keys.size, ids.length * 4);
 });
 
-Deno.test("newIdempotencyKey() keeps the key of a record, and distinguishes records that share one", () => {
-  const idempotencyKey = Uint8Array.of(1, 2, 3);
-  const view = viewOf([{ id: { ...ids[0]!, idempotencyKey } }]);
+Deno.test("extendedKey() distinguishes records that share a key", () => {
   const alone = childLineage(sourceLineage, 1, 0);
-  assertEquals(keyOf(view, 0, sourceLineage), "010203");
-  assertEquals(keyOf(view, 0, alone), "010203");
-  const keys = [0, 1, 2].map((place) =>
-    keyOf(view, 0, childLineage(alone, 7, place, true))
-  );
+  const keys = [0, 1, 2].map((place) => {
+    const lineage = childLineage(alone, 7, place, true);
+    return extendedKey(Uint8Array.of(1, 2, 3), lineage).written.toHex();
+  });
   assertEquals(new Set(keys).size, 3);
   for (const key of keys) assert(key.startsWith("0102032f"), key);
 });
