@@ -3,7 +3,7 @@
  * the second one stops it at once.
  *
  * ```sh
- * deno run -A --unstable-kv jsr:@conveyor/grpc/server --listen-addr 127.0.0.1:50051
+ * deno run -A --unstable-kv jsr:@conveyor/grpc/server
  * ```
  *
  * `--connector-hosts` with named hosts needs `--unstable-worker-options` too.

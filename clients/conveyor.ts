@@ -4,7 +4,7 @@
  *
  * ```sh
  * deno install -g -A --unstable-kv --unstable-worker-options jsr:@conveyor/grpc/conveyor
- * conveyor serve --listen-addr 127.0.0.1:50051
+ * conveyor serve
  * ```
  *
  * @module

@@ -155,6 +155,16 @@ export function isLoopback(hostname: string): boolean {
     /^127\.\d+\.\d+\.\d+$/.test(hostname);
 }
 
+/** The host of `host:port`. */
+export function hostIn(address: string): string {
+  return address.slice(0, address.lastIndexOf(":"));
+}
+
+/** True if a URL that a client dials leads to this machine. */
+export function isLocalUrl(url: string): boolean {
+  return unix.test(url) || isLoopback(new URL(url).hostname);
+}
+
 /** True if only this machine can reach a server that listens on the address. */
 export function isLocalAddress(address: string): boolean {
   return unix.test(address) || isLoopback(address.replace(/:\d+$/, ""));

@@ -1,5 +1,6 @@
 /** The settings of routers and sidecars that say who may call what. */
 import type { AccessOptions } from "../net/access/access.ts";
+import { type Protection, protectionOf } from "../net/access/exposure.ts";
 import type { Configuration } from "./configuration.ts";
 import { omitUndefined } from "./omit_undefined.ts";
 import type { Setting } from "./setting.ts";
@@ -34,8 +35,8 @@ export const accessSettings: readonly Setting[] = [
     flag: "metrics-token",
     option: "access.requiredForMetrics",
     rule: { kind: "choice", choices: ["required", "optional"] },
-    fallback: "optional",
-    help: "whether /metrics needs the token of a viewer",
+    help:
+      "whether /metrics needs the token of a viewer (default: required if tokens are)",
   },
   {
     key: "access.node_token_file",
@@ -65,5 +66,18 @@ export async function accessOf(
     nodeToken: (await text("access.node_token_file"))?.trim(),
     tokensDisabled: isDisabled("access.tokens"),
     tlsDisabled: isDisabled("access.tls"),
+  });
+}
+
+/** What the settings protect, before any file is read. */
+export function configuredProtection(config: Configuration): Protection {
+  const tls = { clientCa: config.text("grpc.tls_client_ca") };
+  return protectionOf({
+    grpc: config.text("grpc.tls_cert") === undefined ? {} : { tls },
+    access: {
+      tokens: config.text("access.tokens_file"),
+      tokensDisabled: config.text("access.tokens") === "disabled",
+      tlsDisabled: config.text("access.tls") === "disabled",
+    },
   });
 }

@@ -7,6 +7,7 @@ import {
   listenForm,
   orBareIp,
   routerForm,
+  routerUrl,
   type TextForm,
   withPort,
 } from "../base/address_forms.ts";
@@ -36,13 +37,22 @@ import {
   type OnLateWrite,
   onLateWrites,
 } from "../hosting/stages/on_late_write.ts";
+import {
+  defaultPorts,
+  type ListenAddresses,
+  listenAddresses,
+} from "../router/listen_addresses.ts";
 import type { RouterServerOptions } from "../router/router_options.ts";
 import type { Configuration } from "./configuration.ts";
 import { connectorSettings, grantsOf } from "./connector_settings.ts";
 import { omitUndefined } from "./omit_undefined.ts";
 import { logSettings } from "./log_settings.ts";
 import { joinNeeds, type Needs, needsOfAddress } from "../base/permissions.ts";
-import { accessOf, accessSettings } from "./access_settings.ts";
+import {
+  accessOf,
+  accessSettings,
+  configuredProtection,
+} from "./access_settings.ts";
 import { tlsOf, tlsSettings } from "./tls_settings.ts";
 import type { Setting, SettingRule } from "./setting.ts";
 
@@ -85,25 +95,24 @@ export const serverSettings: readonly Setting[] = [
     short: "l",
     option: "grpcAddr",
     rule: { kind: "text", form: orBareIp(listenForm) },
-    fallback: "0.0.0.0:50051",
     help:
-      "address for sources, services and operators; the three defaults take IPv6 too",
+      "address for sources, services and operators (default: 127.0.0.1:50051, or 0.0.0.0:50051 with tokens)",
   },
   {
     key: "cluster.raft_addr",
     flag: "raft-addr",
     option: "raftAddr",
     rule: { kind: "text", form: orBareIp(listenForm) },
-    fallback: "0.0.0.0:50052",
-    help: "address for the other nodes",
+    help:
+      "address for the other nodes (default: port 50052 at the host of listen-addr)",
   },
   {
     key: "metrics.http_addr",
     flag: "http-addr",
     option: "httpAddr",
     rule: { kind: "text", form: orBareIp(httpOrOff) },
-    fallback: "0.0.0.0:9464",
-    help: "HTTP address for dashboard, metrics and health, or off",
+    help:
+      "HTTP address for dashboard, metrics and health, or off (default: port 9464 at the host of listen-addr)",
   },
   {
     key: "cluster.peers",
@@ -293,13 +302,10 @@ export async function toRouterOptions(
   config: Configuration,
   read: (key: string) => Promise<string>,
 ): Promise<RouterServerOptions> {
-  const httpAddr = addressOf(config, "metrics.http_addr");
   const { server: tls, dial: dialTls } = await tlsOf(config, read);
   return omitUndefined({
     nodeId: config.number("cluster.node_id"),
-    grpcAddr: addressOf(config, "grpc.listen_addr"),
-    raftAddr: addressOf(config, "cluster.raft_addr"),
-    httpAddr: httpAddr === "off" ? "" : httpAddr,
+    ...givenAddresses(config),
     peers: peersOf(config),
     join: config.list("cluster.join"),
     founders: config.list("cluster.founders"),
@@ -344,28 +350,39 @@ export function routerNeeds(config: Configuration): Needs {
     ...config.list("cluster.join"),
     ...config.list("cluster.founders"),
   ];
-  const hasPeers = others.length > 0 ||
-    config.text("cluster.advertise_addr") !== undefined;
-  const listened = (key: string): string =>
-    addressOf(config, key) ?? config.textOrDefault(key);
+  const own = config.text("cluster.advertise_addr") ??
+    peersOf(config)[config.numberOrDefault("cluster.node_id")];
+  const { grpcAddr, raftAddr, httpAddr } = listenAddresses(
+    givenAddresses(config),
+    own === undefined ? "" : routerUrl("advertiseAddr", own, "http"),
+    configuredProtection(config),
+  );
+  const hasPeers = others.length > 0 || own !== undefined;
   const addresses = [
-    listened("grpc.listen_addr"),
-    listened("metrics.http_addr"),
-    ...hasPeers ? [listened("cluster.raft_addr")] : [],
+    grpcAddr,
+    httpAddr,
+    ...hasPeers ? [raftAddr] : [],
     ...others,
   ];
   const directory = [config.textOrDefault("cluster.data_dir")];
   return joinNeeds(
-    ...addresses.filter((address) => address !== "off").map(needsOfAddress),
+    ...addresses.filter((address) => address !== "").map(needsOfAddress),
     { read: directory, write: directory },
   );
 }
 
 /** An IP address alone gets the port of the default. */
-function addressOf(config: Configuration, key: string): string | undefined {
-  const { fallback } = serverSettings.find((each) => each.key === key)!;
-  const address = config.text(key);
-  return address && withPort(address, `${fallback}`.split(":")[1]!);
+function givenAddresses(config: Configuration): Partial<ListenAddresses> {
+  const given = (key: string, port: number): string | undefined => {
+    const address = config.text(key);
+    return address && withPort(address, port);
+  };
+  const httpAddr = given("metrics.http_addr", defaultPorts.httpAddr);
+  return omitUndefined({
+    grpcAddr: given("grpc.listen_addr", defaultPorts.grpcAddr),
+    raftAddr: given("cluster.raft_addr", defaultPorts.raftAddr),
+    httpAddr: httpAddr === "off" ? "" : httpAddr,
+  });
 }
 
 function peersOf(config: Configuration): { [nodeId: number]: string } {

@@ -16,12 +16,17 @@ import { drainTimeoutMs } from "../net/limits.ts";
 import { serviceHeartbeatMs } from "../router/limits.ts";
 import { timeoutMsMax } from "../base/limits.ts";
 import { producerWaitMs } from "../sidecar/limits.ts";
+import { sidecarHost } from "../sidecar/sidecar_host.ts";
 import type { PodService, SidecarOptions } from "../sidecar/sidecar_options.ts";
 import type { Configuration } from "./configuration.ts";
 import { omitUndefined } from "./omit_undefined.ts";
 import { logSettings } from "./log_settings.ts";
 import { joinNeeds, type Needs, needsOfAddress } from "../base/permissions.ts";
-import { accessOf, accessSettings } from "./access_settings.ts";
+import {
+  accessOf,
+  accessSettings,
+  configuredProtection,
+} from "./access_settings.ts";
 import { tlsOf, tlsSettings } from "./tls_settings.ts";
 import type { Setting } from "./setting.ts";
 
@@ -99,8 +104,8 @@ export const sidecarSettings: readonly Setting[] = [
     key: "grpc.listen_host",
     flag: "listen-host",
     rule: { kind: "text", form: hostForm },
-    fallback: "0.0.0.0",
-    help: "interface to listen on; [::] if POD_IP is an IPv6 address",
+    help:
+      "interface to listen on (default: 127.0.0.1; with tokens 0.0.0.0, or [::] for such a POD_IP)",
   },
   {
     key: "grpc.port",
@@ -204,9 +209,7 @@ export async function toSidecarOptions(
   }
   const podIp = config.text("sidecar.pod_ip");
   const port = config.numberOrDefault("grpc.port");
-  const takesIpv6 = podIp?.includes(":") && ipv6Twin(`0.0.0.0:${port}`);
-  const host = config.text("grpc.listen_host") ??
-    (takesIpv6 ? "[::]" : "0.0.0.0");
+  const host = listenHost(config);
   const isAny = host === "0.0.0.0" || host === "[::]";
   const advertiseHost = podIp ?? (isAny ? firstAddress() : undefined);
   if (isAny && advertiseHost === undefined) {
@@ -246,7 +249,7 @@ export async function toSidecarOptions(
 
 /** The permissions that a sidecar needs, besides those for sidecars of other pods. */
 export function sidecarNeeds(config: Configuration): Needs {
-  const host = config.textOrDefault("grpc.listen_host");
+  const host = listenHost(config);
   const http = httpAddrOf(config);
   const looks = config.number("services.discovery_start_port") !== undefined;
   return joinNeeds(...[
@@ -256,6 +259,19 @@ export function sidecarNeeds(config: Configuration): Needs {
     ...servicesOf(config).flatMap(({ url }) => url ?? []),
     ...looks ? ["127.0.0.1"] : [],
   ].map(needsOfAddress));
+}
+
+function listenHost(config: Configuration): string {
+  const given = config.text("grpc.listen_host");
+  if (given !== undefined) return given;
+  const podIp = config.text("sidecar.pod_ip");
+  const host = sidecarHost(
+    routersOf(config),
+    podIp,
+    configuredProtection(config),
+  );
+  const port = config.numberOrDefault("grpc.port");
+  return podIp?.includes(":") && ipv6Twin(`${host}:${port}`) ? "[::]" : host;
 }
 
 function httpAddrOf(config: Configuration): string | undefined {

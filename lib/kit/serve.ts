@@ -7,6 +7,7 @@
 import type { MethodTypes, Service } from "../../proto/service.ts";
 import { listenerUrl } from "../base/address_forms.ts";
 import { systemClock } from "../base/clock.ts";
+import { withIpv6Loopback } from "../base/ipv6_loopback.ts";
 import { messageOf } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import {
@@ -28,6 +29,7 @@ import {
 } from "../net/rpc/reflection.ts";
 import { RpcServer } from "../net/rpc/server.ts";
 import type { RpcServerOptions } from "../net/rpc/server_options.ts";
+import { defaultAddress, requireReachable } from "./default_address.ts";
 import { drainable } from "./drainable.ts";
 import { closeGraceMs, finishGraceMs, recordsAtOnceMax } from "./limits.ts";
 import { OwnCalls } from "./own_calls.ts";
@@ -48,7 +50,7 @@ import { RunningWork } from "./running_work.ts";
 export interface ConnectorOptions extends RpcServerOptions {
   /**
    * Address to listen on: `host:port`, `[ipv6]:port` or `unix:/path`. Port 0 takes a free one.
-   * @default "0.0.0.0:50051"
+   * @default "127.0.0.1:50051" with IPv6, or "0.0.0.0:50051" with `requiredToken` or `tls.clientCa`
    */
   readonly address?: string;
   /** Name of the service in its capabilities. @default "connector" */
@@ -133,7 +135,10 @@ export function resolveConnectorOptions(
 ): ResolvedConnectorOptions {
   requiredObject("options", options);
   return {
-    address: requiredString("address", options.address ?? "0.0.0.0:50051"),
+    address: requiredString(
+      "address",
+      options.address ?? defaultAddress(options),
+    ),
     id: requiredString("id", options.id ?? "connector"),
     concurrency: integerOption(
       "concurrency",
@@ -185,6 +190,8 @@ export async function serveHandlers<
   const register = options.register === undefined
     ? undefined
     : resolveRegisterOptions(options.register, service.name);
+  const isDefault = options.address === undefined;
+  if (isDefault && register) requireReachable(address, register);
   const draining = new AbortController();
   const health = new Health([service.name]);
   const server = new RpcServer(
@@ -213,7 +220,8 @@ export async function serveHandlers<
       ),
     );
   }
-  const bound = await server.listen(address);
+  const sockets = isDefault ? await withIpv6Loopback(address) : [address];
+  const bound = await server.listen(address, "address", sockets);
   const stop = async (): Promise<void> => {
     const endMs = systemClock.monotonicMs() + drainTimeoutMs;
     const leftMs = (): number => Math.max(0, endMs - systemClock.monotonicMs());

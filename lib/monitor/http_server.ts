@@ -2,7 +2,12 @@
  * The HTTP server of the router, with metrics for Prometheus and health checks for orchestrators.
  * A router adds the pages of its dashboard.
  */
-import { bareHost, formOption, tcpListenForm } from "../base/address_forms.ts";
+import {
+  bareHost,
+  formOption,
+  hostIn,
+  tcpListenForm,
+} from "../base/address_forms.ts";
 import { bindError } from "../base/bind_error.ts";
 import { LastingServer, type ServerRun } from "../base/lasting_server.ts";
 import { log } from "../base/log.ts";
@@ -31,69 +36,73 @@ export interface HttpContent {
 export class HttpServer implements AsyncDisposable {
   /** The address in the form `host:port`. */
   readonly address: string;
-  readonly #server: LastingServer;
+  readonly #servers: readonly LastingServer[];
   readonly #closing: AbortController;
 
   private constructor(
-    server: LastingServer,
+    servers: readonly LastingServer[],
     address: string,
     closing: AbortController,
   ) {
     this.#closing = closing;
-    this.#server = server;
+    this.#servers = servers;
     this.address = address;
   }
 
   /**
    * Listens on `address`, in the form `host:port`. Port 0 selects a free port. `option` is the name
    * of the option with this address, for errors. Throws Unavailable if the address is in use, and
-   * InvalidArgument if it is malformed. `socketAddress` is bound in place of `address`, and must include it.
+   * InvalidArgument if it is malformed. `sockets` are bound in place of `address`, and must include it.
    */
   static async listen(
     address: string,
     content: HttpContent,
     option = "address",
-    socketAddress = address,
+    sockets: readonly string[] = [address],
   ): Promise<HttpServer> {
     formOption(option, address, tcpListenForm);
-    const colon = socketAddress.lastIndexOf(":");
-    const hostname = bareHost(socketAddress.slice(0, colon));
-    const bound = Promise.withResolvers<Deno.NetAddr>();
     const closing = new AbortController();
+    const { signal } = closing;
+    const servers: LastingServer[] = [];
     try {
-      const serve = ({ signal, lastPort }: ServerRun) =>
-        Deno.serve(
-          {
-            hostname,
-            port: lastPort ?? Number(socketAddress.slice(colon + 1)),
-            signal,
-            onListen: bound.resolve,
-          },
-          async (request) =>
-            await content.pages?.(request) ?? answer(request, content),
-        );
-      const { signal } = closing;
-      const server = new LastingServer({ address, log, signal, serve });
-      const { port } = await bound.promise;
-      return new HttpServer(
-        server,
-        address.replace(/\d+$/, String(port)),
-        closing,
-      );
+      for (const socket of sockets) {
+        const serve = (run: ServerRun) => serveAt(socket, run, content);
+        servers.push(new LastingServer({ address, log, signal, serve }));
+      }
     } catch (cause) {
+      await new HttpServer(servers, address, closing).close();
       throw bindError(option, address, cause);
     }
+    const bound = address.replace(/\d+$/, String(servers[0]!.addr.port));
+    return new HttpServer(servers, bound, closing);
   }
 
   /** Stops the server and closes its connections, as a live stream never ends by itself. Idempotent. */
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#closing.abort();
-    return this.#server.finished;
+    await Promise.all(this.#servers.map(({ finished }) => finished));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+function serveAt(
+  socket: string,
+  { signal, lastPort }: ServerRun,
+  content: HttpContent,
+): Deno.HttpServer<Deno.NetAddr> {
+  return Deno.serve(
+    {
+      hostname: bareHost(hostIn(socket)),
+      port: lastPort ?? Number(socket.split(":").at(-1)),
+      signal,
+      onListen: () => {},
+    },
+    async (request) =>
+      await content.pages?.(request) ?? answer(request, content),
+  );
 }
 
 function answer(request: Request, content: HttpContent): Response {

@@ -88,7 +88,7 @@ export class OwnAddress implements ReachablePort {
    */
   async announce(signal: AbortSignal): Promise<void> {
     const { configured } = this.#parts;
-    if (configured === "" || !this.#isAlone) return;
+    if (configured === "" || !this.isAlone) return;
     await this.#change(configured, signal);
   }
 
@@ -97,13 +97,13 @@ export class OwnAddress implements ReachablePort {
     calledAt: string,
     signal: AbortSignal,
   ): Promise<void> {
-    if (!this.#isAlone && this.url !== "") return;
+    if (!this.isAlone && this.url !== "") return;
     const raftAddr = await this.#listen(newcomer);
     const facts = { ...this.#parts, raftAddr, newcomer, calledAt };
     await this.#change(addressFor(facts), signal);
   }
 
-  get #isAlone(): boolean {
+  get isAlone(): boolean {
     const { nodeId, metadata } = this.#parts;
     return metadata.members.every(({ id, removed }) =>
       removed || id === nodeId

@@ -2,13 +2,9 @@
  * Checks the options of a router and fills in the defaults. lib/cli has read flags, variables
  * and files before; here all options are checked, whatever their origin.
  */
-import {
-  formOption,
-  isLocalAddress,
-  listenForm,
-  tcpListenForm,
-} from "../base/address_forms.ts";
+import { isLocalAddress } from "../base/address_forms.ts";
 import { withIpv6 } from "../base/dual_stack.ts";
+import { withIpv6Loopback } from "../base/ipv6_loopback.ts";
 import { invalidArgument } from "../base/errors.ts";
 import {
   booleanOption,
@@ -72,6 +68,7 @@ import {
   type OnLateWrite,
   onLateWrites,
 } from "../hosting/stages/on_late_write.ts";
+import { exposedAddresses, listenAddresses } from "./listen_addresses.ts";
 import type { FilesState } from "./router_parts.ts";
 import { optionNames, refuseUnknownOptions } from "../base/unknown_options.ts";
 
@@ -84,16 +81,20 @@ export interface RouterServerOptions {
    * @default 1
    */
   readonly nodeId?: number;
-  /** Address for sources, services and operators: `host:port`. @default "0.0.0.0:50051", with IPv6 */
+  /**
+   * Address for sources, services and operators: `host:port`. Beyond loopback, the router needs tokens and TLS, or
+   * the waivers of `settings.access`.
+   * @default "127.0.0.1:50051", or "0.0.0.0:50051" with tokens; both with IPv6
+   */
   readonly grpcAddr?: string;
   /**
    * Address for the other nodes: `host:port`. Not used while the node is alone.
-   * @default "0.0.0.0:50052", with IPv6
+   * @default port 50052 at the host of `grpcAddr`
    */
   readonly raftAddr?: string;
   /**
    * Address for the dashboard, metrics and health checks by HTTP: `host:port`; empty means off.
-   * @default "0.0.0.0:9464", with IPv6
+   * @default port 9464 at the host of `grpcAddr`
    */
   readonly httpAddr?: string;
   /**
@@ -150,7 +151,7 @@ export interface RouterSettings {
    * @default the runtime's authorities, and the certificate of `grpc.tls`
    */
   readonly dialTls?: ClientTlsOptions;
-  /** Who may call what. @default every caller may do everything */
+  /** Who may call what. @default no tokens, so only this machine may call */
   readonly access?: AccessOptions;
   /** What the connectors of pipelines may use. @default everything on loopback, else nothing */
   readonly connectors?: ConnectorGrants;
@@ -248,12 +249,14 @@ export function resolveRouterOptions(
   const founders = founderUrls(options);
   const members = membersOf(options, nodeId);
   const hasPeers = isReachable({ nodeId, members });
-  const addresses = addressesOf(options, hasPeers);
+  const guard = new Guard(settings);
+  const ownUrl = ownAddressOf({ nodeId, members });
+  const addresses = listenAddresses(options, ownUrl, guard.protection);
   // No pipeline can come in through the HTTP port.
   const isLocal = [addresses.grpcAddr, ...hasPeers ? [addresses.raftAddr] : []]
     .every(isLocalAddress);
   const join = joinUrls(options);
-  const guard = new Guard(settings);
+  guard.protect(exposedAddresses(addresses, ownUrl));
   if (members.length > 1 || join.length > 0 || founders.length > 0) {
     guard.requireNodeRole();
   }
@@ -338,44 +341,15 @@ function checkedGrpc(grpc: RpcServerOptions = {}): RpcServerOptions {
   return grpc;
 }
 
-/**
- * Two servers cannot have the same address. Otherwise the second one would find its own node there.
- */
-function addressesOf(
-  {
-    grpcAddr = "0.0.0.0:50051",
-    raftAddr = "0.0.0.0:50052",
-    httpAddr = "0.0.0.0:9464",
-  }: RouterServerOptions,
-  hasPeers: boolean,
-): Pick<ResolvedRouterOptions, AddressName> {
-  formOption("grpcAddr", grpcAddr, listenForm);
-  formOption("raftAddr", raftAddr, listenForm);
-  if (httpAddr !== "") formOption("httpAddr", httpAddr, tcpListenForm);
-  const listened = new Map<string, string>();
-  for (
-    const [name, address] of Object.entries({
-      grpcAddr,
-      ...hasPeers ? { raftAddr } : {},
-      httpAddr,
-    })
-  ) {
-    const other = listened.get(address);
-    if (other !== undefined && !address.endsWith(":0")) {
-      throw invalidArgument(name, `must differ from "${other}"`, address);
-    }
-    listened.set(address, name);
-  }
-  return { grpcAddr, raftAddr, httpAddr };
-}
-
-/** The address to bind now. A default takes IPv6 too, and an address that the user wrote means only itself. */
-export function socketAddress(
+/** The addresses to bind now. A default takes IPv6 too, and an address that the user wrote means only itself. */
+export async function socketsOf(
   options: ResolvedRouterOptions,
   name: AddressName,
-): string {
+): Promise<readonly string[]> {
   const isDefault = options.defaultAddresses.includes(name);
-  return isDefault ? withIpv6(options[name]) : options[name];
+  return isDefault
+    ? await withIpv6Loopback(withIpv6(options[name]))
+    : [options[name]];
 }
 
 type Placed = Pick<ResolvedRouterOptions, "nodeId" | "members">;

@@ -9,7 +9,6 @@ import { inTime, pause } from "../base/pause.ts";
 import { isRecovered } from "../metadata/consensus/lineage.ts";
 import { openKvStore } from "../metadata/store/open_kv_store.ts";
 import { type HttpContent, HttpServer } from "../monitor/http_server.ts";
-import { loopbackAdvice } from "../net/access/exposure.ts";
 import { guardedServer } from "../net/access/guarded_server.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
 import type { DashboardParts } from "./dashboard/dashboard.ts";
@@ -22,6 +21,7 @@ import {
   startAsMember,
   withPresence,
 } from "./members/start_as_member.ts";
+import { advertised } from "./listen_addresses.ts";
 import { becomeMember, type Membership } from "./membership.ts";
 import { OwnAddress } from "./own_address.ts";
 import { PeerServer } from "./peer_server.ts";
@@ -37,7 +37,7 @@ import {
   ownAddressOf,
   reachedAt,
   type ResolvedRouterOptions,
-  socketAddress,
+  socketsOf,
 } from "./router_options.ts";
 import { StartChecks } from "./start_checks.ts";
 import { type StartedNode, startNode } from "./start_node.ts";
@@ -154,8 +154,8 @@ export class RunningRouter {
     // The run ends after the sinks have closed their files.
     const lastParts = started.add(new StartedParts());
     const forPeers = this.#newServer();
-    const listen = (address: string, option?: string) =>
-      forPeers.listen(address, option, socketAddress(options, "raftAddr"));
+    const listen = async (address: string, option?: string) =>
+      forPeers.listen(address, option, await socketsOf(options, "raftAddr"));
     const peers = new PeerServer({ listen }, options.raftAddr, fail);
     // Parts stop in reverse order: first the node, then the streams to the others.
     started.add({ close: () => this.#services?.leavePeers() });
@@ -176,6 +176,10 @@ export class RunningRouter {
       metadata,
       listen: () => peers.listen(),
     });
+    // A router that began alone has its address only in the log. On loopback, its cluster would lose it.
+    if (!isReachable(options) && !own.isAlone) {
+      options.guard.protect(advertised(own.url));
+    }
     const services = this.#services = await startServices(
       options,
       node,
@@ -222,13 +226,10 @@ export class RunningRouter {
     const grpc = await server.listen(
       options.grpcAddr,
       "grpcAddr",
-      socketAddress(options, "grpcAddr"),
+      await socketsOf(options, "grpcAddr"),
     );
     this.#addresses = { grpc, raft, http };
-    started.add(options.guard).start(
-      this.#addresses,
-      loopbackAdvice(this.#addresses),
-    );
+    started.add(options.guard).start();
     records.pulls.start(() => reachedAt(grpc, own.url));
     const checks = started.add(new StartChecks(options, records, readiness));
     this.parts = {
@@ -264,12 +265,12 @@ export class RunningRouter {
       access: this.#options.access,
       unready: () => readiness.reason,
     };
-    const bound = socketAddress(this.#options, "httpAddr");
+    const sockets = await socketsOf(this.#options, "httpAddr");
     const server = await HttpServer.listen(
       httpAddr,
       content,
       "httpAddr",
-      bound,
+      sockets,
     );
     return this.#started.add(server).address;
   }

@@ -6,6 +6,8 @@ import {
   bareHost,
   dialledHostForm,
   formOption,
+  hostIn,
+  hostInUrl,
   tcpListenForm,
 } from "../base/address_forms.ts";
 import { parseAddress } from "../net/address.ts";
@@ -34,6 +36,7 @@ import {
 } from "../base/options.ts";
 import { shuffled, systemRandom } from "../base/random.ts";
 import type { AccessOptions } from "../net/access/access.ts";
+import { sidecarHost } from "./sidecar_host.ts";
 import { Guard } from "../net/access/guard.ts";
 import {
   resolveRpcServerOptions,
@@ -90,7 +93,11 @@ export interface SidecarOptions {
   readonly namespace?: string;
   /** Routers of the cluster, `http://` or `https://`. The next one is used if one fails. */
   readonly routers: string | readonly string[];
-  /** Address for sources of the pod and other sidecars: `host:port`. @default "0.0.0.0:9091" */
+  /**
+   * Address for sources of the pod and other sidecars: `host:port`. Beyond loopback, the sidecar needs tokens and
+   * TLS, or the waivers of `settings.access`.
+   * @default "127.0.0.1:9091" with IPv6, or "0.0.0.0:9091" with tokens
+   */
   readonly grpcAddr?: string;
   /**
    * Address for metrics and health checks by HTTP: `host:port`; empty means off. The services of a
@@ -161,7 +168,7 @@ export interface SidecarSettings {
    * @default the runtime's authorities, and the certificate of `grpc.tls`
    */
   readonly dialTls?: ClientTlsOptions;
-  /** Who may call this sidecar, and its own token. @default every caller may do everything */
+  /** Who may call this sidecar, and its own token. @default no tokens, so only this machine may call */
   readonly access?: AccessOptions;
 }
 
@@ -209,11 +216,6 @@ export function resolveSidecarOptions(
   refuseUnknownOptions("settings", settings, settingNames);
   refuseUnknownConnectOptions("connect", settings.connect);
   const sidecarId = requiredString("sidecarId", options.sidecarId);
-  const grpcAddr = formOption(
-    "grpcAddr",
-    options.grpcAddr ?? anyHost,
-    tcpListenForm,
-  );
   const { routers, services = [] } = options;
   const list = typeof routers === "string" ? [routers] : [...routers ?? []];
   if (list.length === 0) {
@@ -223,16 +225,13 @@ export function resolveSidecarOptions(
   // All connections of a sidecar share one order.
   const { shuffle, ...connect } = settings.connect ?? {};
   const shuffles = booleanOption("settings.connect.shuffle", shuffle, false);
+  const guard = new Guard(settings);
   return {
     sidecarId,
     podName: options.podName ?? sidecarId,
     namespace: options.namespace ?? "default",
     routers: shuffles ? shuffled(list, systemRandom) : list,
-    grpcAddr,
-    httpAddr: httpAddrOf(options.httpAddr),
-    advertiseHost: options.advertiseHost === undefined
-      ? dialledHost(grpcAddr)
-      : formOption("advertiseHost", options.advertiseHost, dialledHostForm),
+    ...addressesOf(options, list, guard),
     services: podServices(services),
     serviceLabels: labelsOf("serviceLabels", options.serviceLabels),
     discovery: rangeOf(options.discovery),
@@ -257,11 +256,35 @@ export function resolveSidecarOptions(
     flow: flowOf(settings.flow),
     grpc: grpcOf(settings.grpc),
     connect,
-    guard: new Guard(settings),
+    guard,
   };
 }
 
-const anyHost = "0.0.0.0:9091";
+/** Throws InvalidArgument if other machines would reach the sidecar without protection. */
+function addressesOf(
+  options: SidecarOptions,
+  routers: readonly string[],
+  guard: Guard,
+): Pick<ResolvedSidecarOptions, "grpcAddr" | "httpAddr" | "advertiseHost"> {
+  const { advertiseHost: given } = options;
+  if (given !== undefined) {
+    formOption("advertiseHost", given, dialledHostForm);
+    guard.protect([{ option: "advertiseHost", address: hostInUrl(given) }]);
+  }
+  const grpcAddr = formOption(
+    "grpcAddr",
+    options.grpcAddr ?? `${sidecarHost(routers, given, guard.protection)}:9091`,
+    tcpListenForm,
+  );
+  const httpAddr = httpAddrOf(options.httpAddr);
+  guard.protect([
+    { option: "grpcAddr", address: grpcAddr },
+    ...httpAddr === ""
+      ? []
+      : [{ option: "httpAddr", address: httpAddr, isHttp: true }],
+  ]);
+  return { grpcAddr, httpAddr, advertiseHost: given ?? dialledHost(grpcAddr) };
+}
 
 /** Credit of a sidecar's sources does not expire. */
 function flowOf(flow: FlowOptions = {}): FlowOptions {
@@ -377,7 +400,7 @@ function exactlyOnceOf(
 
 /** The host of an address. Other pods cannot dial "every interface". */
 function dialledHost(grpcAddr: string): string {
-  const host = grpcAddr.slice(0, grpcAddr.lastIndexOf(":"));
+  const host = hostIn(grpcAddr);
   if (host !== "0.0.0.0" && host !== "[::]") return host;
   throw invalidArgument(
     "advertiseHost",

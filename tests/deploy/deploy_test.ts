@@ -38,7 +38,11 @@ edges: [clock -> wall]`,
     const applied = await ctl(["apply", "-f", pipeline], { env });
     assertEquals(applied.code, 0, applied.stderr);
     const get = async (path: string): Promise<string> => {
-      const response = await fetch(`http://${http}${path}`);
+      const response = await fetch(`http://${http}${path}`, {
+        headers: path === "/metrics"
+          ? { authorization: `Bearer ${token}` }
+          : {},
+      });
       const text = await response.text();
       assertEquals(response.status, 200, `${path}: ${text}`);
       return text;

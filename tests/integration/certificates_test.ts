@@ -65,6 +65,7 @@ function test(name: string, work: (setup: Setup) => Promise<void>): void {
           ],
           ...["--tls-cert", own.certFile, "--tls-key", own.keyFile],
           ...["--tls-ca", caFile, "--tls-client-ca", caFile],
+          ...["--metrics-token", "optional"],
         ]);
         const url = (await router.url()).replace("http:", "https:");
         const tlsOf: Setup["tlsOf"] = async (...args) => ({

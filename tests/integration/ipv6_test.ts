@@ -28,7 +28,7 @@ stages:
 edges: [hooks -> out, spans -> out]
 `;
 
-/** Starts a router after `setup`. Resolves with its warning, its reported addresses, and the ports that take connections. */
+/** Starts a router after `setup`. Resolves with its reported addresses, and the ports that take connections. */
 async function observed(
   setup: string,
   net: string,
@@ -42,7 +42,7 @@ async function observed(
       ${Deno.execPath()} run -q --allow-net${net} -RWES ${server} a.yaml \\
         --connector-hosts 0.0.0.0:8080,0.0.0.0:4317 ${flags} 2> log &
       until grep -q grpc= log; do kill -0 $! || { cat log; exit; }; sleep 0.05; done
-      grep -o 'To serve only.*\\|grpc=.*' log
+      grep -o 'grpc=.*' log
       for host in 127.0.0.1 ::1; do
         open=$host
         for port in 50051 50052 9464 8080 4317; do
@@ -58,9 +58,9 @@ async function observed(
 }
 
 const withRaft = "--advertise-addr 127.0.0.1:50052";
+const waived = `${withRaft} --tokens disabled --tls disabled`;
 const all = "50051 50052 9464 8080 4317";
 const released = [
-  "To serve only this machine, set --listen-addr 127.0.0.1:50051 --raft-addr 127.0.0.1:50052 --http-addr 127.0.0.1:9464",
   "grpc=0.0.0.0:50051 raft=0.0.0.0:50052 http=0.0.0.0:9464",
   `127.0.0.1 ${all}`,
 ];
@@ -69,7 +69,7 @@ Deno.test(
   "the default addresses and sources on 0.0.0.0 take IPv6 too, and are reported as before",
   { ignore },
   async () => {
-    assertEquals(await observed(":", "", withRaft), [
+    assertEquals(await observed(":", "", waived), [
       ...released,
       `::1 ${all}`,
     ]);
@@ -81,21 +81,37 @@ Deno.test(
   { ignore },
   async () => {
     const apart = "echo 1 > /proc/sys/net/ipv6/bindv6only";
-    assertEquals(await observed(apart, "", withRaft), [...released, "::1"]);
+    assertEquals(await observed(apart, "", waived), [...released, "::1"]);
     const net = `=${
       all.replace(/\d+/g, "0.0.0.0:$&").replaceAll(" ", ",")
     },127.0.0.1`;
-    assertEquals(await observed(":", net, withRaft), [...released, "::1"]);
+    assertEquals(await observed(":", net, waived), [...released, "::1"]);
   },
 );
 
-Deno.test("the flags of the warning end it, also without their ports", {
-  ignore,
-}, async () => {
-  const flags = "--listen-addr 127.0.0.1 --http-addr 127.0.0.1:9464";
-  assertEquals(await observed(":", "", flags), [
-    "grpc=127.0.0.1:50051 http=127.0.0.1:9464",
-    "127.0.0.1 50051 9464 8080 4317",
-    "::1 8080 4317",
-  ]);
-});
+Deno.test(
+  "without tokens, the default addresses take both loopback addresses",
+  { ignore },
+  async () => {
+    assertEquals(await observed(":", "", withRaft), [
+      "grpc=127.0.0.1:50051 raft=127.0.0.1:50052 http=127.0.0.1:9464",
+      `127.0.0.1 ${all}`,
+      `::1 ${all}`,
+    ]);
+  },
+);
+
+Deno.test(
+  "an address that the user wrote means only itself, also without its port",
+  {
+    ignore,
+  },
+  async () => {
+    const flags = "--listen-addr 127.0.0.1 --http-addr 127.0.0.1:9464";
+    assertEquals(await observed(":", "", flags), [
+      "grpc=127.0.0.1:50051 http=127.0.0.1:9464",
+      "127.0.0.1 50051 9464 8080 4317",
+      "::1 8080 4317",
+    ]);
+  },
+);

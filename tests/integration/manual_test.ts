@@ -23,11 +23,11 @@ import {
 Deno.test("a router runs with the permissions in the manual", async () => {
   const [grpc, http] = freePorts(2);
   const folder = await Deno.makeTempDir();
-  // Loopback replaces all interfaces, and the host of the services.
+  // Free ports replace the defaults, and loopback the host of the services.
   const command =
     (await blockUnder("docs/reference/operations.md", "Permissions"))
       .replace(
-        "0.0.0.0:50051,0.0.0.0:9464",
+        "127.0.0.1:50051,127.0.0.1:9464",
         `127.0.0.1:${grpc},127.0.0.1:${http}`,
       )
       .replace("10.0.0.7", "127.0.0.1")
@@ -185,6 +185,8 @@ Deno.test("the pipeline in a pod works as written, and its source continues when
   const folder = await clone();
   const printed = await new Shell(folder, {
     ...withCommand,
+    CONVEYOR_LISTEN_ADDR: `127.0.0.1:${ports[0]}`,
+    CONVEYOR_HTTP_ADDR: `127.0.0.1:${ports[1]}`,
     CONVEYOR_ROUTER: `http://127.0.0.1:${ports[0]}`,
   }).output(
     `trap 'kill -9 $(jobs -p)' EXIT\n${commands}\ndeno run -A pod.ts`,

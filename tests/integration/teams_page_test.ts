@@ -75,7 +75,9 @@ class Site extends AsyncDisposableStack {
   async refusals(): Promise<number> {
     let sum = 0;
     for (const address of this.#addresses.slice(6, 9)) {
-      const text = await (await fetch(`http://${address}/metrics`)).text();
+      const headers = { authorization: `Bearer ${this.token("ada")}` };
+      const text = await (await fetch(`http://${address}/metrics`, { headers }))
+        .text();
       sum += Number(/^conveyor_calls_without_role_total (\d+)/m.exec(text)![1]);
     }
     return sum;

@@ -18,14 +18,17 @@ testOrSkip(
   () =>
     inFolder(async (folder) => {
       const page = Deno.readTextFileSync(`${root}docs/learn/tutorial.md`);
+      const [grpc, http] = [freePort(), freePort()];
       await using tutorial = new Recipe(page, folder, {
         PATH: `${python.bin}:${withCommand.PATH}`,
         NO_COLOR: "1",
+        CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
+        CONVEYOR_HTTP_ADDR: `127.0.0.1:${http}`,
+        CONVEYOR_ROUTER: `127.0.0.1:${grpc}`,
       });
+      const ports = { "127.0.0.1:50051": grpc, "127.0.0.1:9464": http };
       for (const address of new Set(page.match(/127\.0\.0\.1:\d+/g))) {
-        const free = `127.0.0.1:${freePort()}`;
-        tutorial.replace(address, free);
-        if (address.endsWith(":50051")) tutorial.env.CONVEYOR_ROUTER = free;
+        tutorial.replace(address, `127.0.0.1:${ports[address] ?? freePort()}`);
       }
       tutorial.replace(/^python3 -m venv .*/m.exec(page)![0], "");
       // As in a terminal, `kill` then reaches all processes of a job.

@@ -2,6 +2,7 @@
  * All planted bugs: reverted fixes, and removed guards against loss, wrong values and leaks. Jobs of
  * `.ci/run all` must catch each of them.
  */
+import { addressMutants } from "./addresses.ts";
 import { alertMutants } from "./alerts.ts";
 import { clientMutants } from "./clients.ts";
 import { conditionInputMutants } from "./condition_inputs.ts";
@@ -66,6 +67,7 @@ export const mutants: readonly Mutant[] = [
   ...movedBranchMutants,
   ...neighbourMutants,
   ...leakMutants,
+  ...addressMutants,
   ...leftoverMutants,
   ...alertMutants,
   ...problemMutants,

@@ -161,7 +161,7 @@ function grpcReceiver(
           },
         });
       }
-      await server.listen(listen, "listen", withIpv6(listen));
+      await server.listen(listen, "listen", [withIpv6(listen)]);
     },
     renew(renewed) {
       credentials = new PortCredentials(renewed);

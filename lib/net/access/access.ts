@@ -17,14 +17,14 @@ import { optionNames } from "../../base/unknown_options.ts";
 
 /** Who may call a router or a sidecar, and its own token. */
 export interface AccessOptions {
-  /** The text of a tokens file. Without it, every caller may do everything. @default none */
+  /** The text of a tokens file. Without it, the process listens on loopback. @default none */
   readonly tokens?: string;
   /**
    * False while a cluster changes over to tokens: a call without its role is logged, and served.
    * @default true if `tokens` is set
    */
   readonly required?: boolean;
-  /** True if `/metrics` needs the token of a viewer. @default false */
+  /** True if `/metrics` needs the token of a viewer. @default true if tokens are required */
   readonly requiredForMetrics?: boolean;
   /** A token with the role `node`, or `sidecar` in a sidecar. It is sent to routers and sidecars, never to services. @default none */
   readonly nodeToken?: string;
@@ -59,7 +59,8 @@ export class Access {
   readonly isRequired: boolean;
   /** True if the operator has said that no caller needs a token. */
   readonly tokensDisabled: boolean;
-  readonly #isRequiredForMetrics: boolean;
+  /** Undefined if neither the operator nor the tokens decide it. */
+  #isRequiredForMetrics: boolean | undefined;
   /** A router sets them when it has its state. */
   facts: NameFacts = noFacts;
   /** A sidecar sets it. */
@@ -82,7 +83,14 @@ export class Access {
       throw notAccepted(`access.${name}`, 'needs "access.tokens" too');
     };
     this.isRequired = demand("required", this.hasTokens);
-    this.#isRequiredForMetrics = demand("requiredForMetrics", false);
+    this.#isRequiredForMetrics = options.requiredForMetrics === undefined
+      ? this.isRequired || undefined
+      : demand("requiredForMetrics", false);
+  }
+
+  /** Lets `/metrics` need a token, unless the operator has said otherwise. */
+  closeMetrics(): void {
+    this.#isRequiredForMetrics ??= true;
   }
 
   /** True if there is a tokens file. Without one, tokens are ignored. */

@@ -1,51 +1,77 @@
 // Pure
-/** Decides whether a process is open to other machines, and words the warning about it. */
+/** Decides where a router or sidecar listens by default, and whether other machines may reach it. */
 import { isLocalAddress } from "../../base/address_forms.ts";
+import { type ConveyorError, notAccepted, quote } from "../../base/errors.ts";
 
-/** The addresses that a process listens on. */
-export interface Listened {
-  readonly grpc: string;
-  readonly raft?: string | undefined;
-  readonly http?: string | undefined;
-}
-
+/** What protects a process. `disabled` is the operator's waiver. */
 export interface Protection {
-  readonly hasTls: boolean;
-  readonly tokens: "none" | "optional" | "required";
+  /** `on` with a tokens file, or if each client needs a certificate. */
+  readonly tokens: "on" | "off" | "disabled";
+  readonly tls: "on" | "off" | "disabled";
 }
 
-/** A warning with the flags to add. Undefined if the process is protected, or local. */
-export function exposureWarning(
-  { grpc, raft, http }: Listened,
-  { hasTls, tokens }: Protection,
-): string | undefined {
-  const lacks: string[] = [];
-  const flags: string[] = [];
-  // The HTTP port has no TLS, whatever the flags say.
-  if (!hasTls && [grpc, raft].some(isExposed)) {
-    lacks.push("TLS");
-    flags.push("--tls-cert (with --tls-key)");
-  }
-  const exposed = [grpc, raft, http].filter(isExposed);
-  if (tokens !== "required" && exposed.length > 0) {
-    lacks.push("tokens");
-    flags.push(tokens === "none" ? "--tokens-file" : "--tokens required");
-  }
-  if (lacks.length === 0) return undefined;
-  return `Listening beyond loopback without ${lacks.join(" and ")} ` +
-    `(${exposed.join(", ")}): add ${flags.join(" and ")}`;
+/** The settings that routers and sidecars share, as far as they protect. */
+export interface ProtectingSettings {
+  readonly grpc?: { readonly tls?: { readonly clientCa?: unknown } };
+  readonly access?: {
+    readonly tokens?: unknown;
+    readonly tokensDisabled?: boolean;
+    readonly tlsDisabled?: boolean;
+  };
 }
 
-/** The end of a router's warning: the flags that keep its ports, and close them to other machines. */
-export function loopbackAdvice({ grpc, raft, http }: Listened): string {
-  const flags = Object.entries({ listen: grpc, raft, http })
-    .filter(([, address]) => isExposed(address))
-    .map(([name, address]) =>
-      `--${name}-addr 127.0.0.1:${address!.split(":").at(-1)}`
+/** An address that a process listens on or advertises. */
+export interface Exposed {
+  /** The option that sets it. */
+  readonly option: string;
+  /** `host:port` or `unix:/path`. */
+  readonly address: string;
+  /** True for the HTTP port, which never has TLS. */
+  readonly isHttp?: boolean;
+}
+
+export function protectionOf({ grpc, access }: ProtectingSettings): Protection {
+  const stateOf = (setting: unknown, isDisabled: boolean | undefined) =>
+    setting !== undefined ? "on" : isDisabled ? "disabled" : "off";
+  const proof = access?.tokens ?? grpc?.tls?.clientCa;
+  return {
+    tokens: stateOf(proof, access?.tokensDisabled),
+    tls: stateOf(grpc?.tls, access?.tlsDisabled),
+  };
+}
+
+/**
+ * The host of an address that the operator has not set. The waiver of tokens has a use on loopback too, so it
+ * opens nothing alone.
+ */
+export function defaultHost({ tokens, tls }: Protection): string {
+  const servesOthers = tokens === "on" ||
+    tokens === "disabled" && tls !== "off";
+  return servesOthers ? "0.0.0.0" : "127.0.0.1";
+}
+
+/** InvalidArgument for the first address that other machines would reach without protection. */
+export function exposureRefusal(
+  addresses: readonly Exposed[],
+  { tokens, tls }: Protection,
+): ConveyorError | undefined {
+  for (const { option, address, isHttp } of addresses) {
+    const lacks = [
+      ...tokens === "off" ? ["tokens"] : [],
+      ...tls === "off" && !isHttp ? ["TLS"] : [],
+    ];
+    if (lacks.length === 0 || isLocalAddress(address)) continue;
+    const waivers = lacks.map((each) => `--${each.toLowerCase()} disabled`);
+    const options = lacks.map((each) => `${each.toLowerCase()}Disabled: true`);
+    return notAccepted(
+      option,
+      `${quote(address)} is beyond loopback, which needs ${
+        lacks.join(" and ")
+      }. Run "conveyor access init" once, and copy the folder of this role ` +
+        `to each machine as ./access. In a closed network, set ${
+          waivers.join(" ")
+        } instead (in a program, access: { ${options.join(", ")} })`,
     );
-  return `. To serve only this machine, set ${flags.join(" ")}`;
-}
-
-function isExposed(address: string | undefined): boolean {
-  return address !== undefined && !isLocalAddress(address);
+  }
+  return undefined;
 }

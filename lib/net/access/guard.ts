@@ -2,9 +2,9 @@
  * The certificates and tokens of one router or sidecar. Its servers and connections all get them
  * from here, so one call renews them everywhere.
  */
+import { isLocalAddress } from "../../base/address_forms.ts";
 import { systemClock } from "../../base/clock.ts";
 import { notAccepted } from "../../base/errors.ts";
-import { log } from "../../base/log.ts";
 import { requiredObject } from "../../base/options.ts";
 import { type Metric, single } from "../../monitor/sample.ts";
 import {
@@ -33,7 +33,12 @@ import {
   waiverOption,
 } from "./access.ts";
 import { CallGate, type LimitedCaller, type OtherCall } from "./call_gate.ts";
-import { exposureWarning, type Listened } from "./exposure.ts";
+import {
+  type Exposed,
+  exposureRefusal,
+  type Protection,
+  protectionOf,
+} from "./exposure.ts";
 import { refuseUnknownOptions } from "../../base/unknown_options.ts";
 
 /** New certificates and tokens for a running router or sidecar. An absent item stays as it is. */
@@ -59,6 +64,7 @@ export class Guard {
   readonly access: Access;
   /** Always has the current certificate and token, also in a shallow copy. */
   readonly dial: Dial;
+  readonly protection: Protection;
   readonly #gate: CallGate | undefined;
   readonly #servers: RpcServer[] = [];
   #grpc: RpcServerOptions;
@@ -76,6 +82,7 @@ export class Guard {
     if (grpc.tls !== undefined) requireServerTls(grpc.tls);
     waiverOption("tlsDisabled", access, { "tls.cert": grpc.tls });
     if (access?.nodeToken !== undefined) this.#setNodeToken(access.nodeToken);
+    this.protection = protectionOf({ grpc, ...access && { access } });
     this.#grpc = grpc;
     this.#dialTls = dialTls;
     this.dial = {
@@ -103,14 +110,22 @@ export class Guard {
     return server;
   }
 
-  /** Warns of unprotected addresses now, and of expiring certificates until `close`. `advice` is for a process without tokens. */
-  start(addresses: Listened, advice = ""): void {
-    const { isRequired, hasTokens } = this.access;
-    const warning = exposureWarning(addresses, {
-      hasTls: this.#grpc.tls !== undefined,
-      tokens: isRequired ? "required" : hasTokens ? "optional" : "none",
-    });
-    if (warning !== undefined) log.warn(hasTokens ? warning : warning + advice);
+  /** Throws InvalidArgument if other machines would reach one of the addresses without protection. */
+  protect(addresses: readonly Exposed[]): void {
+    const refusal = exposureRefusal(addresses, this.protection);
+    if (refusal !== undefined) throw refusal;
+    const { hasTokens, tokensDisabled } = this.access;
+    const isHttpExposed = addresses.some(({ address, isHttp }) =>
+      isHttp && !isLocalAddress(address)
+    );
+    // The certificates of clients do not guard the HTTP port.
+    if (isHttpExposed && !hasTokens && !tokensDisabled) {
+      this.access.closeMetrics();
+    }
+  }
+
+  /** Warns of expiring certificates until `close`. */
+  start(): void {
     this.#checkExpiries();
     if (this.#expiries.length === 0) return;
     this.#reminder = setInterval(() => this.#checkExpiries(), expiryReminderMs);

@@ -103,31 +103,29 @@ export class RpcServer implements AsyncDisposable {
    * Listens on `address`, in the form `host:port`, `[ipv6]:port` or `unix:/path`. Port 0 selects a
    * free port. `option` is the name of the option with this address, for errors. Resolves with the
    * address to dial. Rejects with Unavailable if the address is in use, and with InvalidArgument if
-   * it is malformed. `socketAddress` is bound in place of `address`, and must include it.
+   * it is malformed. `sockets` are bound in place of `address`, and must include it.
    */
   async listen(
     address: string,
     option = "address",
-    socketAddress = address,
+    sockets: readonly string[] = [address],
   ): Promise<string> {
     warnAboutRelease();
     formOption(option, address, listenForm);
     if (address.startsWith("unix:")) {
       await removeStaleSocket(address.slice("unix:".length));
     }
-    const port = this.#port = await new Promise<number>((resolve, reject) => {
-      this.#server.bindAsync(
-        socketAddress,
-        this.#credentials,
-        (error, bound) => {
+    for (const socket of sockets) {
+      this.#port = await new Promise<number>((resolve, reject) => {
+        this.#server.bindAsync(socket, this.#credentials, (error, bound) => {
           if (error === null) resolve(bound);
           else reject(bindError(option, address, error));
-        },
-      );
-    });
+        });
+      });
+    }
     return address.startsWith("unix:")
       ? address
-      : address.replace(/\d+$/, String(port));
+      : address.replace(/\d+$/, String(this.#port));
   }
 
   /** Asks the present clients to connect again, so that a balancer can move them. No call is refused or ended. */

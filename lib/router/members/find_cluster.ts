@@ -21,7 +21,7 @@ import { firstState, joinedAs, type Membership } from "../membership.ts";
 import {
   ownAddressOf,
   type ResolvedRouterOptions,
-  socketAddress,
+  socketsOf,
 } from "../router_options.ts";
 import { Arrival } from "./arrival.ts";
 import { foundingCalls } from "./founding_calls.ts";
@@ -104,12 +104,16 @@ export async function openWaitingPorts(
   open.defer(() => server.close(0));
   server.add(foundingService, { greet: (request) => arrival.greet(request) });
   server.add(raftService, { exchange: noMember });
-  await server.listen(raftAddr, "raftAddr", socketAddress(options, "raftAddr"));
+  await server.listen(
+    raftAddr,
+    "raftAddr",
+    await socketsOf(options, "raftAddr"),
+  );
   if (httpAddr !== "") {
     const unready = () => `the router waits for its cluster: ${arrival.reason}`;
     const content = { metrics: [], unready };
-    const bound = socketAddress(options, "httpAddr");
-    open.use(await HttpServer.listen(httpAddr, content, "httpAddr", bound));
+    const sockets = await socketsOf(options, "httpAddr");
+    open.use(await HttpServer.listen(httpAddr, content, "httpAddr", sockets));
   }
   return open.move();
 }

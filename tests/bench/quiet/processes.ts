@@ -48,6 +48,7 @@ export function planIn(folder: string): Plan {
       ...["--http-addr", `127.0.0.1:${httpPort}`],
       ...["--tls-cert", tlsFile("server.pem")],
       ...["--tls-key", tlsFile("server.key"), "--tls-ca", tlsFile("ca.pem")],
+      ...["--metrics-token", "optional"],
       ...["--tokens-file", `${folder}/tokens`],
       ...["--node-token-file", `${folder}/node-token`],
     ];

@@ -27,6 +27,8 @@ export async function followReadme(
     PATH: `${folder}/tools`,
     HOME: home,
     DENO_DIR: `${home}/.cache/deno`,
+    CONVEYOR_LISTEN_ADDR: `127.0.0.1:${grpc}`,
+    CONVEYOR_HTTP_ADDR: `127.0.0.1:${http}`,
     CONVEYOR_ROUTER: `http://127.0.0.1:${grpc}`,
   });
   let printed = await user.shell(`curl() { cp "${weatherCsv}" .; }`);

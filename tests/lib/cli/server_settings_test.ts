@@ -35,9 +35,6 @@ Deno.test("the defaults in the help of a router are the real ones", async () => 
   const { settings, ...options } = await optionsOf(...flags);
   assertEquals(options, {
     nodeId: 1,
-    grpcAddr: "0.0.0.0:50051",
-    raftAddr: "0.0.0.0:50052",
-    httpAddr: "0.0.0.0:9464",
     peers: {},
     join: [],
     founders: [],
@@ -74,10 +71,14 @@ Deno.test("every setting of a router has unique names", () => {
 
 Deno.test("routerNeeds() are the addresses, the peers and the data directory", () => {
   assertEquals(routerNeeds(configOf()), {
-    net: ["0.0.0.0:50051", "0.0.0.0:9464"],
+    net: ["127.0.0.1:50051", "127.0.0.1:9464"],
     read: ["./data"],
     write: ["./data"],
   });
+  assertEquals(routerNeeds(configOf("--tokens-file", "t")).net, [
+    "0.0.0.0:50051",
+    "0.0.0.0:9464",
+  ]);
   assertEquals(
     routerNeeds(configOf(
       ...["-l", "unix:/run/r", "--http-addr", "off", "--data-dir", "/srv"],

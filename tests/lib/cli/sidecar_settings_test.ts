@@ -1,4 +1,4 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { Configuration } from "../../../lib/cli/configuration.ts";
 import { readEnvironment } from "../../../lib/cli/resolve_config.ts";
 import {
@@ -33,6 +33,8 @@ function optionsOf(
   );
 }
 
+const waivers = { CONVEYOR_TOKENS: "disabled", CONVEYOR_TLS: "disabled" };
+
 Deno.test("toSidecarOptions() reads the variables that pods set", async () => {
   const options = await optionsOf({
     SIDECAR_ID: "pod-7",
@@ -40,6 +42,7 @@ Deno.test("toSidecarOptions() reads the variables that pods set", async () => {
     NAMESPACE: "shop",
     CLUSTER_ENDPOINT: "http://10.0.0.1:50051,10.0.0.2:50051",
     GRPC_PORT: "9095",
+    ...waivers,
     HEARTBEAT_INTERVAL_SECS: "2",
     LOCAL_SERVICES: "shop=source,enrich=transform@localhost:50061",
   });
@@ -66,7 +69,7 @@ Deno.test("toSidecarOptions() reads the variables that pods set", async () => {
 
 Deno.test("toSidecarOptions() uses the name of the pod and port 9091 by default", async () => {
   const { sidecarId, grpcAddr } = await optionsOf({ POD_NAME: "orders-0" });
-  assertEquals([sidecarId, grpcAddr], ["orders-0", "0.0.0.0:9091"]);
+  assertEquals([sidecarId, grpcAddr], ["orders-0", "127.0.0.1:9091"]);
 });
 
 Deno.test("toSidecarOptions() names a missing or invalid variable", async () => {
@@ -105,13 +108,12 @@ Deno.test("the defaults in the help of a sidecar are the real ones", async () =>
   const { grpcAddr, heartbeatIntervalMs, drainTimeoutMs, namespace } =
     resolveSidecarOptions({
       sidecarId: "a",
-      routers: "http://a:1",
-      advertiseHost: "a",
+      routers: "http://localhost:1",
     });
   assertEquals(
     { grpcAddr, heartbeatIntervalMs, drainTimeoutMs, namespace },
     {
-      grpcAddr: "0.0.0.0:9091",
+      grpcAddr: "127.0.0.1:9091",
       heartbeatIntervalMs: 5_000,
       drainTimeoutMs: 10_000,
       namespace: "default",
@@ -142,7 +144,11 @@ Deno.test("sidecarNeeds() are its address, the routers, its services, and this h
 });
 
 Deno.test("toSidecarOptions() listens on IPv6 for a pod with such an address", async () => {
-  const options = await optionsOf({ SIDECAR_ID: "a", POD_IP: "fd00::7" });
+  const options = await optionsOf({
+    SIDECAR_ID: "a",
+    POD_IP: "fd00::7",
+    ...waivers,
+  });
   assertEquals(options.grpcAddr, "[::]:9091");
 });
 
@@ -162,7 +168,7 @@ Deno.test("toSidecarOptions() reads the labels, the group and the version of a s
 });
 
 Deno.test("sidecars begin at different routers only with CONVEYOR_SHUFFLE", async () => {
-  const pod = { SIDECAR_ID: "pod", CLUSTER_ENDPOINT: "a:1,b:1" };
+  const pod = { SIDECAR_ID: "pod", CLUSTER_ENDPOINT: "a:1,b:1", ...waivers };
   const firstRouters = (options: SidecarOptions) => {
     const first = () => resolveSidecarOptions(options).routers[0];
     return new Set(withSeed(1, () => Array.from({ length: 12 }, first)));
@@ -172,4 +178,23 @@ Deno.test("sidecars begin at different routers only with CONVEYOR_SHUFFLE", asyn
     firstRouters(await optionsOf({ ...pod, CONVEYOR_SHUFFLE: "true" })),
     new Set(["http://a:1", "http://b:1"]),
   );
+});
+
+Deno.test("a sidecar that other machines must reach needs more than its own token", async () => {
+  for (
+    const variables of [
+      { POD_IP: "10.0.0.7" },
+      { CLUSTER_ENDPOINT: "10.0.0.1:50051" },
+      { CONVEYOR_LISTEN_HOST: "0.0.0.0", POD_IP: "127.0.0.1" },
+      { CONVEYOR_HTTP_ADDR: "0.0.0.0:9464" },
+    ]
+  ) {
+    const options = await optionsOf({ SIDECAR_ID: "a", ...variables });
+    const settings = { access: { nodeToken: "own" } };
+    assertThrows(
+      () => resolveSidecarOptions({ ...options, settings }),
+      ConveyorError,
+      "is beyond loopback, which needs tokens",
+    );
+  }
 });

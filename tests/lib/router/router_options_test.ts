@@ -42,6 +42,10 @@ Deno.test("resolveRouterOptions() names the invalid option, and the one that it 
 });
 
 Deno.test("resolveRouterOptions() allows two free ports, and ignores the address of a server that does not listen", () => {
-  resolveRouterOptions({ grpcAddr: "a:0", httpAddr: "a:0" });
-  resolveRouterOptions({ grpcAddr: "a:1", raftAddr: "a:1", httpAddr: "" });
+  resolveRouterOptions({ grpcAddr: "[::1]:0", httpAddr: "[::1]:0" });
+  resolveRouterOptions({
+    grpcAddr: "[::1]:1",
+    raftAddr: "[::1]:1",
+    httpAddr: "",
+  });
 });
