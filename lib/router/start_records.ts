@@ -114,6 +114,8 @@ export interface StartedRecords {
   readonly state: State;
 }
 
+type LaterParts = Partial<{ flow: Flow; pulls: PullSupervisor }>;
+
 const time = { clock: systemClock, scheduler: systemScheduler };
 
 export async function startRecords(
@@ -125,8 +127,8 @@ export async function startRecords(
   const { replicated, store: { identity } } = node;
   const { state, metadata } = replicated;
   // The targets work while their files are still opened, and so before there are pulls.
-  const later: { pulls?: PullSupervisor } = {};
-  const targets = await openTargets(options, node, started, () => later.pulls);
+  const later: LaterParts = {};
+  const targets = await openTargets(options, node, started, later);
   const { channels, directory, letters, keys, placement } = targets;
   const producers = new DistantProducers(node, channels, dial);
   const rates = started.add(new ClusterRates(node, targets.peers));
@@ -134,12 +136,13 @@ export async function startRecords(
     new GroupRoutes(replicated, directory, targets.peers),
   );
   const spans = exporterOf("router", nodeId);
-  const flow: Flow = new Flow({
+  const flow: Flow = later.flow = new Flow({
     ...time,
     services: directory,
     groups,
     deadLetters: letters,
     keys,
+    otherKeys: placement?.otherKeys,
     producers,
     rates: options.local ? undefined : rates,
     noteTurn: new StoredTurns(replicated, () =>
@@ -305,7 +308,7 @@ async function openTargets(
     ResolvedRouterOptions,
   node: StartedNode,
   started: StartedParts,
-  pulls: () => PullSupervisor | undefined,
+  later: LaterParts,
 ) {
   const { replicated, store: { identity } } = node;
   const channels = started.add(
@@ -340,7 +343,7 @@ async function openTargets(
     readSecrets: (written: Readonly<Record<string, string>>) =>
       functionSecrets(written, grants),
     workers,
-    leaseLeftMs: (id: string) => pulls()?.leaseLeftMs(id) ?? 0,
+    leaseLeftMs: (id: string) => later.pulls?.leaseLeftMs(id) ?? 0,
     peers: local ? undefined : peers,
     cursors: replicatedCursors(replicated),
     gaps: new ReplicatedGaps(replicated),
@@ -351,13 +354,11 @@ async function openTargets(
         stageId,
         peers.members,
       ),
-    registry: () => replicated.state,
     feedOf: (stage: StageName): MirrorFeed =>
       feedOf(host, replicated.state, stage),
     ...stageSurroundings(replicated),
   };
-  const { messageBytesMax } = dial;
-  const pullsChanged = (): void => pulls()?.changed();
+  const pullsChanged = (): void => later.pulls?.changed();
   const keys = started.add(
     new DedupeFiles(dataDir, replicated.state, () => peers.members.length || 1),
   );
@@ -369,12 +370,13 @@ async function openTargets(
       files: keys,
       written: founders.length > 0 ? written : undefined,
       hosted: () => hosted,
+      flow: () => later.flow!,
       pullsChanged,
     }),
   );
   const hosted: HostedStages = started.add(
     new HostedStages(
-      { ...host, messageBytesMax, pullsChanged },
+      { ...host, messageBytesMax: dial.messageBytesMax, pullsChanged },
       placement?.relay,
     ),
   );

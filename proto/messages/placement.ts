@@ -59,6 +59,15 @@ export interface StagePlacementMethods {
     response: FetchKeysResponse;
     kind: "unary";
   };
+  /**
+   * Asks about the keys that the calling router wants to pass at a dedupe
+   * stage.
+   */
+  claimKeys: {
+    request: ClaimKeysRequest;
+    response: ClaimKeysResponse;
+    kind: "unary";
+  };
   /** Reserves a part of a stage's rate at the leader. Sidecars call it too. */
   reserveRate: {
     request: ReserveRateRequest;
@@ -242,6 +251,47 @@ export interface FetchKeysRequest {
 
 /** The called router has the keys. */
 export type FetchKeysResponse = object;
+
+/** Keys that are new to a dedupe stage of the calling router. */
+export interface ClaimKeysRequest {
+  /** Id of the pipeline. */
+  pipelineId: string;
+  /**
+   * When the pipeline was created. A pipeline that was created again has other
+   * keys.
+   */
+  createdAtMs: number;
+  /** Id of the stage. */
+  stageId: string;
+  /**
+   * Id of the calling node. If two routers claim a key at once, the lower id
+   * goes first.
+   */
+  nodeId: number;
+  /** The digests of the keys, 16 bytes each. */
+  digests: Uint8Array;
+}
+
+/** The claimed keys that are not new to the called router. */
+export interface ClaimKeysResponse {
+  /** The keys that it remembers. */
+  known: KnownKey[];
+  /**
+   * The positions of the keys that it has in flight. The caller asks again
+   * later.
+   */
+  busy: number[];
+}
+
+/** A key whose first record has arrived. */
+export interface KnownKey {
+  /** Its position in the request, from 0. */
+  position: number;
+  /** A hash of the id of that record. */
+  owner: number;
+  /** Time since the record arrived. */
+  ageMs: number;
+}
 
 /** Records that wait for the rate of their stage. */
 export interface ReserveRateRequest {

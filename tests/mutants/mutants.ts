@@ -23,6 +23,7 @@ import { memberMutants } from "./members.ts";
 import { mirrorMutants } from "./mirrors.ts";
 import type { Mutant } from "./mutant.ts";
 import { cutoverMutants } from "./cutover.ts";
+import { dedupeMutants } from "./dedupe.ts";
 import { mysqlCutoverMutants } from "./mysql_cutover.ts";
 import { neighbourMutants } from "./neighbours.ts";
 import { problemMutants } from "./problems.ts";
@@ -83,4 +84,5 @@ export const mutants: readonly Mutant[] = [
   ...wholeMutants,
   ...cutoverMutants,
   ...mysqlCutoverMutants,
+  ...dedupeMutants,
 ];

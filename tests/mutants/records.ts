@@ -501,14 +501,6 @@ export const recordMutants: readonly Mutant[] = [{
     to: "chosen && !infersTypes",
   }],
 }, {
-  name: "apply is silent about a dedupe stage behind a port of each router",
-  job: "lib/plan/dedupe_checks",
-  edits: [{
-    file: "lib/hosting/placement/source_spreads.ts",
-    from: "facts.listens !== undefined",
-    to: "false",
-  }],
-}, {
   name: "two paths bring a producer's key to one service",
   job: "integration/shared_keys",
   edits: [{

@@ -26,6 +26,8 @@ export interface Asking {
   readonly signal?: AbortSignal;
   /** For a steady flow of calls. @default a spare connection, or a new one */
   readonly channels?: ChannelPool;
+  /** True to call a router even if its lease has just expired. */
+  readonly includeExpired?: boolean;
 }
 
 export class Peers {
@@ -72,10 +74,11 @@ export class Peers {
     nodeId: number,
     method: Method<Request, Response, "unary">,
     request: MessageInit<Request>,
-    { timeoutMs, signal = this.#closing.signal, channels }: Asking,
+    { timeoutMs, signal = this.#closing.signal, channels, includeExpired }:
+      Asking,
   ): Promise<Response> {
     const answer = await (channels ?? this.#spares).call(
-      this.#urlOf(nodeId),
+      this.#urlOf(nodeId, includeExpired),
       rawMethod(method),
       method.request.encode(request),
       { signal, timeoutMs },
@@ -109,8 +112,8 @@ export class Peers {
     return this.#spares.close();
   }
 
-  #urlOf(nodeId: number): string {
-    const url = otherRouters(this.#place).get(nodeId);
+  #urlOf(nodeId: number, includeExpired = false): string {
+    const url = otherRouters(this.#place, { includeExpired }).get(nodeId);
     const obstacle = url === undefined
       ? `the cluster has no contact with router ${nodeId}`
       : forbiddenAddress(url);

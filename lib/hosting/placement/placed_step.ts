@@ -20,7 +20,6 @@ export const placedSteps = [
   "remove",
   "recopy",
   "findTime",
-  "sourceState",
 ] as const;
 
 /** The stage of the plan whose routers run a step. With `home`, the step needs their files. */

@@ -19,6 +19,7 @@ import { ownSharers } from "./cluster_check.ts";
 import { seesMark } from "./folder_marks.ts";
 import type { KeyExchange } from "./key_exchange.ts";
 import { askMs } from "./limits.ts";
+import type { OtherKeys } from "./other_keys.ts";
 import { placedSteps } from "./placed_step.ts";
 import { checkStages } from "./stage_checks.ts";
 import { lackOf } from "./stage_needs.ts";
@@ -30,6 +31,7 @@ export interface PlacementParts {
   readonly hosted: HostedStages;
   readonly relay: StageRelay;
   readonly keys: KeyExchange;
+  readonly otherKeys: OtherKeys;
 }
 
 export type PlacementHandlers = Omit<
@@ -38,7 +40,7 @@ export type PlacementHandlers = Omit<
 >;
 
 export function placementHandlers(
-  { replicated, host, hosted, relay, keys }: PlacementParts,
+  { replicated, host, hosted, relay, keys, otherKeys }: PlacementParts,
 ): PlacementHandlers {
   return {
     async checkStages(request) {
@@ -78,8 +80,11 @@ export function placementHandlers(
     callStage: (request, { signal }) =>
       relay.answer(request, signal, hosted, host),
     async *getKeys(request) {
-      for (const entries of keys.entries(request)) yield { entries };
+      for (const entries of keys.tableOf(request)?.copies() ?? []) {
+        yield { entries };
+      }
     },
+    claimKeys: (request) => otherKeys.answer(request),
     async fetchKeys({ nodeId }, { signal }) {
       // The caller may have registered just now.
       await inTime(askMs, replicated.upToDate(signal).catch(() => {}));

@@ -5,6 +5,7 @@ import type { DedupeFiles } from "../stages/dedupe_files.ts";
 import type { HostedStages } from "../stages/hosted_stages.ts";
 import { KeyExchange } from "./key_exchange.ts";
 import { registeredLookMs } from "./limits.ts";
+import { OtherKeys, type OtherKeysParts } from "./other_keys.ts";
 import {
   type PlacementHandlers,
   placementHandlers,
@@ -14,7 +15,9 @@ import { StageRelay } from "./stage_relay.ts";
 import type { WrittenFiles } from "./written_files.ts";
 
 export interface RouterPlacementParts
-  extends Pick<StagePlacesParts, "host" | "pullsChanged"> {
+  extends
+    Pick<StagePlacesParts, "host" | "pullsChanged">,
+    Pick<OtherKeysParts, "flow"> {
   readonly replicated: ReplicatedState;
   readonly files: DedupeFiles;
   /** Absent if no router is removed without an operator. */
@@ -27,6 +30,7 @@ export class RouterPlacement {
   readonly places: StagePlaces;
   readonly relay: StageRelay;
   readonly keys: KeyExchange;
+  readonly otherKeys: OtherKeys;
   readonly #parts: RouterPlacementParts;
   readonly #closing = new AbortController();
   #offering: Promise<void> | undefined;
@@ -40,15 +44,23 @@ export class RouterPlacement {
     });
     this.relay = new StageRelay(this.places, peers, state, parts.written);
     this.keys = new KeyExchange({ nodeId, state, peers, files });
+    this.otherKeys = new OtherKeys({
+      ...parts,
+      nodeId,
+      peers,
+      leaseLeftMs: (id) => parts.host.leaseLeftMs?.(id) ?? 0,
+      tableOf: (stage) => this.keys.tableOf(stage),
+    });
   }
 
   get handlers(): PlacementHandlers {
-    const { relay, keys } = this;
+    const { relay, keys, otherKeys } = this;
     return placementHandlers({
       ...this.#parts,
       hosted: this.#parts.hosted(),
       relay,
       keys,
+      otherKeys,
     });
   }
 
@@ -67,6 +79,7 @@ export class RouterPlacement {
       places.close(),
       relay.close(),
       keys.close(),
+      this.otherKeys.close(),
       this.#offering,
     ]);
   }

@@ -1,5 +1,4 @@
 /** The driver of one stage in a Worker, from its start to its end. No secret leaves it in a log line or an error. */
-import type { SelectedFrom } from "../../metadata/state/selection.ts";
 import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import type { LateCause } from "../../base/gateway.ts";
@@ -79,8 +78,6 @@ export interface ConnectorHost extends Pick<FunctionHost, "readSecrets"> {
   readonly keyOrigins?: (stage: StageName) => KeyOrigins | undefined;
   /** The routers that have the files of a stored stage. */
   readonly homeOf?: (stage: StageName) => readonly number[] | undefined;
-  /** The services that are registered now. */
-  readonly registry?: () => SelectedFrom;
   readonly workers: ConnectorWorkers;
   readonly values: ValueCounts;
   readonly omissions?: Omissions;

@@ -3,15 +3,12 @@
  * and checkpoints that the stages select.
  */
 import { ServiceType } from "../../../proto/messages/common.ts";
-import {
-  type ServiceSelector,
-  StageType,
-} from "../../../proto/messages/router.ts";
+import { StageType } from "../../../proto/messages/router.ts";
 import type { Checkpoint, Pipeline } from "../../../proto/messages/state.ts";
 import type { CheckpointsView } from "./checkpoints.ts";
 import type { GroupsView } from "./groups.ts";
 import { outlineOf, type StageOutline } from "./pipeline_outline.ts";
-import { sharesOf, sourceIdFor } from "./pull_shares.ts";
+import { sourceIdFor } from "./pull_shares.ts";
 import type { PipelinesView } from "./pipelines.ts";
 import {
   matchesQuery,
@@ -77,19 +74,6 @@ export function pulledSources(from: SelectedFrom): RegisteredService[] {
     }
   }
   return [...found.keys()].sort().map((id) => found.get(id)!);
-}
-
-/** True if the selected services are replicas of one pulled source, which has one partition. */
-export function hasOnePuller(
-  from: SelectedFrom,
-  { serviceName, groupId = "", labels }: ServiceSelector,
-): boolean {
-  const sources = sourcesOf(from, { service: serviceName, groupId, labels });
-  return new Set(sources.map(sourceIdFor)).size === 1 &&
-    sources.every((each) =>
-      each.identity.capabilities.includes(pullCapability) &&
-      sharesOf(each) === 1
-    );
 }
 
 /** The known ids of the sources whose records a pipeline takes, sorted. */

@@ -221,7 +221,8 @@ export const methodNames: Readonly<
   "conveyor.cluster.StagePlacement": {
     ReserveRate: byStoredPipeline,
     ...allOf(clusterWide, "CheckStages", "FindSharers", "SeeMark", "RunStep"),
-    ...allOf(clusterWide, "CallStage", "GetKeys", "FetchKeys", "GetGroupCalls"),
+    ...allOf(clusterWide, "CallStage", "GetGroupCalls"),
+    ...allOf(clusterWide, "GetKeys", "FetchKeys", "ClaimKeys"),
   },
   "conveyor.cluster.Founding": allOf(clusterWide, "Greet", "Join"),
   "conveyor.cluster.RaftTransport": allOf(

@@ -130,6 +130,7 @@ export const methodRoles: Readonly<
     CallStage: nodes,
     GetKeys: nodes,
     FetchKeys: nodes,
+    ClaimKeys: nodes,
     ReserveRate: sidecars,
     GetGroupCalls: nodes,
   },

@@ -50,6 +50,18 @@ export class KeyTable {
       : this.#view.getUint32(place * entryBytes + ownerAt, true);
   }
 
+  /** As `ownerOf`, with the time since the key was added. */
+  entryOf(
+    digest: Digest,
+    nowMs: number,
+  ): { readonly owner: number; readonly ageMs: number } | undefined {
+    const place = this.#find(digest, nowMs), at = place * entryBytes;
+    return place === none ? undefined : {
+      owner: this.#view.getUint32(at + ownerAt, true),
+      ageMs: Math.max(0, nowMs - timeOfEntry(this.#view, at)),
+    };
+  }
+
   add(digest: Digest, owner: number, nowMs: number): void {
     const place = this.#makeRoom(nowMs);
     const at = place * entryBytes;

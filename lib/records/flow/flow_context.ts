@@ -19,6 +19,7 @@ import type {
   GroupsPort,
   KeyPort,
   OffsetPort,
+  OtherKeysPort,
   ServiceDirectory,
 } from "./ports.ts";
 import type { Failure } from "./failure.ts";
@@ -62,6 +63,8 @@ export interface FlowPorts {
   readonly offsets: OffsetPort;
   /** Without this port, each version of a dedupe stage starts without keys. */
   readonly keys?: KeyPort;
+  /** Undefined if no other router can join. */
+  readonly otherKeys?: OtherKeysPort | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly scheduler: Scheduler;

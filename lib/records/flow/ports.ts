@@ -9,6 +9,7 @@
 import type { LateCause } from "../../base/gateway.ts";
 import type { RetryPolicy } from "../../base/retry.ts";
 import type { Lease } from "../../metadata/consensus/node_lease.ts";
+import type { KeyAnswer, KeyQuestion } from "../dedupe/key_questions.ts";
 import type { KeyLimits, KeyTable } from "../dedupe/key_table.ts";
 import type { ServiceSelection } from "../pipeline/types.ts";
 import type { SequenceRange } from "./acks/refused_records.ts";
@@ -261,6 +262,13 @@ export interface KeyMemory {
 export interface KeyPort {
   /** The memory that all versions of a stage share. It gets these limits. */
   memoryOf(pipelineId: string, stageId: string, limits: KeyLimits): KeyMemory;
+}
+
+/** The keys that other routers have for a dedupe stage. */
+export interface OtherKeysPort {
+  readonly hasOthers: boolean;
+  /** Resolves with the answer of each router. Rejects if the records must wait for a router. */
+  ask(question: KeyQuestion): PromiseLike<readonly KeyAnswer[]>;
 }
 
 /** The committed progress of a partition. Every router knows it, and it survives a restart. */

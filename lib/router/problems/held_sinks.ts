@@ -50,12 +50,12 @@ export class HeldSinks {
   }
 }
 
-/** Undefined if the stage does not wait for its service, but for a blocked record or for the store of dead letters. */
+/** Undefined if the stage does not wait for its service, but for a blocked record, another router, or the store of dead letters. */
 function wayToPart(
-  { settings, deadLetters }: StageRun,
+  { settings, deadLetters, dedupe }: StageRun,
   { nextStep }: Finding,
 ): string | undefined {
-  if (settings.onUnavailable !== "block" || deadLetters.trouble) {
+  if (settings.onUnavailable !== "block" || deadLetters.trouble || dedupe) {
     return undefined;
   }
   if (nextStep?.startsWith(advice.blocked.text)) return undefined;

@@ -34,6 +34,13 @@ export const placementWalks: readonly Walk[] = [{
     });
     assertEquals(await here.stream(methods.getKeys, [stage]), []);
     await here.answers(methods.fetchKeys, { nodeId: 1 });
+    const claim = { ...stage, nodeId: 1, digests: new Uint8Array(16) };
+    await there.answers(methods.claimKeys, claim, { known: [], busy: [] });
+    await here.refuses(Code.FailedPrecondition, methods.claimKeys, stage);
+    await here.refuses(Code.InvalidArgument, methods.claimKeys, {
+      ...claim,
+      digests: new Uint8Array(3),
+    });
     const waiting = { ...stage, rate: 5, records: 1 };
     await there.answers(methods.reserveRate, waiting, {
       records: 1,

@@ -17,7 +17,7 @@ export async function applyUnique(
   ]);
 }
 
-/** Each router has its own keys. At each step it gets all earlier keys again, and a new one. */
+/** Each router gets other keys. At each step it gets all earlier keys again, and a new one. */
 export async function assertUnique(
   { database: { sql }, keyPorts }: Update,
   step: number,

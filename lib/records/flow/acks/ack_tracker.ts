@@ -7,6 +7,7 @@
 import { grown } from "../../../../proto/record_ids.ts";
 import { slotsAtFirst } from "../../limits.ts";
 import { invariant } from "../../../base/invariant.ts";
+import type { CompiledStage } from "../../pipeline/types.ts";
 import type { Budget, SourceAccount } from "./budget.ts";
 import type { Fence } from "./fence.ts";
 import {
@@ -166,6 +167,12 @@ export class AckTracker implements EntryOwner {
   watch(slot: number, watcher: Watcher): void {
     this.#marks[slot]! |= watchedMark;
     this.watched.add(slot, watcher);
+  }
+
+  /** One branch of a record waits at each of these dedupe stages. Tells its watchers if it has no other branch. */
+  waitsAt(slot: number, stages: readonly CompiledStage[]): void {
+    if (this.#branches[slot] !== stages.length) return;
+    this.watched.waitsAt(slot, stages, !(this.#marks[slot]! & removedMark));
   }
 
   /** Settles one branch of a record. */

@@ -13,6 +13,8 @@ export interface Watcher {
   readonly duplicates?: { readonly slots: ReadonlySet<number> } | undefined;
   /** The record has ended at this stage without arriving: it is a dead letter, dropped or skipped. */
   missed(stage: CompiledStage): void;
+  /** All branches that are left of the record wait at these dedupe stages. `isKept` is false if it will be rejected. */
+  waitsAt(stages: readonly CompiledStage[], isKept: boolean): void;
   /** The record is settled or rejected. The watcher must leave all work on other records to `later`. */
   ended(isSettled: boolean): void;
 }
@@ -45,6 +47,16 @@ export class WatchedRecords {
   missed(slot: number, stage: CompiledStage): void {
     for (let each = this.#watchers[slot]; each; each = each.earlier) {
       each.missed(stage);
+    }
+  }
+
+  waitsAt(
+    slot: number,
+    stages: readonly CompiledStage[],
+    isKept: boolean,
+  ): void {
+    for (let each = this.#watchers[slot]; each; each = each.earlier) {
+      each.waitsAt(stages, isKept);
     }
   }
 

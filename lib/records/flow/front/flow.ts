@@ -11,6 +11,12 @@ import { CallHold } from "../call_hold.ts";
 import { BlockView } from "../block_view.ts";
 import { CallLedger } from "../call_ledger.ts";
 import type { InboundBatch } from "../acks/inbound_batch.ts";
+import {
+  answerAbout,
+  type KeyAnswer,
+  type KeyQuestion,
+} from "../../dedupe/key_questions.ts";
+import type { KeyTable } from "../../dedupe/key_table.ts";
 import { housekeepingMs } from "../../limits.ts";
 import type { CompiledPipeline } from "../../pipeline/types.ts";
 import { log } from "../../../base/log.ts";
@@ -23,6 +29,7 @@ import { type FlowOptions, resolveFlowOptions } from "../flow_options.ts";
 import { type PipelineReport, reportOf } from "./flow_report.ts";
 import { stageErrorsOf } from "../stages/stage_errors.ts";
 import { OffsetCommitter } from "../acks/offset_committer.ts";
+import { endCrossedWaits } from "../pipelines/crossed_waits.ts";
 import { Pipelines } from "../pipelines/pipelines.ts";
 import { OpenWrites } from "../open_writes.ts";
 import { Repairer } from "../admission/repairer.ts";
@@ -264,12 +271,19 @@ export class Flow implements AsyncDisposable {
     pipelineId: string,
     stageId: string,
   ): ReturnType<typeof stageErrorsOf> {
-    const stages = this.#pipelines.runsOf(pipelineId).flatMap(({ stages }) =>
-      stages
-    );
-    return stageErrorsOf(
-      stages.filter(({ settings }) => settings.id === stageId),
-    );
+    return stageErrorsOf(this.#versionsOf(pipelineId, stageId));
+  }
+
+  /** Answers another router that wants to pass these keys. `table` has the keys of the stage. */
+  answerKeys(
+    { pipelineId, stageId, digests }: KeyQuestion,
+    table: KeyTable | undefined,
+    askerGoesFirst: boolean,
+  ): KeyAnswer {
+    const versions = this.#versionsOf(pipelineId, stageId);
+    const runs = versions.flatMap(({ dedupe }) => dedupe ?? []);
+    const nowMs = this.#context.ports.clock.nowMs();
+    return answerAbout(digests, { table, runs, nowMs }, askerGoesFirst);
   }
 
   /** Says where a record is in this flow. */
@@ -449,6 +463,12 @@ export class Flow implements AsyncDisposable {
     }
   }
 
+  #versionsOf(pipelineId: string, stageId: string): Pipelines["stages"] {
+    return this.#pipelines.runsOf(pipelineId).flatMap(({ stages }) =>
+      stages.filter(({ settings }) => settings.id === stageId)
+    );
+  }
+
   #sessionHost(pipelineId: string): SessionHost {
     return {
       context: this.#context,
@@ -479,7 +499,9 @@ export class Flow implements AsyncDisposable {
       this.#sources.forgetFresh();
       this.crowding.forgetTurnedAway();
       void this.turns.update();
-      for (const { stages } of this.usedRuns) {
+      const { usedRuns } = this;
+      endCrossedWaits(usedRuns, this.#context.tracker);
+      for (const { stages } of usedRuns) {
         for (const stage of stages) if (stage.lacksOutputRoom) stage.wake();
       }
       this.#flushAcks();

@@ -2,6 +2,7 @@
  * Runs a dedupe stage. The first record with a key passes unchanged, and the key is remembered when that record
  * is settled. A duplicate of a record in flight waits here for the outcome, because its ack would promise what
  * no sink has yet. If the first record does not arrive, the next duplicate takes its place.
+ * In a cluster, a first record also waits for the other routers (`key_claims.ts`).
  */
 import { RecordState } from "../../../../proto/messages/trace.ts";
 import { RecordJoin } from "../../../../proto/record_join.ts";
@@ -10,6 +11,7 @@ import { log } from "../../../base/log.ts";
 import { BatchView } from "../../../data/batch_view.ts";
 import type { Digest } from "../../dedupe/digest.ts";
 import { FirstRecords } from "../../dedupe/first_records.ts";
+import type { Claim } from "../../dedupe/key_questions.ts";
 import { KeyTable } from "../../dedupe/key_table.ts";
 import {
   identityReader,
@@ -24,6 +26,7 @@ import { firstPositions } from "../calls/lane_batch.ts";
 import type { KeyMemory } from "../ports.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { Sighting } from "../tracing/sighting.ts";
+import { KeyClaims, type RecordClaim } from "./key_claims.ts";
 import type { StageScope } from "./stage_scope.ts";
 import { noteError } from "./stage_errors.ts";
 
@@ -66,11 +69,14 @@ class Duplicates {
 interface Owner {
   /** True for the stage and all stages behind it. */
   leadsTo(stage: CompiledStage): boolean;
+  /** True for the stages behind it. */
+  isBefore(stage: CompiledStage): boolean;
   ended(first: First, hasArrived: boolean): void;
 }
 
-/** A record that has passed and is in flight. */
-class First implements Watcher {
+/** The record in flight that has a key first on this router. */
+class First implements Watcher, RecordClaim {
+  standing: Claim["standing"] = "passed";
   earlier: Watcher | undefined;
   next: First | undefined;
   duplicates: Duplicates | undefined;
@@ -79,6 +85,7 @@ class First implements Watcher {
   readonly identity: number;
   readonly #owner: Owner;
   #isMissed = false;
+  #hasEnded = false;
 
   constructor(owner: Owner, slot: number, digest: Digest, identity: number) {
     this.#owner = owner;
@@ -91,17 +98,27 @@ class First implements Watcher {
     this.#isMissed ||= this.#owner.leadsTo(stage);
   }
 
+  waitsAt(stages: readonly CompiledStage[], isKept: boolean): void {
+    if (this.standing !== "passed") return;
+    if (!stages.some(this.#owner.isBefore)) this.ended(isKept);
+  }
+
   ended(isSettled: boolean): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     this.#owner.ended(this, isSettled && !this.#isMissed);
   }
 }
+
+type Firsts = Map<number, First> | undefined;
 
 // Shared by all stages. A stage does not wait while it uses it.
 const join = new RecordJoin();
 
 export class DedupeRun {
-  /** Number of duplicates that wait. */
-  count = 0;
+  readonly claims: KeyClaims;
+  /** Number of duplicates that wait for a record of this router. */
+  #duplicates = 0;
   readonly #stage: StageScope;
   readonly #settings: DedupeSettings;
   readonly #readKey: ReadKey;
@@ -131,8 +148,22 @@ export class DedupeRun {
       leadsTo: (other) =>
         behind.has(other.index) &&
         stage.run.pipeline.stages[other.index] === other,
+      isBefore: (other) =>
+        other.index !== stage.settings.index && this.#owner.leadsTo(other),
       ended: (first, hasArrived) => this.#ended(first, hasArrived),
     };
+    this.claims = new KeyClaims(stage, {
+      remember: (digest, owner, ageMs) => this.#remember(digest, owner, ageMs),
+      isDuplicate: ({ digest, identity }) =>
+        this.#isDuplicate(digest, identity),
+      forward: (buffer, indexes) => this.#forward(buffer, indexes),
+      drop: (slots) => this.#drop(slots),
+    });
+  }
+
+  /** Number of records that wait. */
+  get count(): number {
+    return this.#duplicates + this.claims.count;
   }
 
   /** Forwards, drops or holds each record. */
@@ -144,17 +175,24 @@ export class DedupeRun {
     join.clear();
     const batch = new BatchView(bytes);
     const dropped: number[] = [];
+    const firsts = this.#newFirsts();
     const passed = indexes.filter((index, n) => {
       const digest = this.#readKey(batch, n);
       if ("reason" in digest) return this.#hasNoKey(digest.reason);
-      return this.#passes({ buffer, index, digest, next: undefined }, dropped);
+      const record = { buffer, index, digest, next: undefined };
+      return this.#passes(record, dropped, firsts);
     });
     returnBytes(bytes);
-    this.#forward(buffer, passed);
+    this.#pass(buffer, passed, firsts);
     this.#drop(dropped);
   }
 
-  /** Finds the waiting duplicates in these slots. */
+  /** The claim of the record that has this key in flight. */
+  claimOf(digest: Digest): Claim | undefined {
+    return this.#isClosed ? undefined : this.#inFlight.get(digest);
+  }
+
+  /** Finds the waiting records in these slots. */
   *find(slots: ReadonlySet<number>): Iterable<Sighting> {
     for (const { buffer, index } of this.#waiting()) {
       const slot = buffer.slots[index]!;
@@ -162,13 +200,13 @@ export class DedupeRun {
     }
   }
 
-  /** Removes all waiting duplicates for good, and calls `each` with their slots. */
+  /** Removes all waiting records for good, and calls `each` with their slots. */
   takeUnfinished(each: (slot: number) => void): void {
     const waiting = [...this.#waiting()];
     this.close();
     this.#awaited.clear();
     this.#released = [];
-    this.count = 0;
+    this.#duplicates = 0;
     for (const { buffer, index } of waiting) {
       each(buffer.slots[index]!);
       buffer.release();
@@ -178,9 +216,11 @@ export class DedupeRun {
   /** The keys of records in flight are not remembered, as these records may start again. */
   close(): void {
     this.#isClosed = true;
+    this.claims.close();
   }
 
-  *#waiting(): Iterable<Keyed> {
+  *#waiting(): Iterable<Pick<Keyed, "buffer" | "index">> {
+    yield* this.claims.held;
     for (const duplicates of this.#released) yield* duplicates;
     for (const { duplicates } of this.#awaited) yield* duplicates!;
   }
@@ -193,17 +233,28 @@ export class DedupeRun {
         { table: new KeyTable(this.#settings), save: () => {} };
   }
 
+  /** Collects the first records by their indexes, if other routers must be asked about them. */
+  #newFirsts(): Firsts {
+    return this.claims.areNeeded ? new Map() : undefined;
+  }
+
+  /** A retry of the record that owns a key is no duplicate. */
+  #isDuplicate(digest: Digest, identity: number): boolean {
+    const nowMs = this.#stage.run.context.ports.clock.nowMs();
+    const owner = this.#keys.table.ownerOf(digest, nowMs);
+    return owner !== undefined && owner !== identity;
+  }
+
   /** If the record does not pass, it waits, or its slot is added to `dropped`. */
-  #passes(record: Keyed, dropped: number[]): boolean {
+  #passes(record: Keyed, dropped: number[], firsts: Firsts): boolean {
     const { buffer, index, digest } = record;
-    const { tracker, ports: { clock } } = this.#stage.run.context;
+    const { tracker } = this.#stage.run.context;
     const slot = buffer.slots[index]!;
     const { batch, place } = tracker.originOf(slot);
     const identity = this.#identityOf(batch.view, place);
-    const owner = this.#keys.table.ownerOf(digest, clock.nowMs());
     const first = this.#inFlight.get(digest);
     // The parts of one record share its ack, so they need not wait for each other.
-    if (owner !== undefined && owner !== identity || first?.slot === slot) {
+    if (this.#isDuplicate(digest, identity) || first?.slot === slot) {
       dropped.push(slot);
       return false;
     }
@@ -211,6 +262,7 @@ export class DedupeRun {
       const watcher = new First(this.#owner, slot, digest, identity);
       this.#inFlight.add(watcher);
       tracker.watch(slot, watcher);
+      firsts?.set(index, watcher);
     } else if (
       first.duplicates?.slots.has(slot) ||
       tracker.watched.mayWait(first.slot, slot)
@@ -218,7 +270,7 @@ export class DedupeRun {
       buffer.retain();
       (first.duplicates ??= new Duplicates()).push(record);
       this.#awaited.add(first);
-      this.count++;
+      this.#duplicates++;
       return false;
     }
     return true;
@@ -227,22 +279,25 @@ export class DedupeRun {
   #ended(first: First, hasArrived: boolean): void {
     if (this.#isClosed) return;
     this.#inFlight.delete(first);
-    if (hasArrived) this.#remember(first);
+    if (hasArrived) this.#remember(first.digest, first.identity, 0);
     if (first.duplicates) {
       this.#awaited.delete(first);
       this.#released.push(first.duplicates);
+      first.duplicates = undefined;
     }
     if (this.#isDue) return;
     this.#isDue = true;
     this.#stage.run.context.tracker.watched.later(() => this.#catchUp());
   }
 
-  #remember({ digest, identity }: First): void {
+  #remember(digest: Digest, owner: number, ageMs: number): void {
     const nowMs = this.#stage.run.context.ports.clock.nowMs();
     const { table } = this.#keys;
     if (table.ownerOf(digest, nowMs) !== undefined) return;
+    // Another router may still run a version with a longer `within`.
+    if (ageMs >= table.limits.withinMs) return;
     const { evicted } = table;
-    table.add(digest, identity, nowMs);
+    table.add(digest, owner, nowMs - ageMs);
     this.#unsaved++;
     if (table.evicted === evicted) return;
     this.#warn(
@@ -267,11 +322,12 @@ export class DedupeRun {
     const oldest = duplicates.shift();
     for (let record = oldest; record; record = duplicates.shift()) {
       const { buffer, index } = record;
-      this.count--;
-      const passes = this.#passes(record, dropped);
+      this.#duplicates--;
+      const firsts = this.#newFirsts();
+      const passes = this.#passes(record, dropped, firsts);
       const isDone = passes && record === oldest &&
         this.#inherits(record, duplicates);
-      if (passes) this.#forward(buffer, Uint32Array.of(index));
+      if (passes) this.#pass(buffer, Uint32Array.of(index), firsts);
       buffer.release();
       if (isDone) return;
     }
@@ -288,6 +344,11 @@ export class DedupeRun {
     first.duplicates = others;
     this.#awaited.add(first);
     return true;
+  }
+
+  #pass(buffer: RecordBuffer, indexes: Uint32Array, firsts: Firsts): void {
+    if (firsts) this.claims.add(buffer, indexes, firsts);
+    else this.#forward(buffer, indexes);
   }
 
   #forward(buffer: RecordBuffer, indexes: Uint32Array): void {

@@ -42,7 +42,7 @@ export class StageRun implements LaneStage {
   /** True if the source of its next records had no room for outputs. Other sources can free that room. */
   lacksOutputRoom = false;
   /** Defined for a dedupe stage, which has no lanes. */
-  readonly #dedupe: DedupeRun | undefined;
+  readonly dedupe: DedupeRun | undefined;
   readonly #service: Workers["service"];
   readonly #dispatcher: Workers["dispatcher"];
   #targets: readonly StageRun[] = [];
@@ -79,7 +79,7 @@ export class StageRun implements LaneStage {
     const { service, dedupe, dispatcher, isCached } = workersOf(this);
     adoptRate(this);
     this.isCached = isCached;
-    this.#dedupe = dedupe;
+    this.dedupe = dedupe;
     this.#service = service;
     this.#dispatcher = dispatcher;
   }
@@ -89,11 +89,11 @@ export class StageRun implements LaneStage {
     const next = new Set(targetsOf(this.settings.routes));
     for (const index of next) {
       const stage = stages[index]!;
-      if (stage.#dedupe === undefined) continue;
+      if (stage.dedupe === undefined) continue;
       for (const target of targetsOf(stage.settings.routes)) next.add(target);
     }
     this.#targets = Array.from(next, (index) => stages[index]!)
-      .filter((stage) => stage.#dedupe === undefined);
+      .filter((stage) => stage.dedupe === undefined);
     this.#roomBehind = Math.min(
       ...this.#targets.map(({ settings }) => settings.queueRecords),
     );
@@ -129,7 +129,7 @@ export class StageRun implements LaneStage {
     // Relayed records are counted at their router, unless the stage has trouble.
     if (this.settings.kind === "relay" && !this.trouble) return this.#waiting;
     return this.unfinished + this.deadLetters.count +
-      (this.#dedupe?.count ?? 0);
+      (this.dedupe?.count ?? 0);
   }
 
   /** Time since the oldest of these records arrived. 0 if there is none. */
@@ -157,7 +157,8 @@ export class StageRun implements LaneStage {
 
   /** The trouble that concerns all its records. */
   get outage(): Failure | undefined {
-    return this.deadLetters.trouble ?? this.#service?.trouble;
+    return this.deadLetters.trouble ?? this.#service?.trouble ??
+      this.dedupe?.claims.trouble;
   }
 
   /** The records that an operator can set aside, the oldest first. */
@@ -206,7 +207,7 @@ export class StageRun implements LaneStage {
 
   /** Queues records. Each has a branch for this stage already. */
   add(buffer: RecordBuffer, records: Records): void {
-    if (this.#dedupe) return this.#dedupe.add(buffer, records);
+    if (this.dedupe) return this.dedupe.add(buffer, records);
     this.#waiting += buffer.countOf(records);
     this.#dispatcher!.add(buffer, records);
   }
@@ -313,6 +314,7 @@ export class StageRun implements LaneStage {
 
   /** True if one of these records is here, and in no queue. A duplicate does not count, as it waits for a later stage. */
   worksOn(slots: ReadonlySet<number>): boolean {
+    if (this.dedupe) return this.dedupe.claims.asksFor(slots);
     return [
       ...this.#runs.map(({ batch }) => batch.find(slots, RecordState.Waiting)),
       this.run.findHeld(this.settings.index, slots),
@@ -349,12 +351,12 @@ export class StageRun implements LaneStage {
       );
     }
     yield this.deadLetters.find(slots);
-    yield this.#dedupe?.find(slots) ?? [];
+    yield this.dedupe?.find(slots) ?? [];
   }
 
   /** Removes all records for good. Calls `each` with the slot of each branch. */
   takeUnfinished(each: (slot: number) => void): void {
-    this.#dedupe?.takeUnfinished(each);
+    this.dedupe?.takeUnfinished(each);
     this.#dispatcher?.close();
     for (const { queue } of this.#lanes) {
       queue.clear(({ slots }, indexes) =>
@@ -370,7 +372,7 @@ export class StageRun implements LaneStage {
   close(): void {
     this.#dispatcher?.close();
     this.deadLetters.close();
-    this.#dedupe?.close();
+    this.dedupe?.close();
   }
 
   get #lanes(): readonly Lane[] {
@@ -388,7 +390,8 @@ export class StageRun implements LaneStage {
 
   #skip(slots: ReadonlySet<number>): void {
     const queued = Uint32Array.from(
-      this.#lanes.flatMap(({ queue }) => queue.takeOut(slots)),
+      this.dedupe?.claims.takeOut(slots) ??
+        this.#lanes.flatMap(({ queue }) => queue.takeOut(slots)),
     );
     noteMissed(this, queued);
     this.#waiting -= queued.length;

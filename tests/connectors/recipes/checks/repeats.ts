@@ -1,5 +1,5 @@
-/** A router is killed, and the others get its payments again. Then the cluster tries the advice of `apply` for `dedupe`. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+/** A router is killed, and the others get its payments again. The cluster also tries `dedupe`, as the recipe advises. */
+import { assertEquals } from "@std/assert";
 import type { Recipe, RecipeChecks } from "../../../fixtures/manual/recipe.ts";
 import { freePorts } from "../../../fixtures/process/free_ports.ts";
 import { until } from "../../../fixtures/time/until.ts";
@@ -22,7 +22,7 @@ export const checks: RecipeChecks = {
       recipe.replace("postgres://ada@localhost/shop", database.url);
       await recipe.run();
       assertEquals(await database.count("payments"), 1);
-      await followWarning(recipe, kafka, database);
+      await useDedupe(recipe, kafka, database);
 
       const push = (router: string, count: number, cents: number) =>
         recipe.shell(
@@ -43,47 +43,29 @@ export const checks: RecipeChecks = {
   },
 };
 
-async function followWarning(
+async function useDedupe(
   recipe: Recipe,
   kafka: KafkaServer,
   database: PostgresServer,
 ): Promise<void> {
-  const apply = (topic: string, routers: number[] = []) => {
-    const stages = [
-      {
-        id: "in",
-        routers,
-        connector: { kafka: { brokers: kafka.addresses, topic } },
-      },
-      { id: "new", dedupe: { key: "json.id", within: "1h" } },
-      {
-        id: "out",
-        connector: {
-          postgres: { url: "${env:DATABASE_URL}", table: "firsts" },
-        },
-      },
-    ];
-    const enabled = routers.length > 0;
-    recipe.write(
-      "new.yaml",
-      JSON.stringify({
-        id: topic,
-        enabled,
-        stages,
-        edges: ["in -> new -> out"],
-      }),
-    );
-    return recipe.shell("conveyor apply -f new.yaml --router http://$a");
-  };
   await database.sql`create table firsts (id int)`;
-  await kafka.createTopic("narrow");
   await kafka.createTopic("wide", 3);
   for (const partition of [0, 1, 2]) {
     await kafka.produce("wide", ['{"id":9}', `{"id":${partition}}`], partition);
   }
-  assertStringIncludes(await apply("wide"), "Or give the source routers: [1]");
-  const quiet = await apply("narrow") + await apply("wide", [1]);
-  assertEquals(quiet.match(/.*can miss repeats.*/), null);
+  const topic = { brokers: kafka.addresses, topic: "wide" };
+  const table = { url: "${env:DATABASE_URL}", table: "firsts" };
+  const stages = [
+    { id: "in", connector: { kafka: topic } },
+    { id: "new", dedupe: { key: "json.id", within: "1h" } },
+    { id: "out", connector: { postgres: table } },
+  ];
+  const edges = ["in -> new -> out"];
+  recipe.write(
+    "new.yaml",
+    JSON.stringify({ id: "wide", enabled: true, stages, edges }),
+  );
+  await recipe.shell("conveyor apply -f new.yaml --router http://$a");
   await until(async () =>
     (await database.sql`select distinct id from firsts`).length === 4
   );

@@ -1,0 +1,54 @@
+/** Bugs that let a key pass at two routers, or that lose its only record. */
+import type { Mutant } from "./mutant.ts";
+
+const claims = "lib/records/flow/stages/key_claims.ts";
+
+function inFlows(name: string, file: string, from: string, to: string): Mutant {
+  const job = "lib/records/flow/dedupe_claims";
+  return { name, job, edits: [{ file, from, to }] };
+}
+
+export const dedupeMutants: readonly Mutant[] = [
+  {
+    name: "dedupe in a cluster asks no other router",
+    job: "connectors/pipelines/dedupe_cluster",
+    edits: [{
+      file: "lib/router/start_records.ts",
+      from: "otherKeys: placement?.otherKeys,",
+      to: "",
+    }],
+  },
+  {
+    name: "dedupe in a cluster waits for a router of the last release",
+    job: "update/steps/dedupe",
+    edits: [{
+      file: "lib/hosting/placement/other_keys.ts",
+      from: "if (hasCode(error, Code.Unimplemented)) return false;",
+      to: "",
+    }],
+  },
+  inFlows(
+    "dedupe claims of two routers both pass",
+    "lib/records/dedupe/key_questions.ts",
+    'return claim.standing !== "idle";',
+    'return claim.standing === "passed";',
+  ),
+  inFlows(
+    "dedupe claims drop a copy whose first record is in flight",
+    claims,
+    "this.#dedupe.isDuplicate(claim);",
+    'this.#dedupe.isDuplicate(claim) || claim.standing === "idle";',
+  ),
+  inFlows(
+    "dedupe claims remember the key of another router from now on",
+    "lib/records/flow/stages/dedupe_run.ts",
+    "nowMs - ageMs",
+    "nowMs",
+  ),
+  inFlows(
+    "dedupe claims of split records wait for each other",
+    "lib/records/flow/front/flow.ts",
+    "endCrossedWaits(usedRuns, this.#context.tracker);",
+    "",
+  ),
+];
