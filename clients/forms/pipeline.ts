@@ -788,6 +788,8 @@ export type PipelineConnector = {
     method?: "POST" | "PUT" | "PATCH" | undefined;
     /** `raw` makes a request for each payload, and the others for each batch. `json` is an array. @default "raw" */
     format?: "raw" | "json" | "jsonl" | "csv" | "tsv" | "text" | undefined;
+    /** Statuses that settle the records, whatever the body says. */
+    stored_statuses?: ReadonlyArray<number | `\${${string}}`> | undefined;
     /** Further statuses that make a dead letter at once. */
     dead_letter_statuses?: ReadonlyArray<number | `\${${string}}`> | undefined;
     /** `raw` requests at a time, in no order. To keep the order of each key, use the stage's `parallelism`. @default 1 */
@@ -937,8 +939,6 @@ export type PipelineConnector = {
     tombstones?: "keep" | "skip" | undefined;
     /** Lets messages that keep coming collect for a moment. `false` costs CPU time. @default true */
     collect?: boolean | undefined;
-    /** Only the last value of a repeated header arrives. `last` accepts that, and opens no problem. @default "warn" */
-    repeated_names?: "warn" | "last" | undefined;
     /** The type of all records. Default: empty. */
     record_type?: string | undefined;
     /** Values have Confluent's framing, with the id of their schema. */
@@ -1091,7 +1091,7 @@ export type PipelineConnector = {
     key?: string | undefined;
     /** Records without a key stay `together` and in order, or go to all partitions in turn. @default "together" */
     keyless?: "together" | "spread" | undefined;
-    /** The time of the message: `event_time`, `now`, or a part of the record such as `json.created_at`. @default "event_time" */
+    /** The time of the message: `event_time`, `now`, or a part of the record such as `json.created_at`. Default: `event_time`, or `now` if that is older than the retention. */
     timestamp?: string | undefined;
     /** With `tombstone`, a record that is a delete loses its value. @default "message" */
     deletes?: "message" | "tombstone" | undefined;
@@ -1729,8 +1729,6 @@ export type PipelineConnector = {
     } | undefined;
     /** The key of the stream. */
     stream: string;
-    /** Only the last value of a repeated field arrives. `last` accepts that, and opens no problem. @default "warn" */
-    repeated_names?: "warn" | "last" | undefined;
     /** The type of a record whose entry sets none. Default: empty. */
     record_type?: string | undefined;
     /** Lets messages that keep coming collect for a moment. `false` costs CPU time. @default true */

@@ -44,11 +44,9 @@ export interface Omission {
   /** `hosting/stages/omission_kinds.ts` has the text and the advice of each. */
   readonly kind:
     | "compressed_file"
-    | "expired_messages"
     | "lost_buffer"
     | "new_query_columns"
     | "protobuf_field"
-    | "repeated_name"
     | "replaced_target"
     | "shared_group"
     | "trimmed_entries"

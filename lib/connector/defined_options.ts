@@ -33,8 +33,13 @@ export function readDefined(
       "belongs to a lookup: give the stage lookup: { key_fields: [json.id] }",
     );
   }
-  const { read, type } = definition[role]!.options;
+  const { options: { read, type }, removed = {} } = definition[role]!;
   const before = faults.count;
+  for (const [option, reason] of Object.entries(removed)) {
+    if (!Object.hasOwn(value ?? {}, option)) continue;
+    if (faults.isStored) Reflect.deleteProperty(value as object, option);
+    else faults.addDescription(`${at}.${option}`, `must be removed: ${reason}`);
+  }
   // A stored pipeline can have an unknown placeholder as plain text, and must go on.
   if (!faults.isStored) checkPlaceholders(value, type, at, faults);
   if (faults.count > before) return undefined;

@@ -35,6 +35,8 @@ export interface Peek {
 /** Describes a connector in one role. */
 export interface Spec<Options = unknown> {
   readonly options: Group<Options>;
+  /** Options that only a stored pipeline can have, and that it ignores. Each text says why a file needs it no more. */
+  readonly removed?: Readonly<Record<string, string>>;
   /** Imports the driver and its libraries. Only Workers do this. */
   load(): Promise<{ readonly driver: Driver<Options, unknown> }>;
   /** Set for a sink that can be a mirror. With `mirror: true` it replaces `load`. */

@@ -35,6 +35,7 @@ import { recordMutants } from "./records.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
 import { groupMutants } from "./groups.ts";
+import { answerMutants } from "./answers.ts";
 import { blameMutants } from "./blame.ts";
 import { schedulingMutants } from "./scheduling.ts";
 import { movedBranchMutants } from "./moved_branches.ts";
@@ -49,6 +50,7 @@ export const mutants: readonly Mutant[] = [
   ...memberMutants,
   ...recoveryMutants,
   ...diskMutants,
+  ...answerMutants,
   ...recordMutants,
   ...blameMutants,
   ...clientMutants,

@@ -30,11 +30,16 @@ COLUMNS = [
     pa.field("total", pa.decimal128(18, 2)),
 ]
 REMEMBERED_ROWS = 1_000_000  # A repeat of an older row is stored again.
-KEPT_SNAPSHOTS = 100  # With None, or if the table has its own rule, the sink expires no snapshot.
+KEPT_SNAPSHOTS = 100  # Only in a table that the sink has created, and that has no rule of its own. None keeps all.
 
 KEY_COLUMNS = pa.schema({"_key": pa.large_binary(), "_row": pa.int64()})
 NEXT_ROW = "conveyor.next-row"
-PROPERTIES = {"commit.manifest-merge.enabled": "true", "write.metadata.delete-after-commit.enabled": "true"}
+MAY_EXPIRE = "conveyor.expires-snapshots"
+PROPERTIES = {
+    "commit.manifest-merge.enabled": "true",
+    "write.metadata.delete-after-commit.enabled": "true",
+    MAY_EXPIRE: "true",
+}
 CONFLICT_RETRIES = 4
 
 log = logging.getLogger("table")
@@ -189,9 +194,10 @@ def new_rows(records, stored_keys, read_row, next_row):
 
 
 def has_own_retention(table):
-    """True if the table or one of its branches says how long snapshots stay."""
+    """True if the table or one of its branches says how long snapshots stay. Iceberg's own default is five days."""
     return (
-        table.properties.get("gc.enabled", "true").lower() != "true"
+        table.properties.get(MAY_EXPIRE) != "true"
+        or table.properties.get("gc.enabled", "true").lower() != "true"
         or any(name.startswith("history.expire.") for name in table.properties)
         or any(ref.max_snapshot_age_ms or ref.min_snapshots_to_keep for ref in table.refs().values())
     )

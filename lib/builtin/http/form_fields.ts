@@ -1,5 +1,6 @@
 /** Reads the fields of a URL's query, and of a body in the same encoding. */
 import { Buffer } from "node:buffer";
+import { RefusedRequest } from "../../connector/http/refused_request.ts";
 
 const secretName =
   /token|secret|passw|credential|signature|hmac|(api|access).?key|^(auth|authorization|code|jwt|key|pass|pwd|sig)$/i;
@@ -28,26 +29,43 @@ export function queryMetadata(
   return metadata;
 }
 
-/** The fields of a form as a JSON object. A repeated name gets an array. Undefined unless it is UTF-8. */
-export function formJson(body: Uint8Array): Uint8Array | undefined {
-  const fields = new Map<string, string[]>();
+/** The fields of a form as a JSON object. A repeated name gets an array. Refuses any other body. */
+export function formJson(body: Uint8Array, decoder: TextDecoder): Uint8Array {
+  let fields: readonly (readonly [string, string])[];
   try {
-    const text = utf8.decode(body);
-    // curl gives any body the type of a form, so only the body shows what it is.
-    if (!/^[^"<=&]+=/.test(text)) return undefined;
-    // URLSearchParams would replace bytes that are not UTF-8. This throws for them.
-    decodeURIComponent(text);
-    for (const [name, value] of new URLSearchParams(text)) {
-      if (!fields.get(name)?.push(value)) fields.set(name, [value]);
-    }
+    fields = fieldsOf(Buffer.from(body).toString("latin1"), decoder);
   } catch {
-    return undefined;
+    throw new RefusedRequest(
+      400,
+      `The body must be a form in ${decoder.encoding.toUpperCase()}, such as "a=1&b=2"`,
+    );
   }
-  return Buffer.from(JSON.stringify(Object.fromEntries(
-    fields.entries().map((
-      [name, all],
-    ) => [name, all.length > 1 ? all : all[0]]),
-  )));
+  const members = Map.groupBy(fields, ([name]) => name).entries().map((
+    [name, all],
+  ) => [name, all.length > 1 ? all.map(([, value]) => value) : all[0]![1]]);
+  return Buffer.from(JSON.stringify(Object.fromEntries(members)));
 }
 
-const utf8 = new TextDecoder("utf-8", { fatal: true });
+/** Each character of `form` is one byte. URLSearchParams would take each escape for UTF-8. */
+function fieldsOf(
+  form: string,
+  decoder: TextDecoder,
+): readonly (readonly [string, string])[] {
+  // curl gives any body the type of a form, so only the body shows what it is.
+  if (!/^[^"<=&]+=/.test(form) || /%(?![\da-f]{2})/i.test(form)) {
+    throw new SyntaxError("no form");
+  }
+  const decode = (part: string): string => decoder.decode(bytesOf(part));
+  return form.split("&").filter((field) => field !== "").map((field) => {
+    const [name, ...values] = field.split("=");
+    return [decode(name!), decode(values.join("="))];
+  });
+}
+
+function bytesOf(escaped: string): Uint8Array {
+  const bytes = escaped.replaceAll("+", " ").replace(
+    /%(..)/g,
+    (_, hex) => String.fromCharCode(parseInt(hex, 16)),
+  );
+  return Buffer.from(bytes, "latin1");
+}

@@ -2,7 +2,7 @@
 import { Buffer, isUtf8 } from "node:buffer";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
-import { messageOf, quote } from "../../base/errors.ts";
+import { messageOf } from "../../base/errors.ts";
 import { unreadableType } from "../../base/unreadable_type.ts";
 import { viewOf } from "../../data/byte_writer.ts";
 import { fieldJson } from "../../data/field.ts";
@@ -11,7 +11,6 @@ import type { CellRow } from "../../formats/cells/row_typing.ts";
 import {
   charsetOf,
   type Format,
-  isEncoding,
   mediaTypes,
   type ReadFormat,
 } from "../../formats/format.ts";
@@ -22,6 +21,7 @@ import { digest } from "../../connector/digest.ts";
 import { requestBytesMax } from "../../connector/http/limits.ts";
 import { RefusedRequest } from "../../connector/http/refused_request.ts";
 import { recordsAtOnceMax } from "../../kit/limits.ts";
+import { asUtf8, decoderFor, isTextType } from "./body_text.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 import { formJson, queryMetadata } from "./form_fields.ts";
 import type { SignedId } from "./signatures.ts";
@@ -78,7 +78,7 @@ function checkedRows(
     withQuotedNonFinite(Buffer.from(payload).toString());
   if (mended) return { rows: [{ payload: mended.written }] };
   try {
-    rowsOf(payload, "json", contentType, options);
+    rowsOf(payload, "json", options);
     return { rows };
   } catch (error) {
     if (!(error instanceof RefusedRequest)) throw error;
@@ -106,32 +106,32 @@ function rowsIn(
     .toLowerCase();
   const format = options.format ?? formatsByType.get(type) ?? "raw";
   if (options.format === "raw") return [{ payload: body }];
-  if (format === "raw") return [{ payload: withoutMark(body) }];
-  if (format === "form") {
-    const fields = formJson(body);
-    if (fields) return [{ payload: fields }];
-    throw new RefusedRequest(
-      400,
-      'The body must be a form in UTF-8, such as "a=1&b=2"',
-    );
+  if (format === "raw" && !isTextType(type)) {
+    return [{ payload: withoutMark(body) }];
   }
+  const label = options.encoding ?? charsetOf(contentType);
+  if (format === "form") {
+    return [{ payload: formJson(body, decoderFor(body, label)) }];
+  }
+  const text = asUtf8(body, label);
+  if (format === "raw") return [{ payload: withoutMark(text) }];
   return format === "json" &&
-      elementsOf(withoutMark(body))?.map((payload) => ({ payload })) ||
-    rowsOf(body, format, contentType, options);
+      elementsOf(withoutMark(text))?.map((payload) => ({ payload })) ||
+    rowsOf(text, format, options);
 }
 
+/** `body` is UTF-8. */
 function rowsOf(
   body: Uint8Array,
   format: ReadFormat,
-  contentType: string,
   options: HttpSourceOptions,
 ): readonly CellRow[] {
-  const encoding = options.encoding ?? charsetOf(contentType);
-  if (encoding !== undefined && !isEncoding(encoding)) {
-    throw new RefusedRequest(415, `The charset ${quote(encoding)} is unknown`);
-  }
   const rows = new RowList();
-  const reader = new RowReader(format, { ...options, encoding }, rows);
+  const reader = new RowReader(
+    format,
+    { ...options, encoding: undefined },
+    rows,
+  );
   const read: Row[] = [];
   let bytes = 0;
   for (const _ of reader.whole(body)) {

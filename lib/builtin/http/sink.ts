@@ -1,22 +1,14 @@
 /** Sends each record, or each batch, as one request. */
 import { systemClock } from "../../base/clock.ts";
-import { Code } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
 import { replaces } from "../../base/seen_cuts.ts";
 import { requireValue } from "../../data/tombstone.ts";
 import { mediaTypes } from "../../formats/format.ts";
 import { rowWriter, withHead } from "../../formats/row_writer.ts";
-import type {
-  SinkDriver,
-  WriteCall,
-  Writer,
-} from "../../connector/contract.ts";
-import { digest } from "../../connector/digest.ts";
+import type { SinkDriver, Writer } from "../../connector/contract.ts";
 import {
-  type Answer,
   answerError,
   blamelessCode,
-  codeOfAnswer,
 } from "../../connector/http/http_answer.ts";
 import { HttpClient } from "../../connector/http/http_client.ts";
 import { trialConnectionMs } from "../../connector/http/limits.ts";
@@ -27,10 +19,11 @@ import { hasSchema } from "../../connector/schemas/options.ts";
 import { repeatingBeforeHalving } from "../../connector/sink/unknown_fault.ts";
 import {
   type Encoded,
+  failureAt,
   writeEncoded,
 } from "../../connector/sink/write_encoded.ts";
 import type { HttpSinkOptions } from "./definition.ts";
-import { doubtOf } from "./doubtful_answer.ts";
+import { type Post, Sender } from "./sender.ts";
 import { Signatures } from "./signatures.ts";
 
 export const driver: SinkDriver<HttpSinkOptions> = {
@@ -69,14 +62,6 @@ async function tryLogin(
   });
   if (!answer.ok) throw answerError(answer, blamelessCode(answer.status));
 }
-
-/** Sends one request. `key` is its idempotency key. */
-type Post = (
-  body: Uint8Array,
-  key: string,
-  call: WriteCall,
-  token?: string,
-) => Promise<Answer>;
 
 function poster(client: HttpClient, options: HttpSinkOptions): Post {
   const { format, method } = options;
@@ -127,30 +112,14 @@ function writer(
   log: Log,
 ): Writer["write"] {
   const { format, concurrency } = options;
-  let hasWarned = false;
-  const send = async (
-    body: Uint8Array,
-    keys: readonly Uint8Array[],
-    call: WriteCall,
-  ): Promise<void> => {
-    const answer = await post(body, digest(keys), call);
-    if (options.dead_letter_statuses.includes(answer.status)) {
-      throw answerError(answer, Code.InvalidArgument);
-    }
-    if (!answer.ok) throw answerError(answer, codeOfAnswer(answer));
-    const found = hasWarned ? undefined : doubtOf(answer);
-    if (found === undefined) return;
-    hasWarned = true;
-    log.warn(
-      "Records settled by the status of an answer that may report a failure. Check that the server has them",
-      { server: answer.origin, found },
-    );
-  };
+  const sender = new Sender(post, options);
   if (format === "raw") {
     return (batch, call) =>
-      sendEach(batch, call, concurrency, (i) => {
+      sendEach(batch, call, concurrency, async (i) => {
         requireValue(batch, i);
-        return send(batch.payload(i), [batch.idempotencyKey(i)], call);
+        const keys = [batch.idempotencyKey(i)];
+        const error = await sender.send(batch.payload(i), keys, call);
+        if (error) throw error;
       });
   }
   const { head, row } = rowWriter(
@@ -159,11 +128,13 @@ function writer(
     log,
   );
   return repeatingBeforeHalving((batch, call) =>
-    writeEncoded(batch, row, (rows) => {
+    writeEncoded(batch, row, async (rows) => {
       const body = format === "json"
         ? jsonArray(rows)
         : withHead(head, rows.bytes);
-      return send(body, rows.indexes.map((i) => batch.idempotencyKey(i)), call);
+      const keys = rows.indexes.map((i) => batch.idempotencyKey(i));
+      const error = await sender.send(body, keys, call);
+      return error && rows.indexes.map((i) => failureAt(i, error));
     })
   );
 }

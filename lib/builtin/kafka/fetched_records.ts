@@ -13,6 +13,7 @@ import {
 import { type ByteWriter, viewOf } from "../../data/byte_writer.ts";
 import { tombstoneName } from "../../data/tombstone.ts";
 import type { ReadEvent, StageName } from "../../connector/contract.ts";
+import { type Header, needsList } from "../../connector/repeated_names.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
 import type { SourceOptions } from "./definition.ts";
 import { cursors, OffsetRuns } from "./event_cursors.ts";
@@ -27,7 +28,9 @@ import {
   batchAt,
   batchEnd,
   binaryPrefix,
+  emptyKeyName,
   escapePrefix,
+  headerListName,
   int64At,
   ownPrefix,
   unreadableWayOut,
@@ -44,20 +47,15 @@ import { codecs, compressions } from "./wire/compression.ts";
 /** The end of the year 9999, which is the latest time of a record. */
 const timeMsMax = 253_402_300_799_999;
 const tombstone = sharedFields({ metadata: { [tombstoneName]: "true" } });
+const emptyKey = sharedFields({ metadata: { [emptyKeyName]: "true" } });
 const noBytes: Uint8Array = new Uint8Array(0);
 const noView = viewOf(noBytes);
 
 export class FetchedRecords {
-  /** The name of a header that a message had twice, so that a value was dropped. */
-  repeatedHeader: string | undefined;
-  /** Grows with each such header. */
-  repeats = 0;
   /** The mark of the last record so far. */
   mark: string | undefined;
   /** The start and the size of each header name of the message so far. */
   readonly #names: number[] = [];
-  /** The names of a message with many headers. */
-  readonly #nameTexts = new Set<string>();
   readonly #origin: string;
   readonly #hasMarks: boolean;
   readonly #keepsTombstones: boolean;
@@ -264,7 +262,8 @@ export class FetchedRecords {
 
   /** Adds the parts of the message whose key comes next. Returns false for a tombstone that is skipped. */
   #add(batch: BatchBuilder, offset: number, ms: number, end: number): boolean {
-    const keyStart = this.#skip(this.#size(end)), keyEnd = this.#at;
+    const keySize = this.#size(end);
+    const keyStart = this.#skip(keySize), keyEnd = this.#at;
     const valueSize = this.#size(end);
     if (valueSize < 0 && !this.#keepsTombstones) return false;
     const { fields } = batch;
@@ -274,9 +273,13 @@ export class FetchedRecords {
       .decimal(offset + 1);
     this.#fields.write(fields, offset);
     if (valueSize < 0) fields.raw(tombstone);
-    for (let n = 0, count = this.#size(end); n < count; n++) {
-      this.#addHeader(fields, end, n);
+    if (keySize === 0) fields.raw(emptyKey);
+    const count = this.#size(end), headersStart = this.#at;
+    let isPlain = true;
+    for (let n = 0; n < count; n++) {
+      if (!this.#addHeader(fields, end, n)) isPlain = false;
     }
+    if (!isPlain) this.#addHeaderList(fields, headersStart, end, count);
     if (ms >= 0 && ms <= timeMsMax) this.#addTime(batch, ms);
     return true;
   }
@@ -294,21 +297,15 @@ export class FetchedRecords {
     }
   }
 
-  /** Writes a metadata entry. Of entries with the same name, protobuf keeps the last. */
-  #addHeader(fields: ByteWriter, end: number, n: number): void {
+  /**
+   * Writes a metadata entry. Of entries with the same name, protobuf keeps the last. Returns false if the message
+   * may need the list of its headers.
+   */
+  #addHeader(fields: ByteWriter, end: number, n: number): boolean {
     const bytes = this.#bytes, view = this.#view;
     const nameStart = this.#skip(this.#size(end)), nameEnd = this.#at;
-    const valueStart = this.#skip(this.#size(end)), valueEnd = this.#at;
-    if (n < kafkaComparedHeadersMax) {
-      const names = this.#names, size = nameEnd - nameStart;
-      for (let at = 0; at < 2 * n; at += 2) {
-        if (names[at + 1] === size) {
-          this.#compareNames(names[at]!, nameStart, size);
-        }
-      }
-      names[2 * n] = nameStart;
-      names[2 * n + 1] = size;
-    } else this.#noteLateName(nameStart, nameEnd - nameStart, n);
+    const valueSize = this.#size(end);
+    const valueStart = this.#skip(valueSize), valueEnd = this.#at;
     const isBinary = !isText(bytes, valueStart, valueEnd);
     const entry = fields.open(0x2a);
     const name = fields.open(0x0a);
@@ -323,36 +320,57 @@ export class FetchedRecords {
     if (isBinary) fields.text(bytes.subarray(valueStart, valueEnd).toBase64());
     else fields.range(view, valueStart, valueEnd);
     fields.close(value).close(entry);
+    return n < kafkaComparedHeadersMax &&
+      this.#isNewName(nameStart, nameEnd - nameStart, n) && valueSize >= 0;
   }
 
-  #noteLateName(start: number, size: number, n: number): void {
-    const texts = this.#nameTexts;
-    if (n === kafkaComparedHeadersMax) {
-      texts.clear();
-      for (let at = 0; at < 2 * n; at += 2) {
-        texts.add(this.#textAt(this.#names[at]!, this.#names[at + 1]!));
+  /** Notes the name of header `n`, and compares it with those before it. */
+  #isNewName(start: number, size: number, n: number): boolean {
+    const names = this.#names;
+    names[2 * n] = start;
+    names[2 * n + 1] = size;
+    for (let at = 0; at < 2 * n; at += 2) {
+      if (names[at + 1] === size && this.#isSame(names[at]!, start, size)) {
+        return false;
       }
     }
-    const name = this.#textAt(start, size);
-    if (texts.has(name)) this.#noteRepeat(start, size);
-    texts.add(name);
+    return true;
   }
 
-  #textAt(start: number, size: number): string {
-    return Buffer.from(this.#bytes.subarray(start, start + size)).toString();
-  }
-
-  #compareNames(one: number, other: number, size: number): void {
+  #isSame(one: number, other: number, size: number): boolean {
     const bytes = this.#bytes;
     for (let at = size - 1; at >= 0; at--) {
-      if (bytes[one + at] !== bytes[other + at]) return;
+      if (bytes[one + at] !== bytes[other + at]) return false;
     }
-    this.#noteRepeat(one, size);
+    return true;
   }
 
-  #noteRepeat(start: number, size: number): void {
-    this.repeats++;
-    this.repeatedHeader ??= this.#textAt(start, size);
+  /** Reads the headers again, from `start`. */
+  #addHeaderList(
+    fields: ByteWriter,
+    start: number,
+    end: number,
+    count: number,
+  ): void {
+    this.#at = start;
+    const headers = Array.from({ length: count }, () => this.#readHeader(end));
+    if (!needsList(headers)) return;
+    const metadata = { [headerListName]: JSON.stringify(headers) };
+    fields.raw(sharedFields({ metadata }));
+  }
+
+  /** The name and the value are those of the header's metadata entry. */
+  #readHeader(end: number): Header {
+    const name = this.#readPart(end)?.toString() ?? "";
+    const value = this.#readPart(end);
+    if (value && !isUtf8(value)) return [binaryPrefix + name, value.toBase64()];
+    const prefix = name.startsWith(ownPrefix) ? escapePrefix : "";
+    return [prefix + name, value && value.toString()];
+  }
+
+  #readPart(end: number): Buffer | null {
+    const size = this.#size(end), start = this.#skip(size);
+    return size < 0 ? null : Buffer.from(this.#bytes.subarray(start, this.#at));
   }
 
   /** Reads a zigzag varint. */

@@ -17,11 +17,9 @@ import { type Backlog, backlogsOf } from "./backlogs.ts";
 import { brokerFault, silenceOf, wordsOf } from "./broker_errors.ts";
 import type { SinkOptions } from "./definition.ts";
 import { type Doubts, fingerprint } from "./doubts.ts";
-import type { ExpiryWarnings } from "./expiry_warnings.ts";
 import { produceWhileLeading, replaces } from "./leader_watch.ts";
 import {
   kafkaCutsMax,
-  kafkaFreshMs,
   kafkaProduceShare,
   kafkaRetryMs,
   kafkaSpareBytesMax,
@@ -30,6 +28,7 @@ import { OutgoingMessages } from "./outgoing_messages.ts";
 import { type Chunk, type Identity, noIdentity } from "./produce_request.ts";
 import { chunkOf, inRequests, meaningOf } from "./produce_rules.ts";
 import { initProducerId } from "./requests.ts";
+import type { Retentions } from "./retentions.ts";
 import type { SinkTopics } from "./sink_topics.ts";
 import type { TopicClient } from "./topic_client.ts";
 import type { TopicKeys } from "./topic_keys.ts";
@@ -43,7 +42,7 @@ export class IdempotentProducer {
   /** Borrowed for the present write. The producer outlives it, because a broker keeps state for each new one. */
   #client!: TopicClient;
   readonly #topics: SinkTopics;
-  readonly #expiry: ExpiryWarnings;
+  readonly #retentions: Retentions;
   readonly #keys: TopicKeys;
   readonly #doubts: Doubts;
   /** The next sequence number of each partition. */
@@ -57,13 +56,13 @@ export class IdempotentProducer {
   constructor(
     options: SinkOptions,
     topics: SinkTopics,
-    expiry: ExpiryWarnings,
+    retentions: Retentions,
     keys: TopicKeys,
     doubts: Doubts,
   ) {
     this.#options = options;
     this.#topics = topics;
-    this.#expiry = expiry;
+    this.#retentions = retentions;
     this.#keys = keys;
     this.#doubts = doubts;
   }
@@ -90,10 +89,8 @@ export class IdempotentProducer {
     let backlogs = targets.flatMap((target) =>
       backlogsOf(target, batch, messages, this.#doubts, call)
     );
-    for (const { topic, chunks } of backlogs) {
-      const timeMs = messages.timesMs[chunks[0]!.records[0]!]!;
-      if (nowMs - timeMs < kafkaFreshMs) continue;
-      await this.#expiry.check(client, topic.name, timeMs);
+    if (this.#options.timestamp === undefined) {
+      await this.#retentions.renewExpired(client, backlogs, messages, nowMs);
     }
     try {
       while (backlogs.length > 0) {

@@ -37,7 +37,7 @@ export const kafkaDecodedBytesMax = 2 * 1024 * 1024;
 /** Records and bytes of one event of a read. More go into the next event. With their ids they fit one batch. */
 export const kafkaEventRecords = 2_000;
 export const kafkaEventBytes = 896 * 1024;
-/** Headers of a message whose names are compared as bytes, to find a repeated one. With more, they are decoded. */
+/** Headers of a message whose names are compared as bytes, to find a repeated one. With more, all are decoded. */
 export const kafkaComparedHeadersMax = 16;
 /** Topics that the patterns of a source may match. The cursor of a partition has an entry for each. */
 export const kafkaPatternTopicsMax = 1_000;

@@ -34,12 +34,18 @@ export const attribute = {
 /** A header with this prefix could pass for the connector's metadata, so it gets `escapePrefix`. */
 export const ownPrefix = "kafka.";
 export const escapePrefix = "kafka.header.";
+/** Lists the headers of a message that repeats a name, or has a header without a value. */
+export const headerListName = "kafka.all_headers";
+/** "true" if the key is empty. A record cannot tell that from no key. */
+export const emptyKeyName = "kafka.empty_key";
 /** The metadata that describes a message, and is no header. */
 export const ownNames: readonly string[] = [
   "kafka.topic",
   "kafka.partition",
   "kafka.offset",
   tombstoneName,
+  headerListName,
+  emptyKeyName,
 ];
 /** Metadata is text, so a header that is not UTF-8 gets this prefix and is encoded. */
 export const binaryPrefix = "kafka.base64.";

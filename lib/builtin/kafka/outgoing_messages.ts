@@ -10,8 +10,15 @@ import type { BatchView, EntryVisitor } from "../../data/batch_view.ts";
 import type { ByteWriter } from "../../data/byte_writer.ts";
 import { fieldText } from "../../data/field.ts";
 import { tombstoneName } from "../../data/tombstone.ts";
+import { headersOf } from "../../connector/repeated_names.ts";
 import type { SinkOptions } from "./definition.ts";
-import { binaryPrefix, escapePrefix, ownNames } from "./message_format.ts";
+import {
+  binaryPrefix,
+  emptyKeyName,
+  escapePrefix,
+  headerListName,
+  ownNames,
+} from "./message_format.ts";
 import type { SinkTopic } from "./sink_topics.ts";
 
 /** A metadata name of the batch, and the positions of its latest entry. */
@@ -37,6 +44,7 @@ export class OutgoingMessages {
   readonly starts: number[] = [];
   readonly ends: number[] = [];
   readonly timesMs: number[] = [];
+  earliestMs = Infinity;
   /** Undefined for a message without a key. */
   readonly keyHashes: (number | undefined)[] = [];
   readonly #batch: BatchView;
@@ -68,24 +76,26 @@ export class OutgoingMessages {
   add(i: number, topic: SinkTopic): number {
     const { out } = this, batch = this.#batch;
     const { keyless, deletes } = this.#options;
-    this.timesMs[i] = this.#timeOf(i);
+    const timeMs = this.#timeOf(i);
+    this.timesMs[i] = timeMs;
+    this.earliestMs = Math.min(this.earliestMs, timeMs);
     this.starts[i] = out.length;
+    this.#record = i;
+    this.#headerCount = 0;
+    batch.eachEntry(i, this.#noteEntry);
     const keySize = this.#writeKey(i);
     // Keys go where Kafka's Java client puts them. Together, other records keep their order.
-    const hash = keySize > 0
+    const hash = keySize >= 0
       ? murmur2(out.view, out.length - keySize, out.length) & 0x7fff_ffff
       : keyless === "spread"
       ? topic.nextPartition()
       : batch.id(i).partition;
-    this.keyHashes[i] = keySize > 0 ? hash : undefined;
-    this.#record = i;
-    this.#headerCount = 0;
-    batch.eachEntry(i, this.#noteEntry);
+    this.keyHashes[i] = keySize >= 0 ? hash : undefined;
     const start = batch.payloads.starts[i]!, end = batch.payloads.ends[i]!;
     if (deletes && deletes(batch, i)) {
-      if (keySize === 0) throw keylessDelete();
+      if (keySize < 0) throw keylessDelete();
       out.byte(nullSize);
-    } else if (start === end && this.#isTombstone()) out.byte(nullSize);
+    } else if (start === end && this.#isSet(tombstoneName)) out.byte(nullSize);
     else this.#writePart(start, end);
     this.#writeHeaders();
     this.ends[i] = out.length;
@@ -93,7 +103,7 @@ export class OutgoingMessages {
   }
 
   #timeOf(i: number): number {
-    const { timestamp } = this.#options;
+    const { timestamp = "event_time" } = this.#options;
     if (timestamp === "now") return this.#nowMs;
     const ms =
       (timestamp === "event_time"
@@ -106,15 +116,18 @@ export class OutgoingMessages {
     );
   }
 
-  /** Returns the size of the key. An empty key is written as no key. */
+  /** Returns the size of the key, or -1 for none. An empty key is none, unless the source has marked it. */
   #writeKey(i: number): number {
     const { key: field } = this.#options, { starts, ends } = this.#batch.keys;
     const text = field && (fieldText(field(this.#batch, i)) ?? "");
     const size = text === undefined
       ? ends[i]! - starts[i]!
       : Buffer.byteLength(text);
-    if (size === 0) this.out.byte(nullSize);
-    else if (text) this.out.varint(2 * size).text(text);
+    if (size === 0 && (field || !this.#isSet(emptyKeyName))) {
+      this.out.byte(nullSize);
+      return -1;
+    }
+    if (text) this.out.varint(2 * size).text(text);
     else this.#writePart(starts[i]!, ends[i]!);
     return size;
   }
@@ -129,12 +142,9 @@ export class OutgoingMessages {
     const name = cachedText(this.#batch.bytes, nameStart, nameEnd);
     let entry = this.#entries.get(name);
     if (!entry) {
-      const prefix = [binaryPrefix, escapePrefix].find((each) =>
-        name.startsWith(each)
-      ) ?? "";
       entry = {
         kind: this.#kindOf(name),
-        nameStart: nameStart + prefix.length,
+        nameStart: nameStart + prefixOf(name).length,
         nameEnd,
         record: -1,
         valueStart,
@@ -156,24 +166,21 @@ export class OutgoingMessages {
     return ownNames.includes(name) ? "dropped" : "text";
   }
 
-  #isTombstone(): boolean {
-    const entry = this.#entries.get(tombstoneName);
-    return entry?.record === this.#record && this.#valueOf(entry) === "true";
+  #entryOf(name: string): Entry | undefined {
+    const entry = this.#entries.get(name);
+    return entry?.record === this.#record ? entry : undefined;
+  }
+
+  #isSet(name: string): boolean {
+    const entry = this.#entryOf(name);
+    return entry !== undefined && this.#valueOf(entry) === "true";
   }
 
   #writeHeaders(): void {
     const { out } = this, { idempotency_header: name } = this.#options;
-    out.varint(2 * (this.#headerCount + (name ? 1 : 0)));
-    for (let n = 0; n < this.#headerCount; n++) {
-      const entry = this.#headers[n]!;
-      this.#writePart(entry.nameStart, entry.nameEnd);
-      if (entry.kind === "text") {
-        this.#writePart(entry.valueStart, entry.valueEnd);
-      } else {
-        const value = Buffer.from(this.#valueOf(entry), "base64");
-        out.varint(2 * value.length).raw(value);
-      }
-    }
+    const more = name ? 1 : 0;
+    if (this.#entryOf(headerListName)) this.#writeListed(more);
+    else this.#writeEntries(more);
     if (!name) return;
     const id = this.#batch.idempotencyKey(this.#record);
     out.varint(2 * Buffer.byteLength(name)).text(name).varint(4 * id.length);
@@ -185,6 +192,39 @@ export class OutgoingMessages {
     out.length += 2 * id.length;
   }
 
+  /** `more` headers follow these. */
+  #writeEntries(more: number): void {
+    const { out } = this;
+    out.varint(2 * (this.#headerCount + more));
+    for (let n = 0; n < this.#headerCount; n++) {
+      const entry = this.#headers[n]!;
+      this.#writePart(entry.nameStart, entry.nameEnd);
+      if (entry.kind === "text") {
+        this.#writePart(entry.valueStart, entry.valueEnd);
+      } else this.#writeText(this.#valueOf(entry), "base64");
+    }
+  }
+
+  #writeListed(more: number): void {
+    const headers = headersOf(
+      this.#batch.metadata(this.#record),
+      headerListName,
+      (values) => values.at(-1) ?? "",
+    ).filter(([name]) => this.#kindOf(name) !== "dropped");
+    this.out.varint(2 * (headers.length + more));
+    for (const [name, value] of headers) {
+      this.#writeText(name.slice(prefixOf(name).length), "utf8");
+      const encoding = this.#kindOf(name) === "binary" ? "base64" : "utf8";
+      if (value === null) this.out.byte(nullSize);
+      else this.#writeText(value, encoding);
+    }
+  }
+
+  #writeText(text: string, encoding: "utf8" | "base64"): void {
+    const bytes = Buffer.from(text, encoding);
+    this.out.varint(2 * bytes.length).raw(bytes);
+  }
+
   #valueOf({ valueStart, valueEnd }: Entry): string {
     return textIn(this.#batch.bytes, valueStart, valueEnd);
   }
@@ -192,6 +232,12 @@ export class OutgoingMessages {
   #writePart(start: number, end: number): void {
     this.out.varint(2 * (end - start)).range(this.#batch.view, start, end);
   }
+}
+
+/** The start of a metadata name that its header lacks. */
+function prefixOf(name: string): string {
+  return [binaryPrefix, escapePrefix].find((each) => name.startsWith(each)) ??
+    "";
 }
 
 function keylessDelete(): Error {

@@ -3,7 +3,6 @@
  * log no longer has the position. Any error ends only this read.
  */
 import { abortable } from "../../base/abortable.ts";
-import { noteOmission } from "../../base/omission.ts";
 import { viewOf } from "../../data/byte_writer.ts";
 import type {
   ReadEvent,
@@ -252,20 +251,7 @@ export class PartitionRead {
 
   #next(records: FetchedRecords): ReadEvent {
     if (this.#isClosed) throw new Error("the read is closed");
-    const { repeatedHeader: known, repeats } = records;
     const event = records.next();
-    const warns = this.#parts.options.repeated_names !== "last";
-    if (warns && records.repeatedHeader !== known) {
-      this.#parts.stage.log.warn(
-        "Header values dropped: a message repeats a name, and only the last value arrives",
-        { header: records.repeatedHeader },
-      );
-    }
-    if (warns && records.repeats > repeats) {
-      noteOmission(this.#parts.stage.log, "repeated_name", {
-        header: records.repeatedHeader,
-      });
-    }
     const bytes = event.kind === "records" ? event.batch.byteLength() : 0;
     this.#hold(bytes + records.openBytes);
     if (!records.hasNext) this.#subscription!.finish();

@@ -15,8 +15,8 @@ import { Shared } from "../../connector/connection/shared.ts";
 import type { SinkDriver } from "../../connector/contract.ts";
 import type { SinkOptions } from "./definition.ts";
 import { Doubts } from "./doubts.ts";
-import { ExpiryWarnings } from "./expiry_warnings.ts";
 import { IdempotentProducer, newIdentity } from "./idempotent_producer.ts";
+import { Retentions } from "./retentions.ts";
 import { SinkTopics } from "./sink_topics.ts";
 import { Throttle } from "./throttle.ts";
 import { checkTopic } from "./topic_checks.ts";
@@ -36,7 +36,7 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
   open: async (given, { log, targetKeys }) => {
     await check(given);
     const throttle = new Throttle(log), options = { ...given, throttle };
-    const topics = new SinkTopics(options), expiry = new ExpiryWarnings(log);
+    const topics = new SinkTopics(options), retentions = new Retentions();
     const keys = new TopicKeys(options, targetKeys);
     const { brokers, tls, sasl, oauth, oauth_extensions, msk_iam } = options;
     const { verify_hostname: verifiesName } = options, doubts = new Doubts();
@@ -54,7 +54,7 @@ export const driver: SinkDriver<SinkOptions> = withTokens({
     const sessionOn = (client: TopicClient): Pick<Session, "write"> => ({
       async write(batch, call) {
         const producer = idle.pop() ??
-          new IdempotentProducer(options, topics, expiry, keys, doubts);
+          new IdempotentProducer(options, topics, retentions, keys, doubts);
         await producer.write(client, batch, call);
         // A producer that has failed is not used again.
         idle.push(producer);

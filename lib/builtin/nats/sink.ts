@@ -30,6 +30,7 @@ import {
 } from "./definition.ts";
 import type { Outgoing } from "./publisher.ts";
 import { checkPublishRights } from "./rights.ts";
+import { headersOfMetadata } from "./header_list.ts";
 
 /** The error codes of JetStream for a message, and for headers, that are too large. */
 const tooLarge = [10054, 10097];
@@ -204,7 +205,8 @@ function messageFor(
 ): Message {
   const subject = subjectOf(batch, i, options);
   const sent = headers();
-  for (const [name, value] of Object.entries(batch.metadata(i))) {
+  for (const [name, given] of headersOfMetadata(batch.metadata(i))) {
+    const value = given ?? "";
     // Such headers are commands to the server. "Nats-Rollup" would empty the stream.
     if (/^nats-/i.test(name)) {
       warn(commandWarning, name);

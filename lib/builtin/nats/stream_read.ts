@@ -23,6 +23,7 @@ import { type Nats, requireJetStream, unlessMissing } from "./connection.ts";
 import type { NatsSourceOptions } from "./definition.ts";
 import { orderedMessages, type StreamMessage } from "./ordered_consumer.ts";
 import { covers, nanosOf, type Position, timeOfMessage } from "./position.ts";
+import { metadataOfHeaders } from "./header_list.ts";
 
 interface Cursor extends Position {
   readonly stream: string;
@@ -304,12 +305,7 @@ function recordsOf(
 
 function metadataOf(message: Msg): Record<string, string> | undefined {
   try {
-    return message.headers && Object.fromEntries(
-      Array.from(
-        message.headers,
-        ([name, values]) => [name, values.join(", ")],
-      ),
-    );
+    return message.headers && metadataOfHeaders(message.headers);
   } catch (error) {
     // The server stores headers that the library cannot read. They must not stop the source.
     return { "nats.header_error": messageOf(error) };

@@ -44,13 +44,13 @@ export function recordOf(
   id: string,
   entry: readonly Buffer[],
   defaultType: string,
-  onRepeatedName: (id: string) => void,
 ): MessageInit<Record> {
   const fields = new Map<string, Buffer>();
   for (let at = 0; at < entry.length; at += 2) {
     fields.set(textOf(entry[at]!), entry[at + 1]!);
   }
-  if (2 * fields.size < entry.length) onRepeatedName(id);
+  const own: { [name: string]: string } = { "redis.id": id };
+  if (2 * fields.size < entry.length) own["redis.all_fields"] = listOf(entry);
   const take = (name: string): Buffer | undefined => {
     const value = fields.get(name);
     fields.delete(name);
@@ -64,7 +64,7 @@ export function recordOf(
     return {
       recordType: defaultType,
       payload: encoder.encode(JSON.stringify(json)),
-      metadata: { "redis.id": id },
+      metadata: own,
     };
   }
   const key = take("key");
@@ -73,13 +73,24 @@ export function recordOf(
     name.startsWith(metadataPrefix) ? name.slice(metadataPrefix.length) : name,
     textOf(value),
   ]));
-  metadata["redis.id"] = id;
+  Object.assign(metadata, own);
   return {
     payload,
     key,
     recordType: type ? textOf(type) : defaultType,
     metadata,
   };
+}
+
+/** For an entry that repeats a name: each name with its value, as JSON. */
+function listOf(entry: readonly Buffer[]): string {
+  const texts = entry.map(textOf);
+  return JSON.stringify(
+    Array.from(
+      { length: texts.length / 2 },
+      (_, n) => texts.slice(2 * n, 2 * n + 2),
+    ),
+  );
 }
 
 function textOf(bytes: Buffer): string {

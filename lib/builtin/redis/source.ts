@@ -7,8 +7,6 @@
 import type { Redis } from "ioredis";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import { warningOnce } from "../../base/log.ts";
-import { noteOmission } from "../../base/omission.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import type {
   ReadEvent,
@@ -155,7 +153,7 @@ async function* read(
 /** Yields the entries after `start`, until the mark is gone. */
 async function* follow(
   connection: Connection,
-  { stream, record_type: recordType, repeated_names }: RedisSourceOptions,
+  { stream, record_type: recordType }: RedisSourceOptions,
   stage: StageContext,
   { mark, after, passed }: Cursor,
   { signal, until }: ReadStart,
@@ -168,15 +166,6 @@ async function* follow(
     id: cursorOf(mark, after, passed),
     what,
   });
-  const warn = warningOnce(stage.log);
-  const onRepeatedName = (id: string): void => {
-    if (repeated_names === "last") return;
-    warn(
-      "Field values dropped: an entry repeats a name, and only the last value arrives",
-      { stream, id },
-    );
-    noteOmission(stage.log, "repeated_name", { stream, id });
-  };
   const margin = new TrimMargin();
   let count = 1;
   let mayCount = true;
@@ -248,7 +237,7 @@ async function* follow(
     const batch = new BatchBuilder();
     for (let i = 0; i < entries.length; i++) {
       batch.idempotencyKey.raw(keyStart).text(ids[i]!);
-      batch.add(recordOf(ids[i]!, entries[i]![1], recordType, onRepeatedName));
+      batch.add(recordOf(ids[i]!, entries[i]![1], recordType));
     }
     if (mayRest) rest?.begin(entries.length);
     yield { kind: "records", batch, cursorAfter: cursorsOf(mark, ids, passed) };

@@ -33,7 +33,7 @@ export interface HttpRequest {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
-  /** If true, a 2xx answer counts even if its body is cut. */
+  /** If true, a 2xx answer counts even if its body is cut. Only an error may quote that body. */
   readonly needsOnlyStatus?: boolean;
   /** The answer is cut once it has this size. @default 32 MiB */
   readonly answerBytesMax?: number;
@@ -164,7 +164,8 @@ export class HttpClient implements Disposable {
           throw error;
         },
       );
-      const shown = ok ? bytes : withoutTokens(bytes, request);
+      const isData = ok && !request.needsOnlyStatus;
+      const shown = isData ? bytes : withoutTokens(bytes, request);
       return { origin, ok, status, headers, body: shown };
     } catch (error) {
       // A half-open HTTP/2 connection would stay in the pool.
@@ -197,11 +198,13 @@ export function urlBelow(base: string, path: string): URL {
 
 /** An error can quote a token that an issuer gave. No reference names it, so the router cannot hide it. */
 function withoutTokens(body: Uint8Array, { headers }: HttpRequest): Uint8Array {
+  if (body.length === 0) return body;
   const sent = new Headers(headers);
   const tokens = [
     /^Bearer (.+)/.exec(sent.get("authorization") ?? "")?.[1] ?? "",
     sent.get("x-amz-security-token") ?? "",
-  ];
+  ].filter((token) => token !== "");
+  if (tokens.length === 0) return body;
   const text = new TextDecoder().decode(body);
   const hidden = secretHider(tokens.map((token) => ["…", token]))(text);
   return hidden === text ? body : Buffer.from(hidden);

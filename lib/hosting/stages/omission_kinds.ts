@@ -22,12 +22,6 @@ export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
     nextStep:
       'Replace the file by its unpacked form, under a name that matches "path". If you do not need its lines, name it in "exclude"',
   },
-  expired_messages: {
-    endsWith: "progress",
-    text:
-      "The broker may delete new messages at once, because their time is too old",
-    nextStep: 'Set "timestamp: now" on the sink',
-  },
   lost_buffer: {
     endsWith: "time",
     text:
@@ -49,12 +43,6 @@ export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
       "Records lack a field, because the Protobuf schema that their producer names does not have it",
     nextStep:
       'Let the producer register its whole schema, or name the schema that you want in "value_schema" or "key_schema"',
-  },
-  repeated_name: {
-    endsWith: "progress",
-    text: "Messages repeat a name, and only its last value arrives",
-    nextStep:
-      'Let the producer give each header or field its own name. If the last value is enough, set "repeated_names: last"',
   },
   replaced_target: {
     endsWith: "repair",

@@ -4,11 +4,7 @@ import { Code } from "../../../lib/base/errors.ts";
 import { httpSink } from "../../../lib/builtin/http/definition.ts";
 import { driver } from "../../../lib/builtin/http/sink.ts";
 import { rejection } from "../../fixtures/assertions/rejection.ts";
-import {
-  openSink,
-  optionsOf,
-  stageOf,
-} from "../../fixtures/drivers/direct_stage.ts";
+import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { tlsFolder } from "../servers/server_program.ts";
@@ -69,20 +65,4 @@ Deno.test("http check tries each kind of login at check_path", async () => {
     Error,
     "must be a path",
   );
-});
-
-Deno.test("http sink warns once of an answer 200 that reports a failure", async () => {
-  await using server = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    () => Response.json({ ok: false }),
-  );
-  const url = `http://127.0.0.1:${server.addr.port}`, stage = stageOf();
-  await using sink = await openSink(
-    driver,
-    optionsOf(httpSink, { url }),
-    stage,
-  );
-  assertEquals(await sink.write(["1", "2"]), ["ok", "ok"]);
-  assertEquals(stage.logged.length, 1);
-  assertMatch(stage.logged[0]!, /may report a failure.*"ok": false/s);
 });

@@ -141,6 +141,15 @@ class Commits(SinkCase):
 
             self.assertEqual(self.count_snapshots(set_rule), count, properties)
 
+    def test_a_table_that_the_sink_has_not_created_keeps_its_snapshots(self):
+        def disown(other):
+            other.transaction().remove_properties(table.MAY_EXPIRE).commit_transaction()
+
+        self.assertEqual(self.count_snapshots(disown), 4)
+        table.open_table().transaction().set_properties({"conveyor.expires-snapshots": "true"}).commit_transaction()
+        self.write(orders(5))
+        self.assertEqual(len(table.open_table().snapshots()), 1)
+
     def test_a_branch_with_its_own_rule_keeps_the_snapshots(self):
         for rule, count in ({"max_snapshot_age_ms": 2592000000}, 4), ({"min_snapshots_to_keep": 500}, 4), ({}, 3):
 

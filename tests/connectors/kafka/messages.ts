@@ -15,11 +15,13 @@ import { tombstone } from "../sql/table_tombstones.ts";
 import {
   allowOnlyDescribe,
   checkSource,
+  Drivers,
   keyed,
   readerOf,
   readToEnd,
   sinkOf,
   type Situations,
+  take,
 } from "./trial.ts";
 
 function assertResults(
@@ -118,21 +120,13 @@ export const messageSituations: Situations = {
     assert(times.length === 3 && times.every((ms) => ms >= startMs));
   },
 
-  "warns of an expired time in a part of the record, for each topic": async (
-    server,
-  ) => {
+  "keeps an expired time from a part of the record": async (server) => {
     await server.createTopic("aged.a", 1, { "retention.ms": "3600000" });
-    await server.createTopic("aged.b", 1, { "retention.ms": "-1" });
-    const stage = stageOf();
-    const given = { topic: "aged.{{json.to}}", timestamp: "json.at" };
-    await using sink = await sinkOf(server, given, stage);
-    // These are seconds, so the time is in 1970.
-    const records = ["b", "a"].map((to) => `{"to":"${to}","at":1700000000}`);
-    for (const _ of records) {
-      assertEquals(await sink.write(records), ["ok", "ok"]);
-    }
-    assertEquals(stage.logged.length, 1);
-    assertMatch(stage.logged[0]!, /retention.ms.*"aged.a".*"1970-/s);
+    await using drivers = new Drivers(server);
+    await using sink = await drivers.sink("aged.a", { timestamp: "json.at" });
+    await sink.write(['{"at":7000}']);
+    const [{ eventTime }] = await take(drivers.reader("aged.a"), 1);
+    assertEquals(eventTime.seconds, 7n);
   },
 
   "says by which key a compacted topic replaces messages": async (server) => {

@@ -1,5 +1,7 @@
 /** What the sink writes and the source reads back. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { Producer } from "@platformatic/kafka";
+import { assertEquals } from "@std/assert";
 import { textOf } from "../../fixtures/drivers/direct_stage.ts";
 import { payloadsOf } from "../../fixtures/drivers/open_reader.ts";
 import { Drivers, keyed, type Situations, take } from "./trial.ts";
@@ -95,29 +97,56 @@ export const roundTripSituations: Situations = {
     assertEquals(records.map(({ eventTime }) => eventTime), times);
   },
 
-  "warns of expired event times and repeated headers": async (server) => {
+  "gives the present time to a message that has expired": async (server) => {
     await using drivers = new Drivers(server);
-    await server.createTopic("warned", 1, { "retention.ms": "3600000" });
-    await using sink = await drivers.sink("warned");
-    await sink.write([{ metadata: { a: "1", b: "2" } }]);
-    await take(drivers.reader("warned"), 1);
-    assertEquals(drivers.stage.logged, []);
-    await sink.write([{
-      eventTime: { seconds: 1_000n, nanos: 0 },
-      metadata: { tag: "1", "kafka.base64.tag": "Mg==" },
-    }]);
-    assertStringIncludes(drivers.stage.logged.pop()!, "retention.ms");
-    const [, last] = await take(
-      drivers.reader("warned", { repeated_names: "last" }),
-      2,
+    await server.createTopic("aged", 1, { "retention.ms": "3600000" });
+    const now = BigInt(Math.floor(Date.now() / 1_000));
+    const times = [now - 600n, 1_000n].map((seconds) => ({
+      eventTime: { seconds, nanos: 0 },
+    }));
+    await using sink = await drivers.sink("aged");
+    await sink.write(times);
+    await using exact = await drivers.sink("aged", { timestamp: "event_time" });
+    await exact.write(times);
+    const read = await take(drivers.reader("aged"), 4);
+    assertEquals(
+      read.map(({ eventTime: { seconds } }) => seconds >= now || seconds),
+      [now - 600n, true, now - 600n, 1_000n],
     );
-    assertEquals([
-      last!.metadata!.tag,
-      drivers.stage.logged,
-      drivers.stage.omitted,
-    ], ["2", [], ["expired_messages"]]);
-    await take(drivers.reader("warned"), 2);
-    assertStringIncludes(drivers.stage.logged.pop()!, 'header: "tag"');
-    assertEquals(drivers.stage.omitted, ["expired_messages", "repeated_name"]);
+  },
+
+  "copies repeated headers, headers without a value, and an empty key": async (
+    server,
+  ) => {
+    await using drivers = new Drivers(server);
+    for (const topic of ["odd", "odd_copy"]) await server.createTopic(topic);
+    const sent = [["hop", "shop"], ["retry", null], ["hop", "billing"]];
+    const producer = new Producer(server.client);
+    const headers = new Map(
+      sent.map((pair) => pair.map((each) => each && Buffer.from(each))),
+    );
+    const [key, value] = [Buffer.of(), Buffer.from("v")];
+    await producer.send({ messages: [{ topic: "odd", key, value, headers }] })
+      .finally(() => producer.close());
+    const [{ metadata }] = await take(drivers.reader("odd"), 1);
+    await using sink = await drivers.sink("odd_copy");
+    await sink.write([
+      { metadata },
+      { metadata: { ...metadata, hop: "masked" } },
+    ]);
+    const [copy, masked] = await take(drivers.reader("odd_copy"), 2);
+    assertEquals(copy.metadata, {
+      hop: "billing",
+      retry: "",
+      "kafka.all_headers": JSON.stringify(sent),
+      "kafka.empty_key": "true",
+      "kafka.topic": "odd_copy",
+      "kafka.partition": "0",
+      "kafka.offset": "0",
+    });
+    assertEquals(
+      JSON.parse(masked.metadata["kafka.all_headers"]),
+      [["retry", null], ["hop", "masked"]],
+    );
   },
 };

@@ -67,6 +67,21 @@ test("nats carries an empty message, and messages near max_payload", async (serv
   assertEquals(payloadsOf(await readAfter(reader, undefined, 6)), texts);
 });
 
+test("nats copies a repeated header, unless a function has changed it", async (server) => {
+  await addStream(server);
+  await using sink = await openSink(sinkDriver, sinkOptions(server));
+  const list = { "nats.all_headers": '[["hop","shop"],["hop","billing"]]' };
+  await sink.write(
+    ["shop, billing", "masked"].map((hop) => ({ metadata: { hop, ...list } })),
+  );
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  const [copy, masked] = (await readAfter(reader, undefined, 2))
+    .map(({ metadata }) => [metadata.hop, metadata["nats.all_headers"]]);
+  assertEquals(copy[0], "shop, billing");
+  assertMatch(copy[1], /^\[\["hop","shop"\],\["hop","billing"\],/);
+  assertEquals(masked, ["masked", undefined]);
+});
+
 test("nats sink refuses only the bad records, and sends no commands in headers", async (server) => {
   await addStream(server, { max_msg_size: 1_000, allow_rollup_hdrs: true });
   const stage = stageOf();

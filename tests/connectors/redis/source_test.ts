@@ -75,24 +75,12 @@ test("redis source reports a restore that a higher id hides", async (server) => 
   assertEquals(payloadsOf(await reading.take(3)), ["1", "2", "9"]);
 });
 
-test("redis source warns if an entry repeats a name", async (server) => {
+test("redis source lists the fields of an entry that repeats a name", async (server) => {
   await server.use((redis) => redis.xadd("orders", "1", "a", "1", "a", "2"));
-  const stage = stageOf();
-  await using accepting = await openReader(
-    sourceDriver,
-    sourceOptions(server, { repeated_names: "last" }),
-    stage,
-  );
-  await assertRead(accepting, undefined, "no gap", ['{"a":"2"}']);
-  assertEquals([stage.logged, stage.omitted], [[], []]);
-  await using reader = await openReader(
-    sourceDriver,
-    sourceOptions(server),
-    stage,
-  );
-  await assertRead(reader, undefined, "no gap", ['{"a":"2"}']);
-  assertMatch(stage.logged.join(), /repeats a name.*1-0/s);
-  assertEquals(stage.omitted, ["repeated_name"]);
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  const read = await readAfter(reader, undefined, 1);
+  assertEquals(payloadsOf(read), ['{"a":"2"}']);
+  assertEquals(read[0].metadata["redis.all_fields"], '[["a","1"],["a","2"]]');
 });
 
 test("redis source shows that it works while it is idle", async (server) => {

@@ -142,6 +142,14 @@ Deno.test("FetchedRecords makes valid metadata of any header", () => {
     null: "",
     "kafka.base64.\ufffd": "/w==",
     [long]: long,
+    "kafka.all_headers": JSON.stringify([
+      ["twice", "1"],
+      ["twice", "2"],
+      ["kafka.header.kafka.offset", "9"],
+      ["null", null],
+      ["kafka.base64.\ufffd", "/w=="],
+      [long, long],
+    ]),
   });
 });
 
@@ -202,7 +210,11 @@ Deno.test("FetchedRecords notices a repeated name among many headers", () => {
       ) => [Buffer.from(name), Buffer.from("v")]),
     );
     const records = loaded([stored(0, [{ headers }, { headers }])]);
-    assertEquals(recordsOf(records.next()).length, 2);
-    assertEquals(records.repeatedHeader, repeated);
+    assertEquals(
+      recordsOf(records.next()).map(({ metadata }) =>
+        JSON.parse(metadata["kafka.all_headers"] ?? "[]").length
+      ),
+      repeated ? [41, 41] : [0, 0],
+    );
   }
 });

@@ -43,12 +43,12 @@ Deno.test("an omission of a nightly run stays until a run is complete", async ()
   const router = new Router();
   for (let night = 0; night < 3; night++) {
     await router.pass();
-    await router.note("repeated_name");
+    await router.note("trimmed_entries");
     await router.pass();
-    assertEquals(await router.openAfter(dayMinutes), ["repeated_name"]);
+    assertEquals(await router.openAfter(dayMinutes), ["trimmed_entries"]);
   }
   await router.pass();
-  assertEquals(await router.openAfter(9), ["repeated_name"]);
+  assertEquals(await router.openAfter(9), ["trimmed_entries"]);
   assertEquals(await router.openAfter(1), []);
 });
 

@@ -1,0 +1,52 @@
+/** Bugs that misread the answer of a server, or change a message. */
+import type { Mutant } from "./mutant.ts";
+
+const sender = "lib/builtin/http/sender.ts";
+const job = "connectors/http/answers";
+
+export const answerMutants: readonly Mutant[] = [{
+  name: "answers: a 200 with a failure is an ack",
+  job,
+  edits: [{ file: sender, from: "doubt === undefined", to: "answer.ok" }],
+}, {
+  name: "answers: a POST is sent again after a 303",
+  job,
+  edits: [{ file: sender, from: "if (this.#stop) throw this.#stop;", to: "" }],
+}, {
+  name: "answers: a 409 to a retry blames the record",
+  job,
+  edits: [{ file: sender, from: "this.#noteUnanswered(key);", to: "" }],
+}, {
+  name: "answers: the charset of a webhook is ignored",
+  job,
+  edits: [{
+    file: "lib/builtin/http/request_records.ts",
+    from: "options.encoding ?? charsetOf(contentType)",
+    to: "options.encoding",
+  }],
+}, {
+  name: "answers: a repeated header keeps only its last value",
+  job: "lib/builtin/kafka/fetched_records",
+  edits: [{
+    file: "lib/builtin/kafka/fetched_records.ts",
+    from: "isPlain = false",
+    to: "isPlain = true",
+  }],
+}, {
+  name: "answers: Kafka gets a time that has expired",
+  job: "connectors/kafka/kafka",
+  args: ["has expired"],
+  edits: [{
+    file: "lib/builtin/kafka/retentions.ts",
+    from: "timesMs[i] = nowMs;",
+    to: "continue;",
+  }],
+}, {
+  name: "answers: the Iceberg recipe expires the snapshots of any table",
+  job: "connectors/iceberg/sink",
+  edits: [{
+    file: "docs/recipes/iceberg/table.py",
+    from: 'table.properties.get(MAY_EXPIRE) != "true"',
+    to: "False",
+  }],
+}];
