@@ -13,7 +13,6 @@ import {
   mayLackChange,
   settled,
 } from "../lib/data/plain_views.ts";
-import { warnOnce } from "../lib/data/record_warnings.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type {
   Record,
@@ -89,7 +88,7 @@ export function withPayload(record: Input): RecordInit {
     )
   );
   try {
-    checkStrayData(sent, "sent", warnOnce);
+    checkStrayData(sent, "sent");
   } catch (error) {
     throw permanent(notAccepted("record", messageOf(error)));
   }

@@ -65,8 +65,6 @@ export const lazyTimerMs = 1_000;
 
 /** A block that the small JSON outputs of a transform service share until they are sent. */
 export const outputBlockBytes = 16 * 1024;
-/** Different warnings about the records of a program. Further ones are not logged. */
-export const recordWarningsMax = 32;
 
 /** A port that has failed to accept a connection tries again this often. */
 export const portLookMs = 1_000;

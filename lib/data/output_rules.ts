@@ -1,12 +1,11 @@
 /**
  * The rules for the records that a program gives to Conveyor. Conveyor sends only the fields of a record, so the data
- * in a stray field, such as `total`, would be lost. Services and clients may send empty records, and fields for
- * their own use beside a payload.
+ * in a stray field, such as `total`, would be lost. Services and clients may send empty records.
  *
  *   record              function or closure   service or client
  *   { json }            passes                passes
  *   { total }           fails                 fails
- *   { json, total }     fails                 passes with a warning
+ *   { json, total }     fails                 fails
  *   { key, total }      fails                 fails
  *   { key }             fails                 passes
  */
@@ -54,16 +53,9 @@ export function checkedPayload(output: Output, origin: ViewedRecord): Payload {
 }
 
 /** Checks a record of a service or a client, after its view has become its payload. Throws a TypeError if it fails. */
-export function checkStrayData(
-  record: Output,
-  way: keyof typeof advice,
-  warn: (warning: string) => void,
-): void {
+export function checkStrayData(record: Output, way: keyof typeof advice): void {
   const fault = strayData(record);
-  if (fault === undefined) return;
-  const message = `${fault}; ${advice[way]}`;
-  if (record.payload == null) throw new TypeError(message);
-  warn(`Ignoring data outside the payload: ${message}`);
+  if (fault !== undefined) throw new TypeError(`${fault}; ${advice[way]}`);
 }
 
 function strayData(record: Output): string | undefined {

@@ -9,7 +9,6 @@ import { markAfter } from "../data/cell_marks.ts";
 import { checkStrayData, outputsOf } from "../data/output_rules.ts";
 import type { Output } from "../data/payload_views.ts";
 import { type PlainRecord, withoutViews } from "../data/plain_views.ts";
-import { warnOnce } from "../data/record_warnings.ts";
 
 /** `viewed` is `record` as the transform got it, maybe in a `batch`. Throws if the output breaks a rule. */
 export function resultOfOutput(
@@ -24,7 +23,7 @@ export function resultOfOutput(
     status: statusOf(outputs.length),
     outputRecords: outputs.map((each) => {
       const made = withoutViews(each, viewed, batch);
-      checkStrayData(made, "returned", warnOnce);
+      checkStrayData(made, "returned");
       return withOrigin(made, record);
     }),
   };

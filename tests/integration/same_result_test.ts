@@ -13,11 +13,8 @@ import {
 } from "../fixtures/drivers/snippets.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 
-interface Run {
-  /** By snippet. */
-  readonly results: readonly { arrived: string[]; error: string }[];
-  readonly warnings: readonly string[];
-}
+/** By snippet. */
+type Run = readonly { arrived: string[]; error: string }[];
 
 /** A bundled function has its own copy of these exports. */
 const bundled = `
@@ -64,9 +61,8 @@ async function run(
   const results = rows.map(() => ({ arrived: [] as string[], error: "" }));
   const bySequence = new Map<bigint, typeof results[number]>();
   const path = `${folder}/letters.jsonl`;
-  const warnings: string[] = [];
   using stack = new DisposableStack();
-  configureLog({ level: "WARN", write: (line) => void warnings.push(line) });
+  configureLog({ level: "WARN", write: () => {} });
   stack.defer(configureLog);
   const { error } = await runOnce({
     id: "snippets",
@@ -101,14 +97,14 @@ async function run(
     const letter = JSON.parse(line);
     results[letter.record.record_type]!.error = letter.error_message;
   }
-  return { results, warnings };
+  return results;
 }
 
 for (const place of places) {
   for (const [topic, rows] of Object.entries(snippets)) {
     Deno.test(`the snippets about ${topic} give their results: ${place}`, (test) =>
       inFolder(async (folder) => {
-        const { results, warnings } = await run(place, rows, folder);
+        const results = await run(place, rows, folder);
         for (const [at, row] of rows.entries()) {
           const { gives } = row.except?.place === place ? row.except : row;
           const { arrived, error } = results[at]!;
@@ -117,12 +113,6 @@ for (const place of places) {
             assertEquals(arrived, gives instanceof RegExp ? [] : gives);
           });
         }
-        assertEquals(
-          warnings.flatMap((line) =>
-            line.match(/Ignoring data.*?"(\w+)"/)?.[1] ?? []
-          ),
-          place === "kit" && topic === "outputs" ? ["tax"] : [],
-        );
       }));
   }
 }

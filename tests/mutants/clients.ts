@@ -39,8 +39,8 @@ export const clientMutants: readonly Mutant[] = [{
   filter: "refuses a view",
   edits: [{
     file: "lib/data/output_rules.ts",
-    from: "record.payload == null",
-    to: "record.payload == null && !record.key",
+    from: "fault !== undefined",
+    to: "fault !== undefined && !record.key",
   }],
 }, {
   name: "client: an undefined json arrives empty",

@@ -78,7 +78,7 @@ export const recordMutants: readonly Mutant[] = [{
   filter: "give their results",
   edits: [{
     file: "lib/data/output_rules.ts",
-    from: "record.payload == null",
+    from: "fault !== undefined",
     to: "false",
   }],
 }, {

@@ -105,7 +105,14 @@ Deno.test(
       run(`await source.push(${written})`, names);
     const stray =
       (await released("reference/library.md", "{ key, total }")).split("`")[0];
-    for (const old of [stray, "{ key, json: undefined }", "record"]) {
+    for (
+      const old of [
+        stray,
+        "{ json: 1, total }",
+        "{ key, json: undefined }",
+        "record",
+      ]
+    ) {
       assertEquals(
         (await assertRejects(() => push(old))).code,
         Code.InvalidArgument,
