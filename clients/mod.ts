@@ -60,6 +60,7 @@ export type {
 export type {
   Applied,
   ChangePipelineOptions,
+  DisablePipelineOptions,
   PipelineInit,
 } from "./pipeline_init.ts";
 export type {

@@ -21,6 +21,12 @@ export interface ChangePipelineOptions extends CallOptions {
   readonly replaces?: readonly string[];
 }
 
+/** Options of the calls that disable a pipeline. */
+export interface DisablePipelineOptions extends ChangePipelineOptions {
+  /** Lets the pipeline miss the records that other readers of its sources ack. That is stored as a gap. @default false */
+  readonly leave?: boolean;
+}
+
 /** What `apply` has done with a pipeline. */
 export type Applied = "created" | "updated" | "unchanged";
 

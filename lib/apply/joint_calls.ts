@@ -45,8 +45,11 @@ export function applyOrder(
   stoppedIds: readonly string[],
   { stored, find }: KnownCluster,
 ): readonly ApplyStep[] {
-  const stops = stoppedIds.flatMap((id) => stored(id) ?? [])
-    .map((before) => ({ before, after: { ...before, enabled: false } }));
+  // A paused reader counts as a running one, because it must leave its sources before another reader starts.
+  const stops = stoppedIds.flatMap((id) => stored(id) ?? []).map((config) => ({
+    before: { ...config, enabled: true },
+    after: { ...config, enabled: false },
+  }));
   const changes: FileChange[] = [...changesOf(files, stored), ...stops]
     .map((it) => ({ ...it, sources: sourcesOf([it.after], find) }));
   const groupOf = new Map(

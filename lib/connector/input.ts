@@ -17,6 +17,8 @@ export interface Input {
   readonly startsAtEnd?: boolean;
   /** True if one position counts for all names, as in the log of a database. */
   readonly isLog?: boolean;
+  /** True if the source makes its data up, so that each pipeline has its own. */
+  readonly isMadeUp?: boolean;
   /** Names what keeps the position at the server too: `consumer group "shop"`. */
   readonly keeper?: string | undefined;
 }

@@ -1,151 +1,239 @@
-/** Warns that a paused pipeline misses the records that the other readers of its source ack. */
-import { type PipelineConfig, StageType } from "../../proto/messages/router.ts";
+/**
+ * Decides which paused pipelines wait for a shared source, and which changes would make them miss its records.
+ *
+ *   billing and archive run, and read orders
+ *   disable billing             refused, because archive would ack records without billing
+ *   disable billing archive     both wait, and nobody acks
+ *   enable archive              refused, because billing waits
+ *   disable billing --leave     billing has left orders, so it no longer waits
+ *   enable archive              billing misses records from now on, which is a gap
+ */
 import type { Pipeline } from "../../proto/messages/state.ts";
-import { quote } from "../base/errors.ts";
-import { shellWord } from "../base/option_words.ts";
+import type { HistoryView } from "../metadata/state/history.ts";
 import type { PipelineNames } from "../metadata/state/pipeline_index.ts";
-import { outlineOf } from "../metadata/state/pipeline_outline.ts";
+import {
+  hostedName,
+  outlineOf,
+  type StageOutline,
+} from "../metadata/state/pipeline_outline.ts";
 import {
   type SelectedFrom,
   sourcesOf,
   sourceStages,
 } from "../metadata/state/selection.ts";
-import { advisedPipelinesMax } from "../monitor/limits.ts";
-import {
-  type SourceChoice,
-  sourceNames,
-  sourcesInState,
-} from "./shared_sources.ts";
+import { sourceNames, sourcesInState } from "./shared_sources.ts";
 
-type Readers = readonly Readonly<Pipeline>[];
+type Reader = Readonly<Pipeline>;
+type Readers = readonly Reader[];
+
+export interface ReaderState extends SelectedFrom {
+  readonly history: HistoryView;
+  /** True if a paused pipeline has left the source with this name. */
+  hasLeft(reader: Reader, source: string): boolean;
+}
+
+/** A change would let one pipeline ack records that another one never gets. All pipelines have stored ids. */
+export interface ReaderConflict {
+  /** What the change does to `reader`. */
+  readonly kind: "pause" | "start";
+  readonly reader: Reader;
+  /** The name that the file of `reader` gives the source. */
+  readonly source: string;
+  /** For a pause, the readers that would go on. For a start, those that wait. */
+  readonly others: Readers;
+  /** If all of these switch with one command, nobody misses a record. Empty if no such command exists. */
+  readonly together: Readers;
+}
 
 /** Stands for the stages that select their source only by a group or by labels. */
 const anyName = "*";
 const running: PipelineNames = (it) => it.enabled ? selectedNames(it) : [];
 const paused: PipelineNames = (it) => it.enabled ? [] : selectedNames(it);
+const pausedAtAll: PipelineNames = (it) => paused(it).map(() => anyName);
 
-/** True if an edit pauses a pipeline, or lets it begin to read a source. */
-export function switchesReading(
-  before: PipelineConfig | undefined,
-  after: PipelineConfig,
-): boolean {
-  if (after.enabled !== (before?.enabled ?? false)) return true;
-  return after.enabled && !selectors(after).isSubsetOf(selectors(before!));
+/** `changedIds` differ between the two states. In `after`, the pipelines that leave with this change have left. */
+export function readerConflict(
+  before: ReaderState,
+  after: ReaderState,
+  changedIds: readonly string[],
+): ReaderConflict | undefined {
+  const changed = changedIds.flatMap((id) => after.pipelines.get(id) ?? []);
+  const pausing = changed.filter(({ pipelineId, enabled }) =>
+    !enabled && before.pipelines.get(pipelineId)?.enabled
+  );
+  // A new pipeline can always be added. The paused readers of its source then get a gap.
+  const enabled = changed.filter(({ pipelineId, enabled }) =>
+    enabled && before.pipelines.get(pipelineId)
+  );
+  return pauseConflict(before, after, pausing) ??
+    startConflict(before, after, enabled);
 }
 
-function selectors({ stages }: PipelineConfig): ReadonlySet<string> {
-  const sources = stages.filter((it) => it.stageType === StageType.Source);
-  return new Set(sources.map((it) => JSON.stringify(it.serviceSelector)));
+function pauseConflict(
+  before: ReaderState,
+  after: ReaderState,
+  pausing: Readers,
+): ReaderConflict | undefined {
+  const earlier = ({ pipelineId }: Reader) => before.pipelines.get(pipelineId)!;
+  const staying = (reader: Reader) =>
+    alsoIn(earlier(reader), sharedStages(reader))
+      .filter((stage) => !after.hasLeft(reader, sourceName(stage)));
+  for (const [source, { reader, stage }] of bySource(pausing, staying)) {
+    const others = readersOf(after, stage, running);
+    if (others.length === 0) continue;
+    const fellows = new Set(idsOf(readersOf(before, stage, running)));
+    // A reader that only begins with this change cannot pause with the others.
+    const together = idsOf(others).every((id) => fellows.has(id))
+      ? withRunningFellows(before, pausing.map(earlier))
+      : [];
+    return { kind: "pause", reader, source, others, together };
+  }
 }
 
-/** What these pipelines miss if only they are paused. */
-export function pauseWarnings(state: SelectedFrom, own: Readers): string[] {
-  return [...bySource(state, own)].flatMap(([name, { choice, readers }]) => {
-    const others = without(readersOf(state, choice, running), own);
-    if (others.length === 0) return [];
-    return `${lossText(name, readers, others)} To lose nothing, ` +
-      `pause all readers together: ${disableCommand(state, readers)}`;
-  });
+function startConflict(
+  before: ReaderState,
+  after: ReaderState,
+  enabled: Readers,
+): ReaderConflict | undefined {
+  const waiting = (state: SelectedFrom, stage: StageOutline): Readers =>
+    readersOf(state, stage, paused).filter(({ pipelineId }) => {
+      const reader = before.pipelines.get(pipelineId);
+      return reader && !reader.enabled && awaitedStages(before, reader)
+        .filter((own) => !after.hasLeft(reader, sourceName(own)))
+        .filter((own) => isSameSource(before, own, stage))
+        .some((own) => !isRead(before, own));
+    });
+  for (const [source, { reader, stage }] of bySource(enabled, sharedStages)) {
+    const others = waiting(after, stage);
+    if (others.length === 0) continue;
+    const together = withFellows(others, (each) => waiting(before, each));
+    return { kind: "start", reader, source, others, together };
+  }
 }
 
-/** The command that pauses these pipelines together with all that would otherwise ack their records. */
-export function disableCommand(state: SelectedFrom, readers: Readers): string {
-  return `conveyor disable ${commandWords(withFellows(state, readers))}`;
+/** The stages with which a paused pipeline has read a shared source. None for a pipeline that was never enabled. */
+export function awaitedStages(
+  { history }: Pick<ReaderState, "history">,
+  reader: Reader,
+): readonly StageOutline[] {
+  const { pipelineId, version, createdAtMs, updatedAtMs } = reader;
+  if (reader.enabled) return [];
+  let { config } = reader;
+  for (const { kind, replaced, wasEnabled } of history.of(pipelineId)) {
+    if (kind === "created") return [];
+    if (replaced.length > 0) config = replaced;
+    if (wasEnabled) return alsoIn({ pipelineId, config }, sharedStages(reader));
+  }
+  // The history no longer shows whether the pipeline has run.
+  const isUntouched = version === 1 && createdAtMs === updatedAtMs;
+  return isUntouched ? [] : sharedStages(reader);
 }
 
-/** What paused pipelines miss from now on, because `own` have resumed a source that had no reader. */
-export function resumeWarnings(
+/** True if a running pipeline acks the records of the source that this stage selects. */
+export function isRead(state: SelectedFrom, stage: StageOutline): boolean {
+  return readersOf(state, stage, running).length > 0;
+}
+
+/** The paused readers of the sources of `readers`. Without them, those of all shared sources. */
+export function pausedReaders(state: SelectedFrom, readers?: Readers): Readers {
+  if (!readers) return state.pipelines.index(pausedAtAll).find([anyName]);
+  return [...bySource(readers, sharedStages).values()]
+    .flatMap(({ stage }) => readersOf(state, stage, paused));
+}
+
+/** Adds all pipelines that would ack the records of `readers` during their pause. */
+export function withRunningFellows(
   state: SelectedFrom,
-  own: Readers,
-  justPaused: Readers = [],
-): string[] {
-  return [...bySource(state, own)].flatMap(([name, { choice, readers }]) => {
-    const left = readersOf(state, choice, paused);
-    if (left.length === 0) return [];
-    if (without(left, justPaused).length < left.length) return [];
-    if (without(readersOf(state, choice, running), own).length > 0) return [];
-    const all = commandWords([...readers, ...left]);
-    return `${lossText(name, left, readers)} To lose nothing, ` +
-      `resume all readers together: conveyor enable ${all}`;
-  });
+  readers: Readers,
+): Readers {
+  return withFellows(readers, (stage) => readersOf(state, stage, running));
 }
 
-function lossText(source: string, losers: Readers, others: Readers): string {
-  return `While paused, ${named(losers)} will miss the records of source ${
-    quote(source)
-  } for good, because ${
-    named(others)
-  } will read and ack them. That is harmless for a retired pipeline.`;
+export function sourceName(stage: StageOutline): string {
+  return sourceNames(stage, () => [])[0]!;
 }
 
-interface ReadSource {
-  readonly choice: SourceChoice;
-  readonly readers: Readonly<Pipeline>[];
-}
-
-function bySource(state: SelectedFrom, all: Readers): Map<string, ReadSource> {
-  const sources = new Map<string, ReadSource>();
-  for (const pipeline of all) {
-    for (const choice of sourceStages(pipeline)) {
-      const name = sourceNames(choice, sourcesInState(state))[0]!;
-      const source = sources.get(name) ?? { choice, readers: [] };
-      if (source.readers.at(-1) !== pipeline) source.readers.push(pipeline);
-      sources.set(name, source);
+/** A reader can have a further source, with further readers. */
+function withFellows(
+  first: Readers,
+  fellowsAt: (stage: StageOutline) => Readers,
+): Readers {
+  const all = new Map(first.map((reader) => [reader.pipelineId, reader]));
+  const seen = new Set<string>();
+  for (const reader of all.values()) {
+    for (const stage of sharedStages(reader)) {
+      if (seen.has(sourceName(stage))) continue;
+      seen.add(sourceName(stage));
+      for (const other of fellowsAt(stage)) all.set(other.pipelineId, other);
     }
   }
-  return sources;
+  return [...all.values()];
+}
+
+/** One stage for each source, because thousands of pipelines can read it. */
+function bySource(
+  readers: Readers,
+  stagesOf: (reader: Reader) => readonly StageOutline[],
+): Map<string, { readonly reader: Reader; readonly stage: StageOutline }> {
+  const uses = readers.flatMap((reader) =>
+    stagesOf(reader).map((stage) => ({ reader, stage }))
+  );
+  const groups = Map.groupBy(uses, ({ stage }) => sourceName(stage));
+  return new Map([...groups].map(([source, [first]]) => [source, first!]));
 }
 
 function readersOf(
   state: SelectedFrom,
-  choice: SourceChoice,
+  stage: StageOutline,
   among: PipelineNames,
 ): Readers {
-  const find = sourcesInState(state);
-  const names = sourceNames(choice, find);
-  const registered = sourcesOf(state, choice, true)
+  const names = sourceNames(stage, sourcesInState(state));
+  const registered = sourcesOf(state, stage, true)
     .flatMap(({ identity }) => [identity.name, identity.serviceId]);
-  const isShared = (other: SourceChoice): boolean =>
-    sourceNames(other, find).some((name) => names.includes(name));
   return state.pipelines.index(among)
-    .find([anyName, choice.service, ...names, ...registered])
-    .filter((pipeline) => sourceStages(pipeline).some(isShared));
+    .find([anyName, stage.service, ...names, ...registered])
+    .filter((reader) =>
+      sharedStages(reader).some((own) => isSameSource(state, own, stage))
+    );
 }
 
-/** Adds the running readers of their sources. A reader can have a further source, with further readers. */
-function withFellows(state: SelectedFrom, first: Readers): Readers {
-  const all = new Set(first);
-  const seen = new Set<string>();
-  for (const pipeline of all) {
-    for (const [name, { choice }] of bySource(state, [pipeline])) {
-      if (seen.has(name)) continue;
-      seen.add(name);
-      for (const other of readersOf(state, choice, running)) all.add(other);
-    }
-  }
-  return [...all];
+function isSameSource(
+  state: SelectedFrom,
+  a: StageOutline,
+  b: StageOutline,
+): boolean {
+  const find = sourcesInState(state);
+  const names = sourceNames(a, find);
+  return sourceNames(b, find).some((name) => names.includes(name));
 }
 
-function without(all: Readers, some: Readers): Readers {
-  const ids = new Set(some.map(({ pipelineId }) => pipelineId));
-  return all.filter(({ pipelineId }) => !ids.has(pipelineId));
+/** The stages whose sources an earlier version reads too. */
+function alsoIn(
+  earlier: Pick<Pipeline, "pipelineId" | "config">,
+  stages: readonly StageOutline[],
+): readonly StageOutline[] {
+  const names = sharedStages(earlier).map(sourceName);
+  return stages.filter((stage) => names.includes(sourceName(stage)));
 }
 
-function selectedNames(pipeline: Readonly<Pipeline>): readonly string[] {
-  return sourceStages(pipeline).map(({ service }) => service || anyName);
+/** A connector, or a source at an address, has its own position in each pipeline. */
+function sharedStages(
+  reader: Pick<Pipeline, "pipelineId" | "config">,
+): readonly StageOutline[] {
+  return sourceStages(reader).filter(({ id, service }) =>
+    service !== hostedName(reader.pipelineId, id)
+  );
 }
 
-function named(readers: Readers): string {
-  const ids = shownIdsOf(readers).map((id) => quote(id));
-  const { length: more } = ids.splice(advisedPipelinesMax);
-  if (more > 0) ids.push(`and ${more} more`);
-  return `${ids.length > 1 ? "pipelines" : "pipeline"} ${ids.join(", ")}`;
+function selectedNames(reader: Reader): readonly string[] {
+  return sharedStages(reader).map(({ service }) => service || anyName);
 }
 
-function commandWords(readers: Readers): string {
-  return shownIdsOf(readers).map((id) => shellWord(id)).join(" ");
+function idsOf(readers: Readers): readonly string[] {
+  return readers.map(({ pipelineId }) => pipelineId);
 }
 
-function shownIdsOf(readers: Readers): string[] {
+/** The ids that operators know, sorted. */
+export function shownIdsOf(readers: Readers): readonly string[] {
   return readers.map((it) => outlineOf(it).shownId ?? it.pipelineId).sort();
 }

@@ -216,6 +216,7 @@ export class RunningRouter {
 
     await records.placement?.start();
     started.add(records.counts).start();
+    started.add(records.admin.edits.readers.follow());
     const losses = started.add(await reportLosses(options.dataDir, node));
     records.problems.add(
       losses.findings,

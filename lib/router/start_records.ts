@@ -267,7 +267,7 @@ export async function startRecords(
     admin: new AdminHandler(
       replicated,
       activity,
-      new PendingRecords({ ...node, flow, dial }),
+      new PendingRecords({ ...node, flow, pulls, dial }),
       targets.lifecycle,
       {
         status: (leader, signal) => node.leader.status(leader, signal),

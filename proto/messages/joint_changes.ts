@@ -8,6 +8,7 @@ export interface JointChangesMethods {
    * Makes all changes between the same two records. A refused pipeline does not
    * stop the others. FAILED_PRECONDITION, and no change, if the cluster cannot
    * make them at once: the edits of running pipelines may have 2 MiB together.
+   * The same if a paused reader would miss records.
    */
   changePipelines: {
     request: ChangePipelinesRequest;
@@ -25,8 +26,8 @@ export interface ChangePipelinesRequest {
   /** Ids of pipelines to disable. */
   disable: string[];
   /**
-   * Ids of pipelines to disable for their deletion. They keep running if a
-   * pipeline is refused.
+   * Ids of pipelines to disable for their deletion. They leave their shared
+   * sources. They keep running if a pipeline is refused.
    */
   retire: string[];
   /**
@@ -36,6 +37,11 @@ export interface ChangePipelinesRequest {
   drain: boolean;
   /** The pipelines of `apply` that replace other pipelines. */
   successors: Successor[];
+  /**
+   * Whether the pipelines in `disable` leave their shared sources, as in
+   * DisablePipeline.
+   */
+  leave?: boolean | undefined;
 }
 
 /** A pipeline that replaces others. */

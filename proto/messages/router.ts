@@ -1324,6 +1324,12 @@ export interface DisablePipelineRequest {
    * latest, and lists the remaining records.
    */
   drain: boolean;
+  /**
+   * Whether the pipeline leaves its shared sources. It then misses the records
+   * that other pipelines ack, which is stored as a gap. Without it, such a
+   * pause fails with FAILED_PRECONDITION.
+   */
+  leave?: boolean | undefined;
 }
 
 /** Answers a DisablePipelineRequest. */
@@ -1340,8 +1346,7 @@ export interface DisablePipelineResponse {
    */
   pending: PendingRecords[];
   /**
-   * Names the pipelines that go on with its sources, whose records it will
-   * miss.
+   * Empty. A router of 0.1.3 names the pipelines that go on with its sources.
    */
   warnings?: string[] | undefined;
 }

@@ -722,6 +722,11 @@ export interface GetPendingRecordsResponse {
    * answering router or sidecar does not know yet that it is disabled.
    */
   takesRecords: boolean;
+  /**
+   * Whether a read of one of its sources has not ended here, and so can still
+   * save a position.
+   */
+  reads?: boolean | undefined;
 }
 
 /** Searches for other producers. */

@@ -71,7 +71,7 @@ Deno.test("ctl applies a file, prints it again, and deletes what it created", ()
     assertEquals(early.code, 78);
     assert(
       early.stderr.includes(
-        '"conveyor disable orders --drain", or add --force',
+        '"conveyor disable orders --drain --leave", or add --force',
       ),
       early.stderr,
     );

@@ -144,7 +144,7 @@ test("a watch of assignments goes on with what has changed during a reset", asyn
   await events(3);
   // Nobody reads the watch, so it is not open during the changes.
   await timeouts(nginx, await nginx.errors("timed out") + 1);
-  await admin.disablePipeline("b");
+  await admin.disablePipeline("b", false, { leave: true });
   await admin.updatePipeline("c", { ...named("c"), description: "new" });
   await admin.createPipeline(named("d"));
   await until(async () => "d" in await assigned());

@@ -89,16 +89,30 @@ Deno.test("a renamed pipeline on one router", async ({ step }) => {
   await shop.flows();
   await hasCursor(router, "p/read");
 
-  await step("previews say what a rename without was does", async () => {
-    const path = `${shop.folder}/edit.yaml`;
-    await Deno.writeTextFile(path, shop.file("p orders mail single"));
-    for (const flag of ["--diff", "--dry-run"]) {
-      assertMatch(
-        await run(router, `apply -f ${path} ${flag}`),
-        /read again.*keys that "once".*dead letters of "send" are left behind/s,
-      );
-    }
-  });
+  await step(
+    "a rename without was is refused, and previews say so",
+    async () => {
+      const path = `${shop.folder}/edit.yaml`;
+      await Deno.writeTextFile(path, shop.file("p orders mail single"));
+      for (const flag of ["--diff", "--dry-run"]) {
+        assertMatch(
+          await run(router, `apply -f ${path} ${flag}`),
+          /refused: stages\[0\].was must be "read".*refused: stages\[1\].was must be "once"/s,
+        );
+      }
+      const refusals = {
+        "p orders send once": /was must be "read".*read again/,
+        "q read send once": /was must be "p".*read again/,
+      };
+      for (const [ids, reason] of Object.entries(refusals)) {
+        assertMatch((await router.tryApply(shop.file(ids))).stderr, reason);
+      }
+      await Deno.writeTextFile(path, shop.file("q read send"));
+      const pruning = await router.ctl("apply", "-f", path, "--prune", "--yes");
+      assertMatch(pruning.stderr, /Cannot prune pipeline "p".*"was: p"/);
+      assertEquals([shop.got, await idsAt(router)], [[2], ["p"]]);
+    },
+  );
 
   await step("was keeps the position and the keys of dedupe", async () => {
     await Deno.writeTextFile(`${router.folder}/q.yaml`, renamed);
@@ -197,7 +211,9 @@ Deno.test("served files rename a pipeline before another takes its id", async ()
   assertEquals([shop.got, other.got], [[1, 2, 3], [1, 2]]);
   await write("b", shop.file("q new send"));
   router.process.signal("SIGHUP");
-  await until(() => router.process.lines.some((it) => /read again/.test(it)));
+  assertMatch(await router.process.line("not applied"), /was must be/);
+  await shop.flows();
+  assertEquals(shop.got, [1, 2, 3, 4]);
 });
 
 Deno.test("three routers send the same keys after a rename and a reset", async () => {

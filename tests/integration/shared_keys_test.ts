@@ -247,13 +247,9 @@ Deno.test("a successor of a paused pipeline is refused, and keeps the producer's
   await using setup = await RouterSetup.start();
   const { ledger, apply } = await booksOf(setup);
   const admin = await setup.admin();
-  const old = pipeline("old", ["debit"]);
-  await apply(old);
-  const replace = (out?: object) =>
-    admin.applyAll([
-      pipeline("next", ["credit"], out),
-      { ...old, enabled: false },
-    ]);
+  await apply(pipeline("old", ["debit"]));
+  await admin.disablePipeline("old", false, { leave: true });
+  const replace = (out?: object) => apply(pipeline("next", ["credit"], out));
   await assertRejects(() => replace(), Error, refusal);
   await replace({ sink: "book", own_keys: false });
   await (await setup.source()).push(ordersFrom(1));
@@ -290,7 +286,10 @@ const replacements: {
     next: Written,
   ) => Promise<unknown>;
 } = {
-  "apply --prune": (setup, _, next) => prune(setup, [next]),
+  "a deletion": async (setup, old, next) => {
+    await (await setup.admin()).deletePipeline(old.id, true);
+    await prune(setup, [next]);
+  },
   "an edit in the router's applyAll": ({ router }, old, next) => {
     const out = { id: "out", sink: "other" };
     const stages = [...old.stages.slice(0, -1), out];
@@ -366,14 +365,4 @@ Deno.test("a pipeline that leaves one sink still collides at its other sink", as
   await applyWith({ sink: "book", own_keys: true });
   await (await setup.source()).push(ordersFrom(1));
   assertEquals([ledger.entries, archive.keys], [bothSides, producerKeys]);
-});
-
-Deno.test("a new reader warns that it takes the backlog of a paused one", async () => {
-  await using setup = await RouterSetup.start();
-  const { apply } = await booksOf(setup);
-  await apply({ ...pipeline("old", ["debit"]), enabled: false });
-  assertMatch(
-    await apply(pipeline("next", ["credit"], { sink: "other" })),
-    /"old" will miss/,
-  );
 });

@@ -1,5 +1,5 @@
 /**
- * Goal: one command changes the readers of a source between the same two records, and a lone pause warns. Method: a
+ * Goal: one command changes the readers of a source between the same two records. Method: a
  * pulled source and a producer never pause while the readers change. The sinks must have each acked record.
  */
 import {
@@ -9,23 +9,23 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { AdminClient, RouterServer, SourceClient } from "@conveyor/grpc";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
-import { onWarning } from "../../lib/base/log.ts";
 import { answers } from "../../lib/base/released_texts.ts";
-import { ServedFiles } from "../../lib/command/serve/served_files.ts";
 import { commandBytesMax } from "../../lib/metadata/limits.ts";
 import { routerParts } from "../../lib/router/router_parts.ts";
-import { inFolder } from "../fixtures/process/in_folder.ts";
+import { reader, readers } from "../fixtures/routers/shared_load.ts";
 import {
-  reader,
-  readers,
-  SharedLoad,
-} from "../fixtures/routers/shared_load.ts";
+  abc,
+  idsOf,
+  logOf,
+  paused,
+  serve,
+  servedErrors,
+  test,
+  warningsOf,
+  xy,
+} from "../fixtures/routers/shared_site.ts";
 
-const abc = ["a", "b", "c"];
-const xy = ["x", "y"];
-const paused = (id: string) => ({ ...reader(id), enabled: false });
 const large = (id: string) => ({
   ...reader(id),
   description: "x".repeat(commandBytesMax / 2.5),
@@ -40,69 +40,6 @@ const refused = (id: string) => ({
     }
   ),
 });
-
-interface Site {
-  readonly router: RouterServer;
-  readonly dashboard: string;
-  readonly admin: AdminClient;
-  readonly load: SharedLoad;
-}
-
-function test(name: string, run: (site: Site) => Promise<void>): void {
-  Deno.test(name, () =>
-    inFolder(async (dataDir) => {
-      await using router = new RouterServer({
-        grpcAddr: "127.0.0.1:0",
-        httpAddr: "127.0.0.1:0",
-        dataDir,
-      });
-      const { grpc, http } = await router.start();
-      const url = `http://${grpc}`;
-      await using admin = await AdminClient.connect(url);
-      await using load = new SharedLoad([url]);
-      await Promise.all([...abc, ...xy].map((id) => load.sink(id)));
-      await load.servePulled();
-      load.keepPushing(
-        await SourceClient.connect(url, "pushed"),
-      );
-      await run({ router, dashboard: `http://${http}`, admin, load });
-    }));
-}
-
-async function idsOf(admin: AdminClient, all = false): Promise<string[]> {
-  return (await admin.listPipelines(all)).map(({ id }) => id).sort();
-}
-
-async function warningsOf(
-  work: (options: { onWarning(text: string): void }) => Promise<unknown>,
-): Promise<string> {
-  const warnings: string[] = [];
-  await work({ onWarning: (text) => warnings.push(text) });
-  return warnings.join("\n");
-}
-
-function logOf(work: () => Promise<unknown>): Promise<string> {
-  return warningsOf((options) => {
-    const stop = onWarning(options.onWarning);
-    return work().finally(stop);
-  });
-}
-
-/** One pass of `serve --disable-removed`. */
-async function servedErrors(
-  { router, load }: Site,
-  pipelines: readonly object[],
-): Promise<string> {
-  const path = load.file(pipelines);
-  const options = { path, watches: false, disablesRemoved: true };
-  const files = new ServedFiles(options, router);
-  await files.start().finally(() => files.close());
-  return files.errors;
-}
-
-async function serve(site: Site, ids: string[]): Promise<void> {
-  assertEquals(await servedErrors(site, readers(ids)), "");
-}
 
 test("apply creates, pauses and resumes readers together", async ({ load }) => {
   for (let round = 0; round < 3; round++) {
@@ -284,69 +221,6 @@ test("serve refuses too large an edit, and stops a removed reader with the next 
   await load.assertWhole([...abc, "x"]);
   await serve(site, abc);
   assertEquals(await idsOf(admin), abc);
-  await load.assertWhole(abc);
-});
-
-/** Each way pauses only the reader "a", and resolves with what its user is told. */
-const lonePauses: Record<string, (site: Site) => Promise<string>> = {
-  "--disable-removed": (site) => logOf(() => serve(site, ["b", "c"])),
-  disable: ({ load }) => load.run("disable", "a"),
-  "pause --drain": ({ load }) => load.run("pause", "a", "--drain"),
-  apply: ({ load }) => load.apply([paused("a"), reader("b"), reader("c")]),
-  async rollback({ load }) {
-    await load.apply([{ ...paused("a"), name: "earlier" }]);
-    await load.apply([reader("a")]);
-    return await load.run("rollback", "a");
-  },
-  disablePipeline: ({ admin }) =>
-    warningsOf((options) => admin.disablePipeline("a", false, options)),
-  drainPipeline: ({ admin }) =>
-    warningsOf((options) => admin.drainPipeline("a", options)),
-  "AdminClient.apply": ({ admin }) =>
-    warningsOf((options) => admin.apply(paused("a"), options)),
-  "RouterServer.apply": ({ router }) => logOf(() => router.apply(paused("a"))),
-  async dashboard({ dashboard: origin }) {
-    const post = { method: "POST", headers: { origin } };
-    const answer = await fetch(`${origin}/api/pause?pipeline=a`, post);
-    return (await answer.json()).warnings.join();
-  },
-};
-
-test("each way to pause one reader warns", async (site) => {
-  const { load, admin } = site;
-  await serve(site, abc);
-  for (const [way, pause] of Object.entries(lonePauses)) {
-    const told = (await pause(site)).replaceAll("\\", "");
-    assertMatch(
-      `${way}: ${told}`,
-      /"a" will miss .* "pulled" .* "b", "c" .* conveyor disable a b c/,
-    );
-    assertEquals(await idsOf(admin), ["b", "c"], way);
-    assertEquals(await load.run("enable", "a"), "", way);
-  }
-  await load.assertWhole(["b", "c"]);
-});
-
-test("the advised commands lose nothing", async (site) => {
-  const { load, admin, dashboard } = site;
-  const advised = (text: string) =>
-    /together: conveyor ([\w ]+)/.exec(text)![1]!.split(" ");
-  await load.apply(readers(abc, ["silent"]));
-  await load.run("disable", ...abc);
-  const resume = advised(await load.run("enable", "a"));
-  await load.apply(readers(abc));
-  await load.assertWhole(abc);
-
-  // The dashboard advises before the pause.
-  const live = await fetch(`${dashboard}/api/live?view=pipeline&pipeline=a`);
-  let frame = "";
-  for await (const part of live.body!) {
-    frame += new TextDecoder().decode(part);
-    if (/data:.*\n/.test(frame)) break;
-  }
-  assertEquals(await load.run(...advised(frame)), "");
-  assertEquals(await idsOf(admin), []);
-  assertEquals(await load.run(...resume), "");
   await load.assertWhole(abc);
 });
 

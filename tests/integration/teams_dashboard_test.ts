@@ -68,7 +68,7 @@ const ofRoutes: Record<Exclude<Route, "GET /api/live">, Expected> = {
     isNameless: true,
   },
   "POST /api/aside": { ...action, own: /no stage holds a record/, status: 404 },
-  "POST /api/pause": { ...action, own: /will miss the records/ },
+  "POST /api/pause": { ...action, own: /would miss the records/, status: 409 },
   "POST /api/resume": { ...action, own: /"warnings"/, isNameless: true },
 };
 const ofViews: Record<ViewName, Expected> = {
@@ -310,7 +310,7 @@ async function showsMarker(teams: TwoTeams, node: RouterNode) {
   while (!(await tail.next()).value.includes("zebra record"));
   await tail.return(undefined);
   for (const { route, view, isNameless, status: expected = 200 } of requests) {
-    // Only a pipeline with a shared source has a warning.
+    // Only a pipeline with a shared source is refused.
     const shared = route === "POST /api/pause" && { pipeline: "zebra-spy" };
     const names = { view, ...namesOf(marker), ...shared };
     const { status, text } = await root.ask(route, names);

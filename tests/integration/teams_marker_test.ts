@@ -256,9 +256,8 @@ Deno.test(
           ...["list", "status", "problems", "services", "letters"],
           ...["letters list", "problems shop-pulled", "trace shop-notes 1"],
           ...["apply -f shop-copies.yaml --dry-run", "pause shop-main"],
-          ...["history zebra-named", "resume shop-visits"],
+          ...["history zebra-named"],
         ];
-        await full("pause shop-visits");
         for (const line of lines) {
           const { stdout, stderr } = await teams.run("admin", line);
           assertMatch(stdout + stderr, marked, `${line}: ${stdout}${stderr}`);

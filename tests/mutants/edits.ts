@@ -75,16 +75,16 @@ export const editMutants: readonly Mutant[] = [
     "if (id) return undefined;",
   ),
   inPlan(
-    "an edit starts at the end without a gap",
+    "an edit gives a source a new id without was",
     "source_effects",
-    "skip: skipOf(old, { lasts: true })",
-    "skip: undefined",
+    "[wasFault(old.stage, heir.stage, plan, handoverHarm(heir))]",
+    "[]",
   ),
   inPlan(
-    "an edit forgets that its new source starts later",
-    "effect",
-    "lasts && startsLater",
-    "false",
+    "an edit gives a pipeline a new id without was",
+    "effects",
+    'return [{ fault: { field: "was", description } }];',
+    "return [];",
   ),
   inPlan(
     "an edit hides that buffered updates lack large values",

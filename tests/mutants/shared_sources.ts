@@ -11,7 +11,7 @@ export const sharedSourceMutants: readonly Mutant[] = [{
     to: "jointGroups(changes.slice(0, 1), find)",
   }],
 }, {
-  name: "shared sources: several ids make no joint call",
+  name: "shared sources: a deletion makes no joint call",
   job: "integration/shared_sources",
   filter: "take several ids",
   edits: [{
@@ -24,9 +24,9 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   job: "integration/shared_sources",
   filter: "its way out loses nothing",
   edits: [{
-    file: "lib/plan/paused_readers.ts",
-    from: "commandWords(withFellows(state, readers))",
-    to: "commandWords(readers)",
+    file: "lib/router/edits/joint_entry.ts",
+    from: "withRunningFellows(state, edited)",
+    to: "edited",
   }],
 }, {
   name: "shared sources: a record enters between the events of a command",
@@ -75,12 +75,47 @@ export const sharedSourceMutants: readonly Mutant[] = [{
     to: "() => {}",
   }],
 }, {
-  name: "shared sources: a lone pause gives no warning",
-  job: "integration/shared_sources",
+  name: "shared sources: a reader pauses alone",
+  job: "integration/paused_readers",
   filter: "each way to pause",
   edits: [{
-    file: "lib/router/edits/reader_warnings.ts",
-    from: "...pauseWarnings(state, paused),",
+    file: "lib/plan/paused_readers.ts",
+    from: "pauseConflict(before, after, pausing) ??",
     to: "",
+  }],
+}, {
+  name: "shared sources: a reader resumes alone",
+  job: "integration/paused_readers",
+  filter: "each way to start",
+  edits: [{
+    file: "lib/plan/paused_readers.ts",
+    from: "startConflict(before, after, enabled);",
+    to: "undefined;",
+  }],
+}, {
+  name: "shared sources: a reader leaves without a gap",
+  job: "integration/paused_readers",
+  filter: "leaves at once",
+  edits: [{
+    file: "lib/router/edits/shared_readers.ts",
+    from: "await this.#gaps.keep(name, 0, gap);",
+    to: "",
+  }],
+}, {
+  name: "shared sources: a refusal names a foreign reader",
+  job: "lib/router/edits/reader_refusal",
+  edits: [{
+    file: "lib/router/edits/reader_refusal.ts",
+    from: "return isReached",
+    to: "return readers",
+  }],
+}, {
+  name: "shared sources: a restore lets a source read on",
+  job: "integration/paused_readers",
+  filter: "restore",
+  edits: [{
+    file: "lib/router/handlers/restore_stop.ts",
+    from: "pipeline.enabled && keepsPosition(state, pipeline)",
+    to: "false",
   }],
 }];

@@ -16,6 +16,10 @@ const disable: Command = {
   flags: [{
     name: "drain",
     help: "wait until no router and no sidecar has records in flight",
+  }, {
+    name: "leave",
+    help:
+      "let other readers of a shared source go on; the missed records are a gap",
   }],
   run: late("./pipelines/pipelines", "disable"),
 };

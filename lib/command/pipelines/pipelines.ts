@@ -14,7 +14,6 @@ import { writeForm } from "../../../clients/forms/write_form.ts";
 import type { ChangePipelineOptions } from "../../../clients/pipeline_init.ts";
 import type { Call } from "../command.ts";
 import { pipelineType, saysAll } from "../../apply/pipeline_file.ts";
-import type { SwitchKind } from "../../apply/joint_client.ts";
 import { noteEffects } from "./preview.ts";
 import { shellWord } from "../../base/option_words.ts";
 
@@ -33,7 +32,8 @@ export async function remove(call: Call): Promise<void> {
   const ids = call.words as readonly string[];
   const force = call.flags.isSet("force");
   await using admin = await call.session.admin();
-  await switchAll(call, force ? "retire" : "keep");
+  await using joint = await call.session.joint();
+  await joint.prepareDeletion(ids, force, changeOptions(call));
   for (const id of ids) {
     try {
       await found(id, admin.deletePipeline(id, force, changeOptions(call)));
@@ -47,7 +47,7 @@ export async function remove(call: Call): Promise<void> {
         code,
         `Cannot delete pipeline "${id}": it is enabled. First run "conveyor disable ${
           left.join(" ")
-        } --drain", or add --force`,
+        } --drain --leave", or add --force`,
       );
     }
   }
@@ -62,21 +62,20 @@ export function changeOptions({ session, note }: Call): ChangePipelineOptions {
 }
 
 export async function enable(call: Call): Promise<void> {
-  await using admin = await call.session.admin();
-  const joint = await switchAll(call, "enable");
-  for (const id of call.words as readonly string[]) {
-    if (!joint) await found(id, admin.enablePipeline(id, changeOptions(call)));
-    call.say(`pipeline "${id}" enabled`);
-  }
+  const ids = call.words as readonly string[];
+  await using joint = await call.session.joint();
+  await joint.enableAll(ids, changeOptions(call));
+  for (const id of ids) call.say(`pipeline "${id}" enabled`);
 }
 
 export async function disable(call: Call): Promise<void> {
   const ids = call.words as readonly string[];
   const drains = call.flags.isSet("drain");
+  const leave = call.flags.isSet("leave");
   await using joint = await call.session.joint();
   const { timeoutMs: _, ...hasty } = changeOptions(call);
   const options = drains ? changeOptions(call) : hasty;
-  const disabling = joint.disableAll(ids, drains, options);
+  const disabling = joint.disableAll(ids, drains, { ...options, leave });
   const results =
     await (ids.length > 1 ? disabling : found(ids[0]!, disabling));
   for (const [at, { pending, pendingRecords }] of results.entries()) {
@@ -89,20 +88,14 @@ export async function disable(call: Call): Promise<void> {
   }
 }
 
-/** Resolves with false if the pipelines of the command are still to be switched one by one. */
-async function switchAll(call: Call, kind: SwitchKind): Promise<boolean> {
-  const ids = call.words as readonly string[];
-  await using joint = await call.session.joint();
-  return await joint.switchAll(kind, ids, changeOptions(call)) !== undefined;
-}
-
-/** Disables the pipeline. If records are still in flight when the time is up, the error lists them. */
+/** Disables a pipeline for its deletion. If records are still in flight when the time is up, the error lists them. */
 export async function drain(
   { session }: Call,
   admin: AdminClient,
   id: string,
 ): Promise<void> {
-  const pending = await found(id, admin.drainPipeline(id, session.patient));
+  const options = { ...session.patient, leave: true };
+  const pending = await found(id, admin.drainPipeline(id, options));
   if (pending.length > 0) throw notDrained(id, pending);
 }
 

@@ -2,11 +2,13 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { Code, ConveyorError, notAccepted } from "../../base/errors.ts";
+import { shellWord } from "../../base/option_words.ts";
 import { Plan } from "../../plan/plan.ts";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { AdminClient } from "../../apply/admin_client.ts";
 import type { Call } from "../command.ts";
 import { changeOptions, drain } from "./pipelines.ts";
+import { takesOver } from "../../plan/edits/effects.ts";
 import { firstPlan } from "../../plan/edits/renames.ts";
 
 /** Lists the stored pipelines that are not `wanted`, with what goes with them. Returns their ids. */
@@ -26,6 +28,8 @@ export async function listPruned(
       new Plan(config).created.map((each) => [each, config.id])
     ),
   );
+  const added = wanted.filter(({ id, was }) => !present.has(id) && !was)
+    .map((config) => new Plan(config));
   for (const config of pruned) {
     const created = firstPlan(new Plan(config)).created;
     const shared = created.find((each) => users.has(each));
@@ -37,10 +41,25 @@ export async function listPruned(
         }" names too; add "was: ${config.id}" there if that is a rename, change the name there, or run "delete ${config.id}" first, which drops its unread data`,
       );
     }
+    requireNoHeir(new Plan(config), added);
     const also = created.length > 0 ? `, with ${created.join(" and ")}` : "";
     say(`pipeline "${config.id}" would be removed${also}`);
   }
   return pruned.map(({ id }) => id);
+}
+
+/** The router checks a new pipeline before the prune, so it cannot know that the old one goes. */
+function requireNoHeir(old: Plan, added: readonly Plan[]): void {
+  const heir = added.find((plan) => takesOver(plan, old));
+  if (heir === undefined) return;
+  const { id } = old.config;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot prune pipeline "${id}": the new pipeline "${heir.config.id}" has the same source and target, and would skip or repeat data. ` +
+      `Add "was: ${id}" there. To start without its position, first run: conveyor delete ${
+        shellWord(id)
+      } --force`,
+  );
 }
 
 /** Throws unless the operator agrees, at the terminal or with `--yes`. */

@@ -28,7 +28,7 @@ export class ServedIds {
     this.#ids = new Set(new URLSearchParams(text).getAll("id"));
   }
 
-  /** Calls `apply` with the pipelines to disable: they were in the files, and are not among `wanted`. */
+  /** Calls `apply` with the pipelines that were in the files, and are not among `wanted`. A paused one must leave too. */
   async withRemoved<Result>(
     wanted: readonly PipelineConfig[],
     apply: (removedIds: readonly string[]) => Promise<Result>,
@@ -45,18 +45,21 @@ export class ServedIds {
     const removedIds: string[] = [];
     for (const id of gone) {
       const stored = pipelines.shownAs(id);
-      if (!stored?.enabled) continue;
+      if (!stored) continue;
       if (followsFile(history.of(stored.pipelineId))) removedIds.push(id);
-      else {
+      else if (stored.enabled) {
         log.warn(
           'Pipeline keeps running without its file: it was changed by hand. "disable" stops it',
           { pipeline: id },
         );
       }
     }
+    const runningIds = removedIds.filter((id) =>
+      pipelines.shownAs(id)!.enabled
+    );
     const result = await apply(removedIds);
     const after = await this.#parts.replicated.upToDate(signal);
-    for (const id of removedIds) {
+    for (const id of runningIds) {
       // Its joint change was refused, so the next pass must stop it.
       if (after.pipelines.shownAs(id)?.enabled) {
         gone.delete(id);

@@ -109,7 +109,9 @@ export function checkpointsOf(
   return [...found.keys()].sort().map((id) => found.get(id)!);
 }
 
-export function sourceStages(pipeline: Readonly<Pipeline>): StageOutline[] {
+export function sourceStages(
+  pipeline: Pick<Pipeline, "pipelineId" | "config">,
+): StageOutline[] {
   return outlineOf(pipeline).stages.filter(({ stageType }) =>
     stageType === StageType.Source
   );

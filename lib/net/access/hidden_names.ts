@@ -30,7 +30,7 @@ const listings: readonly Listing[] = [{
   ),
   item: shellWord,
   isShown: (word, reach) =>
-    word === "--drain" || reach.has(
+    ["--drain", "--leave"].includes(word) || reach.has(
       word.replace(/^'(.*)'$/s, "$1").replaceAll("'\\''", "'"),
       "pipeline",
     ),

@@ -1,5 +1,5 @@
 /** One thing that an edit does to data, and its line once a server has said how much is unread. */
-import { quote } from "../../base/errors.ts";
+import { type FieldViolation, quote } from "../../base/errors.ts";
 import type { StageName } from "../../connector/contract.ts";
 import type { Unread } from "../../connector/input.ts";
 import type { ConnectorSettings } from "../../records/pipeline/types.ts";
@@ -14,6 +14,8 @@ export interface Effect {
   readonly advice?: string | undefined;
   /** The stored id of a source that comes back to its position, and so reads what its removal has skipped. */
   readonly resumes?: string;
+  /** The reason to refuse a rename that would skip or repeat data. */
+  readonly fault?: FieldViolation;
 }
 
 /** The data that a source has not read at the time of the edit is never read. */
@@ -25,8 +27,6 @@ export interface Skip {
   readonly place: string;
   /** A stage with a position in the same data. What that stage has not read either is not skipped. */
   readonly heirId?: string;
-  /** True if data is skipped until the new source has started. */
-  readonly lasts?: boolean;
   /** The stage that gets the gap. Undefined if the loss is not final, or if the driver reports it. */
   readonly gapAt?: StageName | undefined;
 }
@@ -45,19 +45,14 @@ export interface Known {
 
 /** `unread` is undefined if the server did not say it. The result is undefined if nothing is skipped. */
 export function lossText(
-  { place, lasts }: Pick<Skip, "place" | "lasts">,
+  { place }: Pick<Skip, "place">,
   unread: Unread | undefined,
-  startsLater = false,
 ): string | undefined {
   if (unread === undefined) {
     return `Any unread data of ${place} is never read (its amount is unknown)`;
   }
   const { amount, unit, isPartial } = unread;
-  if (amount <= 0) {
-    return lasts && startsLater
-      ? `Any data that reaches ${place} before the new stage runs is never read`
-      : undefined;
-  }
+  if (amount <= 0) return undefined;
   const count = isPartial ? `at least ${amount}` : amount;
   return `The unread ${unit} of ${place} are never read (${count})`;
 }
@@ -78,4 +73,18 @@ export function wasAdvice(old: PlannedStage, heir: PlannedStage): string {
   return `If this is a rename, add "was: ${shownId(old.config)}" to ${
     nameOf(heir)
   }`;
+}
+
+/** Refuses a stage that takes the place of `old` without its state. `harm` is a sentence about that. */
+export function wasFault(
+  old: PlannedStage,
+  heir: PlannedStage,
+  { config }: Plan,
+  harm: string,
+): Effect {
+  const at = config.stages.findIndex(({ id }) => id === heir.id);
+  const description = `must be ${nameOf(old)}, because ${
+    nameOf(heir)
+  } takes the place of that stage. ${harm}`;
+  return { fault: { field: `stages[${at}].was`, description } };
 }

@@ -12,14 +12,15 @@ import type { PlannedStage } from "../reading.ts";
 import { shownId } from "../shown_ids.ts";
 import { isTwin } from "./edit.ts";
 import type { Effect, Known } from "./effect.ts";
-import { changedOption, type Source, sourcesIn } from "./inputs.ts";
+import { type Source, sourcesIn } from "./inputs.ts";
 import { workOf } from "./renames.ts";
 import {
   findsPosition,
-  handoverEffect,
+  handoverHarm,
   hasStarted,
   readSame,
   returnEffect,
+  selectSame,
   skipOf,
   sourceEffects,
 } from "./source_effects.ts";
@@ -37,8 +38,6 @@ export interface Change {
   readonly earlier?: readonly PipelineConfig[];
   /** The pipelines that can be this one under another id: older ones for a creation, and newer ones for a deletion. */
   readonly others?: readonly Plan[];
-  /** The same among the deleted pipelines. */
-  readonly deleted?: readonly Plan[];
 }
 
 /** Empty if the change touches no data. */
@@ -103,36 +102,50 @@ function lateWasEffects(
 
 function creationEffects(
   plan: Plan,
-  { earlier = [], others = [], deleted = [] }: Change,
+  { earlier = [], others = [] }: Change,
   known: Known,
 ): readonly Effect[] {
-  const olds = feedingSame(plan, [...others, ...deleted]);
+  const olds = feedingSame(plan, others);
   return sourcesIn(plan).flatMap((source) => {
     if (findsPosition(source, earlier, known)) {
       // `was` asks for that position. And a deletion has removed what its source had created.
       const isExpected = plan.config.was || source.stage.facts.creates;
       return isExpected ? [] : [returnEffect(source)];
     }
-    const old = olds
-      .find((each) => hasStarted(each, known) && isCopy(each, source, known));
+    const old = olds.find((each) =>
+      hasStarted(each, known) && isCopy(each, source, known) &&
+      isReplacedBy(each.plan, plan)
+    );
     if (old === undefined) return [];
-    const id = shownId(old.plan.config);
-    const { text, skip } = handoverEffect(old, source, `pipeline ${quote(id)}`);
-    if (deleted.includes(old.plan)) {
-      // A named slot or group decides where the source starts, if it still exists.
-      if (old.input.keeper && old.input.keeper === source.input.keeper) {
-        return [];
-      }
-      const loss = skip ? ", so the data since the deletion is never read" : "";
-      return [{ text: text + loss }];
-    }
-    return [{
-      text,
-      // The old pipeline can still read it. Its deletion makes the gap.
-      skip: skip && { ...skip, gapAt: undefined, lasts: false },
-      advice: renameAdvice(old.plan, plan),
-    }];
+    const description = `must be ${
+      quote(shownId(old.plan.config))
+    }, because that pipeline has the same source and target. ${
+      handoverHarm(source)
+    }`;
+    return [{ fault: { field: "was", description } }];
   });
+}
+
+/** Running pipelines that do different work can share a source and a target, and are no renames of each other. */
+function isReplacedBy(old: Plan, plan: Plan): boolean {
+  return !old.config.enabled || allWorkOf(old) === allWorkOf(plan);
+}
+
+/** Equal for pipelines that do the same, whatever their ids. */
+function allWorkOf({ config: { stages, edges } }: Plan): string {
+  const conditions = [
+    ...edges.flatMap(({ condition }) => condition ?? []),
+    ...stages.flatMap(({ routingRules }) => routingRules)
+      .flatMap(({ condition }) => condition ?? []),
+  ].map((condition) => JSON.stringify(condition));
+  return JSON.stringify([...stages.map(workOf), ...conditions].sort());
+}
+
+/** True if a new pipeline sends the same data to a target of `old`, but does not get its position. It asks no cluster. */
+export function takesOver(plan: Plan, old: Plan): boolean {
+  return feedingSame(plan, [old]).some(({ stage }) =>
+    plan.config.stages.map(workOf).includes(workOf(stage.config))
+  );
 }
 
 /** A pipeline under a new id also lacks the state behind its sources. */
@@ -165,10 +178,10 @@ function feedingSame(plan: Plan, others: readonly Plan[]): readonly Source[] {
   const targets = targetsOf(plan);
   return others.filter(({ config }) => config.id !== plan.config.id)
     .filter((other) => !targets.isDisjointFrom(targetsOf(other)))
-    .flatMap(sourcesIn);
+    .flatMap(sourcesIn).filter(({ input }) => !input.isMadeUp);
 }
 
-/** Only the pipelines that share one of these names with `plan` matter among `others` and `deleted`. */
+/** Only the pipelines that share one of these names with `plan` matter among `others`. */
 export function sinkNames(plan: Plan): readonly string[] {
   const work = sinksOf(plan).map(({ config }) => workOf(config));
   return [...new Set([...targetsOf(plan), ...work])];
@@ -195,10 +208,9 @@ function sinksOf({ stages }: Plan): readonly PlannedStage[] {
 
 /** Pipelines with different functions or queries often feed one target, and are no renames of each other. */
 function isCopy(a: Source, b: Source, known: Known): boolean {
-  if (!readSame(a, b, known)) return false;
-  return a.input.names.length === 0
-    ? workOf(a.stage.config) === workOf(b.stage.config)
-    : !changedOption(a.input.selection, b.input.selection);
+  return selectSame(a, b, known) &&
+    (a.input.names.length > 0 ||
+      workOf(a.stage.config) === workOf(b.stage.config));
 }
 
 /** A cursor outlives its pipeline. So data is lost only with a slot, or if an heir has started after it. */

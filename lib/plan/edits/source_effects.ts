@@ -3,8 +3,8 @@
  *
  * The stage `read` follows the table `orders`, and an edit calls it `changes`, without `was`.
  * No stage keeps the id `read`, and `changes` is new to the same table. So `changes` is the heir of `read`.
- * It has no position, and such a source starts at the end. So all that `read` has not read is skipped.
- * The next edit adds `was: read`. Now the heir has the stored id `read`, and goes on at that position.
+ * It has no position, so it would skip all that `read` has not read. The edit is refused.
+ * With `was: read`, the heir has the stored id `read`, and goes on at that position.
  */
 import { quote } from "../../base/errors.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
@@ -16,7 +16,7 @@ import {
   type Known,
   nameOf,
   type Skip,
-  wasAdvice,
+  wasFault,
 } from "./effect.ts";
 import {
   changedOption,
@@ -43,22 +43,17 @@ export function sourceEffects(
   const ofOlds = started.flatMap((old) => {
     const same = news.find((each) => goesOn(old, each));
     if (same) return editedEffects(old, same, known);
-    const able = starting.filter((each) => readSame(old, each, known));
+    const able = starting.filter((each) => selectSame(old, each, known));
     const heir = able.find((each) => !heirs.has(each)) ?? able[0];
     if (heir === undefined) return [droppedEffect(old, plan)];
     heirs.add(heir);
-    // A source that takes the old id overwrites its cursor.
-    const when = news.some(({ stage }) => stage.id === old.stage.id)
-      ? ", which helps only before this edit is applied"
-      : "";
-    const isBack = !olds.some(({ stage }) => stage.id === heir.stage.id) &&
+    // A stored pipeline can have had a rename without `was`. A late `was` asks for the position before it.
+    const isBack = heir.stage.config.was !== undefined &&
+      !olds.some(({ stage }) => stage.id === heir.stage.id) &&
       (findsPosition(heir, earlier, known) || hasKeptStart(heir, known));
-    return [
-      isBack ? takeBackEffect(old, heir) : {
-        ...handoverEffect(old, heir, nameOf(old.stage)),
-        advice: wasAdvice(old.stage, heir.stage) + when,
-      },
-    ];
+    return isBack
+      ? [takeBackEffect(old, heir)]
+      : [wasFault(old.stage, heir.stage, plan, handoverHarm(heir))];
   });
   const ofNews = starting.filter((each) => !heirs.has(each)).flatMap((each) =>
     started.some(({ stage }) => stage.id === each.stage.id)
@@ -81,44 +76,22 @@ export function readSame(a: Source, b: Source, known: Known): boolean {
   return overlap(a, b) && shareServer(a, b, known);
 }
 
-/** A source without a position reads the data of `old`. `oldName` names that stage. */
-export function handoverEffect(
-  old: Source,
-  heir: Source,
-  oldName: string,
-): Effect {
-  const { keeper, startsAtEnd, start = {} } = heir.input;
-  const place = placeOf(heir.input);
-  const lead = `Stage ${
-    nameOf(heir.stage)
-  } does not get the position of ${oldName}, which is left behind`;
-  if (keeper && keeper === old.input.keeper && !heir.stage.facts.feedsMirror) {
-    return {
-      text:
-        `${lead}. It starts where ${keeper} is, so the last records can be read again, with new idempotency keys`,
-    };
-  }
-  if (startsAtEnd) {
-    const text = `${lead}. It starts at the end of ${place}`;
-    return { text, skip: skipOf(old, { lasts: true }) };
-  }
-  if (old.stage.facts.removesFilesBy) {
-    return {
-      text:
-        `${lead}. So a file of ${place} that was not removed yet is read again`,
-    };
-  }
-  const option = changedOption(old.input.start, start);
-  if (option && (start[option] ?? "beginning") !== "beginning") {
-    return {
-      text:
-        `${lead}. Its "${option}" decides which part of ${place} is read again`,
-      skip: skipOf(old),
-    };
-  }
-  return {
-    text: `${lead}. So ${place} is read again, with new idempotency keys`,
-  };
+/** A source with another query is another source, even in the same table. */
+export function selectSame(a: Source, b: Source, known: Known): boolean {
+  return readSame(a, b, known) &&
+    !changedOption(a.input.selection, b.input.selection);
+}
+
+/** What happens to a source that does not get the position of its predecessor. */
+export function handoverHarm(heir: Source): string {
+  const { stage, input } = heir, place = placeOf(input);
+  const harm = input.startsAtEnd
+    ? `the unread data of ${place} would be skipped`
+    : `${place} would be read again, with new idempotency keys`;
+  const again = input.startsAtEnd || stage.facts.cannotGoBack
+    ? ""
+    : `. To read all again, add "was", apply, and run: ${resetCommand(heir)}`;
+  return `Without "was", ${harm}${again}`;
 }
 
 /** True if an earlier stage with the id of a new source has left a position in the same data. */

@@ -5,7 +5,13 @@ import { isMirror } from "../../mirror/options.ts";
 import { stagesBehind } from "../edge_checks.ts";
 import type { Plan } from "../plan.ts";
 import type { PlannedStage } from "../reading.ts";
-import { type Effect, type Known, nameOf, wasAdvice } from "./effect.ts";
+import {
+  type Effect,
+  type Known,
+  nameOf,
+  wasAdvice,
+  wasFault,
+} from "./effect.ts";
 import { workOf } from "./renames.ts";
 
 export function stageEffects(
@@ -35,7 +41,7 @@ export function stageEffects(
     ].filter((text) => typeof text === "string");
     return [
       ...texts.map((text) => ({ text, advice: heir && wasAdvice(old, heir) })),
-      ...dedupeEffects(old, same, heir),
+      ...dedupeEffects(old, same, heir, plan),
       ...known.hasPosition(before, old) ? producerEffects(old, plan) : [],
     ];
   });
@@ -58,14 +64,15 @@ function dedupeEffects(
   old: PlannedStage,
   same: PlannedStage | undefined,
   heir: PlannedStage | undefined,
+  plan: Plan,
 ): readonly Effect[] {
   const key = old.config.dedupe?.key.join(), next = same?.config.dedupe;
   if (key === undefined || key === next?.key.join()) return [];
-  const cause = next
-    ? 'its "key" changes'
-    : heir
-    ? `${nameOf(heir)} replaces it without "was"`
-    : "it is removed";
+  if (heir) {
+    const harm = 'Without "was", repeats of earlier records would pass';
+    return [wasFault(old, heir, plan, harm)];
+  }
+  const cause = next ? 'its "key" changes' : "it is removed";
   return [{
     text: `The keys that ${
       nameOf(old)

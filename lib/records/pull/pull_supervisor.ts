@@ -15,6 +15,7 @@ import {
   shareOf,
   sourceIdFor,
 } from "../../metadata/state/pull_shares.ts";
+import { sourceIdsOf } from "../../metadata/state/selection.ts";
 import type { Metric } from "../../monitor/sample.ts";
 import type { Failure } from "../flow/failure.ts";
 import { type FlowOptions, resolveFlowOptions } from "../flow/flow_options.ts";
@@ -209,6 +210,15 @@ export class PullSupervisor {
     return keys.map((key) => this.#pulls.get(key)).some((pull) =>
       pull?.target.local?.source === source && pull.isReading
     );
+  }
+
+  /** True until each pull for this pipeline has ended, and so has saved its last cursor. */
+  reads(pipelineId: string): boolean {
+    const { state } = this.#parts.replicated;
+    const pipeline = state.pipelines.get(pipelineId);
+    const ids = pipeline ? sourceIdsOf(state, pipeline) : [];
+    return [...this.#pulls.values(), ...this.#stopping]
+      .some(({ target }) => ids.includes(target.sourceId));
   }
 
   /** Why sources cannot be pulled now, by source id. */

@@ -7,7 +7,6 @@ import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import { pathsOf } from "../../plan/mirror_paths.ts";
-import { pauseWarnings } from "../../plan/paused_readers.ts";
 import { hostedPlans } from "../../plan/stored_plan.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import {
@@ -247,7 +246,6 @@ async function graphOf(
     ...rowOf(state, pipeline, facts),
     ...shape,
     version,
-    pauseWarnings: pauseWarnings(state, [pipeline]),
     gaps: gaps.filter((each) => each.pipelineId === pipelineId).map((
       { stageId, gaps },
     ) => ({ stage: shown.stage(stageId), summary: shown.text(gaps.summary) })),

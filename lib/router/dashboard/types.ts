@@ -137,8 +137,6 @@ export interface PipelineGraph extends PipelineRow, Totals {
   readonly buffer: string;
   readonly stages: readonly StageRow[];
   readonly edges: readonly EdgeRow[];
-  /** What it would miss in a pause, because other pipelines read its sources. */
-  readonly pauseWarnings: readonly string[];
   /** The sources with gaps that no operator has accepted. */
   readonly gaps: readonly {
     readonly stage: string;

@@ -4,7 +4,7 @@ import type {
   Pipeline,
   SaveCheckpoint,
 } from "../../../proto/messages/state.ts";
-import { messageOf } from "../../base/errors.ts";
+import { type FieldViolation, messageOf } from "../../base/errors.ts";
 import type { StageName } from "../../connector/contract.ts";
 import type { Unread } from "../../connector/input.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
@@ -59,8 +59,16 @@ export class EditReview {
   /** It changes nothing. It must come before the change, after which a source overwrites its cursor. */
   static async of(change: Reviewed, parts: ReviewParts): Promise<EditReview> {
     const review = new EditReview(parts, change, await knownOf(change, parts));
-    await review.#measure(review.#effects, !change.plan?.config.enabled);
+    if (review.faults.length === 0) await review.#measure();
     return review;
+  }
+
+  /** The reasons to refuse the change. */
+  get faults(): readonly FieldViolation[] {
+    const faults = this.#effects.flatMap(({ fault }) => fault ?? []);
+    return [...Map.groupBy(faults, ({ field }) => field).values()].map((
+      [first],
+    ) => first!);
   }
 
   get lines(): readonly string[] {
@@ -71,35 +79,23 @@ export class EditReview {
 
   /** For the command that stores the change. */
   get gaps(): MessageInit<SaveCheckpoint>[] {
-    return this.#gapsOf(this.#effects).flatMap(([stage, gap]) =>
+    return this.#stageGaps().flatMap(([stage, gap]) =>
       this.#parts.hosted.gaps.checkpointWith(stage, 0, gap) ?? []
     );
   }
 
   /** The step right after the change is stored. */
   async stored(signal: AbortSignal): Promise<void> {
-    await this.#keepGaps(this.#effects);
+    await this.#keepGaps();
     await this.#closeGaps(signal).catch((error) =>
       this.#failures.push(`Cannot close mended gaps: ${messageOf(error)}`)
     );
   }
 
-  /** The step after the wait for the new sources. Data that comes before their start is skipped too. */
-  async started(startsLater: boolean): Promise<void> {
-    const open = this.#effects
-      .filter((effect) => effect.skip?.lasts && !this.#losses.has(effect));
-    await this.#measure(open, startsLater);
-    await this.#keepGaps(open);
-  }
-
-  async #measure(
-    effects: readonly Effect[],
-    startsLater: boolean,
-  ): Promise<void> {
-    await Promise.all(effects.map(async (effect) => {
+  async #measure(): Promise<void> {
+    await Promise.all(this.#effects.map(async (effect) => {
       const { skip } = effect;
-      const loss = skip &&
-        lossText(skip, await this.#skipped(skip), startsLater);
+      const loss = skip && lossText(skip, await this.#skipped(skip));
       if (loss) this.#losses.set(effect, loss);
     }));
   }
@@ -113,9 +109,9 @@ export class EditReview {
     return ofHeir && { ...unread, amount: unread.amount - ofHeir.amount };
   }
 
-  #gapsOf(effects: readonly Effect[]): readonly [StageName, NewGap][] {
+  #stageGaps(): readonly [StageName, NewGap][] {
     const { plan, present } = this.#change, { pipelines } = this.#parts.state;
-    return effects.flatMap((effect) => {
+    return this.#effects.flatMap((effect) => {
       const { skip, advice = "" } = effect, loss = this.#losses.get(effect);
       const stage = skip?.gapAt;
       if (!loss || !stage || !pipelines.get(stage.pipelineId)) return [];
@@ -135,9 +131,9 @@ export class EditReview {
   }
 
   /** The command of the change can have stored a gap already. That gap is only logged. */
-  async #keepGaps(effects: readonly Effect[]): Promise<void> {
+  async #keepGaps(): Promise<void> {
     const { gaps } = this.#parts.hosted;
-    for (const [stage, gap] of this.#gapsOf(effects)) {
+    for (const [stage, gap] of this.#stageGaps()) {
       try {
         if (gaps.checkpointWith(stage, 0, gap)) await gaps.keep(stage, 0, gap);
         else logGap(stage, 0, gap);

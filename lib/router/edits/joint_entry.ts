@@ -2,15 +2,39 @@
 /** Turns the steps of a joint change into commands of the log. Only the last command starts or stops a pipeline. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Command, PipelineStep } from "../../../proto/messages/state.ts";
+import { codecNamed } from "../../../proto/schema.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { sameBytes } from "../../base/same_bytes.ts";
 import { commandBytesMax } from "../../metadata/limits.ts";
 import { encodeCommand } from "../../metadata/state/command.ts";
+import { DraftPipelines } from "../../metadata/state/draft_pipelines.ts";
 import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import type { SelectedFrom } from "../../metadata/state/selection.ts";
-import { disableCommand } from "../../plan/paused_readers.ts";
+import { withRunningFellows } from "../../plan/paused_readers.ts";
+import { commandFor } from "./reader_refusal.ts";
 
 export type Step = MessageInit<PipelineStep>;
+
+const stepCodec = codecNamed<PipelineStep>("conveyor.state.PipelineStep");
+
+export function wholeStep(step: Step): PipelineStep {
+  return stepCodec.decode(stepCodec.encode(step));
+}
+
+export function pipelineIdOf(step: Step): string {
+  return (step.createPipeline ?? step.updatePipeline ??
+    step.setPipelineEnabled)!.pipelineId!;
+}
+
+/** A step that the state would refuse changes nothing. */
+export function draftAfter(
+  steps: readonly Step[],
+  pipelines: PipelinesView,
+): PipelinesView {
+  const draft = new DraftPipelines(pipelines);
+  for (const step of steps) draft.take(wholeStep(step), 0);
+  return draft;
+}
 
 /** If the steps do not fit into one command, the pipelines that do not run yet are first stored as disabled ones. */
 export function jointCommands(
@@ -44,7 +68,7 @@ function wayOut(steps: readonly Step[], state: SelectedFrom): string {
   }
   return "Edit the readers while none of them runs: " +
     `set "enabled: false" in their files, run "${
-      disableCommand(state, edited)
+      commandFor("disable", withRunningFellows(state, edited))
     }", and apply again. ` +
     'Then start all of them with one "conveyor enable", and set "enabled: true" again';
 }

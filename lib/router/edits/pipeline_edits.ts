@@ -1,7 +1,12 @@
 /** Creates and updates pipelines, and says beforehand what that or a deletion would do to data. */
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { Pipeline } from "../../../proto/messages/state.ts";
-import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  type FieldViolation,
+  quote,
+} from "../../base/errors.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { hostedCount } from "../../metadata/state/pipeline_outline.ts";
@@ -9,8 +14,7 @@ import type { PipelinesView } from "../../metadata/state/pipelines.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { type Edit, editOf } from "../../plan/edits/edit.ts";
 import type { Plan } from "../../plan/plan.ts";
-import { deletedSharingSink, sharingSink } from "../../plan/related_plans.ts";
-import { switchesReading } from "../../plan/paused_readers.ts";
+import { sharingSink } from "../../plan/related_plans.ts";
 import { Ids, shownId } from "../../plan/shown_ids.ts";
 import { storedPlan } from "../../plan/stored_plan.ts";
 import { audit, authorOf } from "../handlers/audit.ts";
@@ -21,7 +25,7 @@ import {
 } from "../handlers/pipeline_checks.ts";
 import { EditReview, type ReviewParts } from "./edit_review.ts";
 import type { Step } from "./joint_entry.ts";
-import { warnOfPausedReaders } from "./reader_warnings.ts";
+import { SharedReaders } from "./shared_readers.ts";
 
 export interface EditRequest {
   readonly action: "create" | "update";
@@ -40,8 +44,6 @@ export interface CheckedEdit {
   /** The stored id of its pipeline. */
   readonly pipelineId: string;
   readonly step: Step;
-  /** True if it pauses the pipeline, or lets it begin to read a source. */
-  readonly switches: boolean;
   /** Does the work that follows the stored step. Resolves with all warnings. */
   stored(version: number): Promise<string[]>;
 }
@@ -52,6 +54,7 @@ export type Proposal = () => Promise<
 >;
 
 export class PipelineEdits {
+  readonly readers: SharedReaders;
   readonly #replicated: ReplicatedState;
   readonly #hosted: HostedLifecycle;
   readonly #parts: ReviewParts;
@@ -61,6 +64,7 @@ export class PipelineEdits {
     hosted: HostedLifecycle,
     letters: ReviewParts["letters"],
   ) {
+    this.readers = new SharedReaders(replicated);
     this.#replicated = replicated;
     this.#hosted = hosted;
     this.#parts = { state: replicated.state, hosted, letters };
@@ -73,6 +77,8 @@ export class PipelineEdits {
     const { id } = request.written.config;
     return async () => {
       requireOwnId(request.action, id, edit.pipelineId, state.pipelines);
+      const change = { steps: [edit.step] };
+      this.readers.require(change, call);
       const { pipeline } = await this.#replicated.change(
         `${request.action} pipeline "${id}"`,
         edit.step,
@@ -80,9 +86,8 @@ export class PipelineEdits {
         request.requestId,
       );
       const { version = 0 } = pipeline ?? {};
-      const switched = edit.switches ? [edit.pipelineId] : [];
-      const missed = warnOfPausedReaders(state, switched);
-      const warnings = [...await edit.stored(version), ...missed];
+      await this.readers.stored(change, call.signal);
+      const warnings = await edit.stored(version);
       return { version: BigInt(version), warnings };
     };
   }
@@ -106,6 +111,7 @@ export class PipelineEdits {
       request.replaces,
     );
     const review = await this.#review(edit, pipelines);
+    refuse(written.config, review.faults);
     if (before && action === "update") await this.#hosted.update(plan, before);
     const { config } = plan;
     const common = {
@@ -125,13 +131,11 @@ export class PipelineEdits {
       step: action === "create"
         ? { createPipeline: common }
         : { updatePipeline: { ...common, expectedVersion, gaps: review.gaps } },
-      switches: switchesReading(before?.config, config),
       stored: async (version) => {
         const fields = { pipeline: shownId(config), version };
         audit(call, rollback ? "rollback" : action, fields);
         await review.stored(call.signal);
         const late = await this.#hosted.kept(plan);
-        await review.started(late.length > 0);
         const { text } = Ids.showing(config);
         return [...[...checked.warnings, ...late].map(text), ...review.lines];
       },
@@ -144,10 +148,17 @@ export class PipelineEdits {
     const faults = edit.faults.length > 0 || !edit.before
       ? edit.faults
       : await this.#hosted.bufferFaults(edit.before, edit.plan);
-    if (faults.length === 0) return (await this.#review(edit)).lines;
-    return faults.map(({ field, description }) =>
-      `The edit would be refused: ${field} ${description}`
-    );
+    if (faults.length > 0) return faults.map(refusalLine);
+    const review = await this.#review(edit);
+    return review.faults.length > 0
+      ? review.faults.map(refusalLine)
+      : review.lines;
+  }
+
+  /** Waits for the sources of a pipeline that was enabled. */
+  async startWarnings(pipelineId: string): Promise<string[]> {
+    const stored = this.#replicated.state.pipelines.get(pipelineId);
+    return stored ? [...await this.#hosted.kept(storedPlan(stored))] : [];
   }
 
   deletion(stored: Readonly<Pipeline>): Promise<EditReview> {
@@ -166,11 +177,13 @@ export class PipelineEdits {
     if (before || hostedCount(plan.config) === 0) {
       return EditReview.of({ before, plan, earlier, present }, this.#parts);
     }
-    const { history } = this.#replicated.state;
-    const deleted = deletedSharingSink(plan, { pipelines, history });
     const others = sharingSink(plan, pipelines);
-    return EditReview.of({ plan, earlier, others, deleted }, this.#parts);
+    return EditReview.of({ plan, earlier, others }, this.#parts);
   }
+}
+
+function refusalLine({ field, description }: FieldViolation): string {
+  return `The edit would be refused: ${field} ${description}`;
 }
 
 /** The checks take seconds, in which another call can give the id away. Throws Aborted then. */

@@ -47,11 +47,6 @@ import { wayBack } from "./way_back.ts";
 import manifest from "../../../deno.json" with { type: "json" };
 import { shownConfig, shownIds } from "../../plan/shown_ids.ts";
 import { PipelineEdits } from "../edits/pipeline_edits.ts";
-import {
-  startWarnings,
-  warnOfPausedReaders,
-} from "../edits/reader_warnings.ts";
-import { pauseWarnings } from "../../plan/paused_readers.ts";
 import { JointHandler } from "./joint_handler.ts";
 import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
 
@@ -80,9 +75,9 @@ type AdminHandlers = Required<Handlers<RouterAdminMethods>>;
 export class AdminHandler implements AdminHandlers {
   readonly edits: PipelineEdits;
   readonly joint: JointHandler;
+  readonly pending: PendingPort;
   readonly #replicated: ReplicatedState;
   readonly #activity: PipelineActivity;
-  readonly #pending: PendingPort;
   readonly #hosted: HostedLifecycle;
   readonly #leader: LeaderStatusPort | undefined;
 
@@ -96,7 +91,7 @@ export class AdminHandler implements AdminHandlers {
   ) {
     this.#replicated = replicated;
     this.#activity = activity;
-    this.#pending = pending;
+    this.pending = pending;
     this.#hosted = hosted;
     this.#leader = leader;
     this.edits = new PipelineEdits(
@@ -106,7 +101,6 @@ export class AdminHandler implements AdminHandlers {
     );
     this.joint = new JointHandler({
       replicated,
-      hosted,
       edits: this.edits,
       recordsLeft: (...asked) => this.#recordsLeft(...asked),
     });
@@ -176,7 +170,7 @@ export class AdminHandler implements AdminHandlers {
       ids = shownIds(pipelines, pipelineId);
     const plan = stored && storedPlan(stored);
     if (!force) {
-      await using search = this.#pending.search(pipelineId);
+      await using search = this.pending.search(pipelineId);
       const found = await pendingNow(search, context);
       const holders = found.filter(({ records }) => records > 0);
       if (holders.length > 0) {
@@ -270,26 +264,23 @@ export class AdminHandler implements AdminHandlers {
     { pipelineId: id },
     context,
   ) => {
-    const pipelineId = await this.#setEnabled(id, true, context);
-    const { state } = this.#replicated;
-    const missed = warnOfPausedReaders(state, [pipelineId]);
-    const own = await startWarnings(state, this.#hosted, pipelineId);
-    return { success: true, warnings: [...own, ...missed] };
+    const pipelineId = await this.#switch(id, "enable", context);
+    return {
+      success: true,
+      warnings: await this.edits.startWarnings(pipelineId),
+    };
   };
 
   disablePipeline: AdminHandlers["disablePipeline"] = async (
-    { pipelineId: id, drain },
+    { pipelineId: id, drain, leave },
     context,
   ) => {
-    const { state } = this.#replicated;
-    const before = state.pipelines.shownAs(id);
-    const wasPaused = before?.enabled === false;
-    const pipelineId = await this.#setEnabled(id, false, context);
-    // A prune drains the readers that it has stopped. That is no new pause for the log.
-    const warnings = wasPaused
-      ? pauseWarnings(state, [before])
-      : warnOfPausedReaders(state, [pipelineId]);
-    return { ...await this.#recordsLeft(pipelineId, drain, context), warnings };
+    const pipelineId = await this.#switch(
+      id,
+      leave ? "leave" : "disable",
+      context,
+    );
+    return await this.#recordsLeft(pipelineId, drain, context);
   };
 
   async #recordsLeft(
@@ -297,7 +288,7 @@ export class AdminHandler implements AdminHandlers {
     drain: boolean,
     context: CallContext,
   ): Promise<MessageInit<DisablePipelineResponse>> {
-    await using search = this.#pending.search(pipelineId);
+    await using search = this.pending.search(pipelineId);
     const { pipelines } = this.#replicated.state;
     const isEnabled = () => pipelines.get(pipelineId)?.enabled === true;
     const found = drain
@@ -386,20 +377,26 @@ export class AdminHandler implements AdminHandlers {
   }
 
   /** Returns the stored id. */
-  async #setEnabled(
+  async #switch(
     id: string,
-    enabled: boolean,
+    kind: "enable" | "disable" | "leave",
     context: CallContext,
   ): Promise<string> {
     const pipelineId = await this.#storedId(id, context);
+    const enabled = kind === "enable";
     const action = enabled ? "enable" : "disable";
     const author = authorOf(context);
+    const step = { setPipelineEnabled: { pipelineId, enabled, author } };
+    const leavingIds = new Set(kind === "leave" ? [pipelineId] : []);
+    const change = { steps: [step], leavingIds };
+    this.edits.readers.require(change, context);
     await this.#replicated.change(
       `${action} pipeline "${id}"`,
-      { setPipelineEnabled: { pipelineId, enabled, author } },
+      step,
       context.signal,
     );
     audit(context, action, { pipeline: id });
+    await this.edits.readers.stored(change, context.signal);
     return pipelineId;
   }
 }

@@ -13,8 +13,6 @@ import type {
   DisablePipelineResponse,
   PipelineConfig,
 } from "../../../proto/messages/router.ts";
-import type { PipelineStep } from "../../../proto/messages/state.ts";
-import { codecNamed } from "../../../proto/schema.ts";
 import { systemClock } from "../../base/clock.ts";
 import {
   asConveyorError,
@@ -26,7 +24,6 @@ import {
 } from "../../base/errors.ts";
 import { requiredString } from "../../base/options.ts";
 import { systemScheduler } from "../../base/scheduler.ts";
-import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import { refusalError } from "../../metadata/state/answer.ts";
@@ -34,16 +31,12 @@ import { DraftPipelines } from "../../metadata/state/draft_pipelines.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { shownConfig } from "../../plan/shown_ids.ts";
 import { configOf } from "../../plan/stored_plan.ts";
-import { jointCommands, type Step } from "../edits/joint_entry.ts";
+import { jointCommands, type Step, wholeStep } from "../edits/joint_entry.ts";
 import {
   type CheckedEdit,
   type PipelineEdits,
   requireOwnId,
 } from "../edits/pipeline_edits.ts";
-import {
-  startWarnings,
-  warnOfPausedReaders,
-} from "../edits/reader_warnings.ts";
 import { audit, authorOf } from "./audit.ts";
 import { checkedPlan } from "./pipeline_checks.ts";
 import { requestIdOf } from "./request_id.ts";
@@ -51,7 +44,6 @@ import { requestIdOf } from "./request_id.ts";
 export interface JointParts {
   readonly replicated: ReplicatedState;
   readonly edits: PipelineEdits;
-  readonly hosted: Pick<HostedLifecycle, "kept">;
   /** Looks for the records of a pipeline that was just disabled. */
   readonly recordsLeft: (
     pipelineId: string,
@@ -76,10 +68,7 @@ interface Stored {
   readonly verdicts: readonly Verdict[];
   readonly enabled: readonly Switch[];
   readonly disabled: readonly Switch[];
-  readonly retired: readonly Switch[];
 }
-
-const stepCodec = codecNamed<PipelineStep>("conveyor.state.PipelineStep");
 
 export class JointHandler {
   readonly #parts: JointParts;
@@ -93,26 +82,21 @@ export class JointHandler {
     call: CallContext,
   ): Promise<MessageInit<ChangePipelinesResponse>> => {
     requireDistinct(request);
-    const { replicated: { state }, hosted, recordsLeft } = this.#parts;
-    const { draft, verdicts, enabled, disabled, retired } = await this.#store(
+    const { edits, recordsLeft } = this.#parts;
+    const { draft, verdicts, enabled, disabled } = await this.#store(
       request,
       call,
     );
-    const edited = verdicts.filter(isEdit).filter((it) => it.switches);
-    const switchedIds = [...edited, ...enabled, ...disabled]
-      .map(({ pipelineId }) => pipelineId);
-    const retiredIds = retired.map(({ pipelineId }) => pipelineId);
-    const missed = warnOfPausedReaders(state, switchedIds, retiredIds);
     const [applied, kept, left] = await Promise.all([
       Promise.all(verdicts.map((verdict) => resultOf(verdict, draft))),
       Promise.all(
-        enabled.map((it) => startWarnings(state, hosted, it.pipelineId)),
+        enabled.map((it) => edits.startWarnings(it.pipelineId)),
       ),
       Promise.all(
         disabled.map((it) => recordsLeft(it.pipelineId, request.drain, call)),
       ),
     ]);
-    return { applied, disabled: left, warnings: [...missed, ...kept.flat()] };
+    return { applied, disabled: left, warnings: kept.flat() };
   };
 
   /** All routers of a cluster can get the same files at once. One of them writes, and the others look again. */
@@ -134,7 +118,7 @@ export class JointHandler {
     request: ChangePipelinesRequest,
     call: CallContext,
   ): Promise<Stored> {
-    const { replicated } = this.#parts;
+    const { replicated, edits: { readers } } = this.#parts;
     const state = await replicated.upToDate(call.signal);
     const { pipelines } = state;
     const switchOf = (id: string, enabled: boolean): Switch => {
@@ -162,6 +146,12 @@ export class JointHandler {
     const switches = [...enabled, ...disabled, ...isRefused ? [] : retired];
     const edits = verdicts.filter(isEdit).map(({ step }) => step);
     const steps = [...switches.map(stepOf), ...edits];
+    const leaving = [
+      ...request.leave ? disabled : [],
+      ...isRefused ? [] : retired,
+    ];
+    const leavingIds = new Set(leaving.map(({ pipelineId }) => pipelineId));
+    readers.require({ steps, leavingIds }, call);
     const requestId = requestIdOf(call);
     for (const command of jointCommands(steps, state)) {
       await replicated.change(action, command, call.signal, requestId);
@@ -169,7 +159,8 @@ export class JointHandler {
     for (const { id, enabled } of switches) {
       audit(call, enabled ? "enable" : "disable", { pipeline: id });
     }
-    return { draft, verdicts, enabled, disabled, retired };
+    await readers.stored({ steps, leavingIds }, call.signal);
+    return { draft, verdicts, enabled, disabled };
   }
 
   async #checkAll(
@@ -236,8 +227,7 @@ const refusalCodes = [
 ] as const;
 
 function addStep(draft: DraftPipelines, step: Step, what = action): void {
-  const whole = stepCodec.decode(stepCodec.encode(step));
-  const outcome = draft.take(whole, systemClock.nowMs());
+  const outcome = draft.take(wholeStep(step), systemClock.nowMs());
   if (outcome.kind === "refused") throw refusalError(what, outcome.refusal);
 }
 

@@ -22,6 +22,8 @@ export interface PendingAt {
   readonly records: number;
   /** Whether it still takes new records for the pipeline. */
   readonly takesRecords: boolean;
+  /** Whether a read of one of its sources can still save a position. */
+  readonly reads?: boolean | undefined;
   /** Why its records are unknown. */
   readonly error?: string;
   /** Whether another attempt may succeed. */

@@ -135,7 +135,7 @@ testOrSkip(
 
 testOrSkip(
   mysqlMissing("mariadb"),
-  "only its own tables count as skipped in a binlog, and a late was reads them",
+  "only its own tables count as skipped in a binlog, and a rename needs was",
   async () => {
     await using server = await MySqlServer.start({ flavor: "mariadb" });
     await using router = await HostedRouter.start();
@@ -153,7 +153,8 @@ testOrSkip(
     await router.ctl("pause", "p", "--drain");
     await server.client("insert into shop.u values (1)");
     await server.client("insert into shop.t values (4711)");
-    assertMatch(await apply("b"), /never read \(1\).*"was: a"/);
+    const renamed = chain("b", `mysql: { url: "${server.url}", tables: [t] }`);
+    assertMatch((await router.tryApply(renamed)).stderr, /was must be "a"/);
     await apply("b, was: a");
     await until(() => router.logged.some((it) => it.includes("4711")));
     assertEquals(

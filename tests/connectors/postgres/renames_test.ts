@@ -1,4 +1,4 @@
-/** An edit that skips the changes of a slot is a gap, and its advice brings them back. */
+/** A rename that would skip the changes of a slot is refused. A removal is a gap, until its source comes back. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
@@ -16,13 +16,19 @@ testOrSkip(
     await sql(
       "create table orders (id serial primary key); create table other (n int)",
     );
-    const apply = (pipeline: string, source: string, enabled = true) =>
-      router.apply(
-        `{ id: ${pipeline}, enabled: ${enabled}, edges: [${
-          source.split(",")[0]
-        } -> out], stages: [
+    const file = (pipeline: string, source: string) =>
+      `{ id: ${pipeline}, enabled: true, edges: [${
+        source.split(",")[0]
+      } -> out], stages: [
       { id: ${source}, connector: { postgres: { url: "${server.url}", tables: [orders] } } },
-      { id: out, connector: log }] }`,
+      { id: out, connector: log }] }`;
+    const apply = (pipeline: string, source: string) =>
+      router.apply(file(pipeline, source));
+    const refusal = async (pipeline: string, source: string) =>
+      (await router.tryApply(file(pipeline, source))).stderr;
+    const removeSource = () =>
+      router.apply(
+        "{ id: p, enabled: true, edges: [in -> out], stages: [{ id: in, source: other }, { id: out, connector: log }] }",
       );
     let count = 0;
     const insert = () =>
@@ -50,66 +56,65 @@ testOrSkip(
     await allArrive();
 
     await step("no gap if nothing was unread", async () => {
-      const said = await apply("p", "read");
-      assertEquals([said.match(/never read/), await gaps()], [null, []]);
+      const said = await removeSource();
+      assertEquals([said.match(/are never read/), await gaps()], [null, []]);
+      await until(async () =>
+        (await sql("select from pg_replication_slots where active")).length ===
+          0
+      );
       await sql(/select pg_drop.*/.exec(said)![0]);
+      await apply("p", "read");
       await allArrive();
     });
 
+    await step("a new id needs was, and then skips nothing", async () => {
+      await pauseAndInsert("p");
+      assertMatch(await refusal("p", "orders"), /was must be "read".*skipped/);
+      await apply("p", "orders, was: read");
+      await allArrive();
+      assertEquals(await gaps(), []);
+    });
+
     await step(
-      "a late was reads what was skipped, and closes the gap",
+      "a rollback reads what a removal has skipped, and closes the gap",
       async () => {
         await pauseAndInsert("p");
-        assertMatch(
-          await apply("p", "orders"),
-          /never read \(1\).*add "was: read"/,
-        );
+        assertMatch(await removeSource(), /never read \(1\)/);
         assertMatch((await router.ctl("status", "p")).stdout, /Gap: An edit/);
         await using admin = await AdminClient.connect(router.url);
         const metric = 'conveyor_source_gaps{pipeline="p",stage="read"}';
         assertEquals((await admin.metrics())[metric], 1);
-        await insert();
-        assertMatch(await apply("p", "orders, was: read"), /read again/);
+        await router.ctl("rollback", "p");
+        await router.ctl("enable", "p");
         await allArrive();
         assertEquals(await gaps(), []);
       },
     );
 
-    await step("a new source that starts later is a gap", async () => {
-      assertMatch(await apply("p", "late", false), /before the new stage runs/);
-      assertEquals((await gaps()).length, 1);
-      await insert();
-      await router.ctl("rollback", "p");
-      await allArrive();
-      assertEquals(await gaps(), []);
-    });
-
-    await step("the advice for a pipeline with a new id works", async () => {
+    await step("a pipeline with a new id needs was", async () => {
       await pauseAndInsert("p");
-      assertMatch(
-        await apply("q", "orders"),
-        /never read \(1\).*"was: p".*delete q --force/,
-      );
-      await router.ctl("delete", "q", "--force");
+      assertMatch(await refusal("q", "orders"), /was must be "p".*skipped/);
       await apply("q, was: p", "orders");
       await allArrive();
       assertEquals(await gaps(), []);
     });
 
-    await step("a prune that drops unread changes is a gap", async () => {
+    await step("a prune says that it drops unread changes", async () => {
       await pauseAndInsert("q");
-      await apply("r", "orders");
+      await Deno.writeTextFile(
+        `${router.folder}/next.yaml`,
+        "{ id: r, edges: [in -> out], stages: [{ id: in, source: other }, { id: out, connector: log }] }",
+      );
       for (const flag of ["--diff", "--yes"]) {
         const { stderr } = await router.ctl(
           "apply",
           "-f",
-          "pipeline.yaml",
+          "next.yaml",
           "--prune",
           flag,
         );
         assertMatch(stderr, /unread changes of replication slot .* never read/);
       }
-      assertEquals((await gaps()).length, 1);
     });
 
     await step("a renamed mirror keeps its tables", async () => {

@@ -20,6 +20,7 @@ async function found(
   raft = "http://127.0.0.1:1",
 ): Promise<string[]> {
   const pending = new PendingRecords({
+    pulls: { reads: () => false },
     nodeId: 1,
     useTls: false,
     dial: {},

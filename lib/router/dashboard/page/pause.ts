@@ -11,10 +11,7 @@ let press:
 
 export function pauseButton(shown: PipelineGraph): Child {
   const { id: pipeline, enabled } = shown;
-  const question = [
-    `Pause ${pipeline}? It then takes no new records.`,
-    ...shown.pauseWarnings,
-  ].join("\n\n");
+  const question = `Pause ${pipeline}? It then takes no new records.`;
   const onclick = async (): Promise<void> => {
     if (enabled && !confirm(question)) return;
     const into: typeof press = press = { pipeline };

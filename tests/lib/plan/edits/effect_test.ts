@@ -9,9 +9,5 @@ Deno.test("only a server that has nothing unread rules a loss out", () => {
     lossText(skip, { amount: 9, unit, isPartial: true })!,
     /at least 9/,
   );
-  assertMatch(
-    lossText({ ...skip, lasts: true }, { amount: 0, unit }, true) ?? "",
-    /before the new stage runs is never read/,
-  );
   assertEquals(lineOf({ advice: "Do this" }, undefined), undefined);
 });

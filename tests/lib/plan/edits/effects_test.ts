@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { takesOver } from "../../../../lib/plan/edits/effects.ts";
 import {
   by,
   changes,
@@ -18,11 +19,11 @@ Deno.test("an id that comes back meets its old position, if it reads the same", 
   assertEquals(back(file.replace("a.csv", "b.csv")), "");
 });
 
-Deno.test("a pipeline under a new id warns, and the deletion of the old one is the gap", () => {
+Deno.test("a pipeline under a new id is refused, and the deletion of a predecessor is a gap", () => {
   const old = planWith({ in: changes }), next = old.named("q");
   assertMatch(
     linesOf({ plan: next, others: [old] }),
-    /never read.*"was: p".*--force$/,
+    /^REFUSED was must be "p".* skipped$/,
   );
   assertMatch(linesOf({ before: old, others: [next] }), /slot .* GAP$/);
   assertMatch(linesOf({ before: old }), /slot .* never read \(5\)$/);
@@ -43,11 +44,7 @@ Deno.test("a pipeline under a new id lacks the keys of dedupe", () => {
 
 Deno.test("a pipeline that is created again is no rename of itself", () => {
   const old = planWith({ stuck: changes });
-  assertEquals(linesOf({ plan: old, deleted: [old] }), "");
-  assertMatch(
-    linesOf({ plan: old.named("q"), deleted: [old] }),
-    /since the deletion is never read$/,
-  );
+  assertEquals(linesOf({ plan: old, others: [old] }), "");
 });
 
 Deno.test("a new pipeline is taken for a rename if it brings the same data to the same target", () => {
@@ -60,9 +57,28 @@ Deno.test("a new pipeline is taken for a rename if it brings the same data to th
   const others = [planFrom({ in: query(1), out: sink("x") })];
   const lines = (source: string, out: string) =>
     linesOf({ plan: planFrom({ in: source, out }).named("q"), others });
-  assertMatch(lines(query(1), sink("x", "headers: { a: b }")), /read again/);
+  assertMatch(lines(query(1), sink("x")), /^REFUSED.*read again/);
   assertEquals(lines(query(1), sink("y")), "");
   assertEquals(lines(query(2), sink("x")), "");
+});
+
+Deno.test("a pipeline with other work is a rename only if its predecessor is paused or pruned", () => {
+  const old = (enabled: boolean) => {
+    const plan = planWith({ in: file });
+    return plan.withConfig({ ...plan.config, enabled });
+  };
+  const f = 'function: "export default (it) => it"';
+  const plan = planWith({ in: file, f }).named("q");
+  assertEquals(linesOf({ plan, others: [old(true)] }), "");
+  assertMatch(linesOf({ plan, others: [old(false)] }), /^REFUSED was/);
+  assertEquals(takesOver(plan, old(true)), true);
+  const other = planWith({ in: file.replace("a.csv", "b.csv") }).named("q");
+  assertEquals(takesOver(other, old(true)), false);
+});
+
+Deno.test("two pipelines that generate their records are no rename", () => {
+  const old = planWith({ in: "connector: generate" });
+  assertEquals(linesOf({ plan: old.named("q"), others: [old] }), "");
 });
 
 Deno.test("the first function of a mirror warns only if buffered updates can lack values", () => {

@@ -11,7 +11,7 @@ const s3 = by("s3", "bucket: lake, anonymous: true, prefix: a/");
 const mysql = by("mysql", 'url: "mysql://u@m/shop", tables: [a, b]');
 const service = 'source: { url: "http://a" }';
 
-Deno.test("a renamed source reads again or skips, unless it has was", () => {
+Deno.test("a renamed source is refused, unless it has was", () => {
   const again = [
     file,
     topic,
@@ -22,22 +22,33 @@ Deno.test("a renamed source reads again or skips, unless it has was", () => {
     service,
     "connector: generate",
     postgres("tables: [a], existing_rows: true"),
-    postgres("tables: [a], slot: s"),
     kafka("topic: a, group: g"),
   ];
-  const skipping = [changes, mysql, by("file", "path: /a.log, start: end")];
+  const skipping = [
+    changes,
+    postgres("tables: [a], slot: s"),
+    mysql,
+    by("file", "path: /a.log, start: end"),
+  ];
   for (const source of [...again, ...skipping]) {
     assertMatch(
       edit({ in: source }, { b: source }),
       again.includes(source)
-        ? /left behind.* read again.*"was: in" to "b"$/m
-        : /left behind.* never read \(5\).*"was: in" to "b" GAP$/m,
-    );
-    assertEquals(
-      edit({ in: source }, { b: source }, 0).match(/GAP|never/),
-      null,
+        ? /^REFUSED stages\[0\].was must be "in".* read again/m
+        : /^REFUSED stages\[0\].was must be "in".* skipped$/m,
     );
     assertEquals(edit({ in: source }, { b: `${source}, was: in` }), "");
+  }
+});
+
+Deno.test("a source with a new id and other data is no rename", () => {
+  const others = [
+    [file, file.replace("a.csv", "b.csv")],
+    [query, query.replace("*", "n")],
+    [topic, topic.replace("k:1", "other:1")],
+  ] as const;
+  for (const [old, next] of others) {
+    assertMatch(edit({ in: old }, { b: next }), /^Stage "in" is removed.*GAP$/);
   }
 });
 
@@ -87,6 +98,6 @@ Deno.test("a source that has never run loses nothing", () => {
 });
 
 Deno.test("a source that has settled nothing can still skip data", () => {
-  assertMatch(edit({ stuck: mysql }, { b: mysql }), /GAP/);
+  assertMatch(edit({ stuck: mysql }, { b: mysql }), /REFUSED/);
   assertMatch(edit({ stuck: file }, { stuck: topic }), /GAP/);
 });

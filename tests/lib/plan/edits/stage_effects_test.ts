@@ -11,12 +11,13 @@ const dedupe = "dedupe: { key: json.id, within: 1h }";
 
 Deno.test("other stages have a line only if they leave state behind", () => {
   const first = { in: file, d: dedupe };
-  for (const next of [{ e: dedupe }, { d: dedupe.replace("id", "n") }, {}]) {
+  for (const next of [{ d: dedupe.replace("id", "n") }, {}]) {
     assertMatch(
       edit(first, { in: file, ...next as Stages }),
       /keys .* left behind/,
     );
   }
+  assertMatch(edit(first, { in: file, e: dedupe }), /^REFUSED .*must be "d"/);
   assertEquals(edit(first, { in: file, e: `${dedupe}, was: d` }), "");
   const renamed = (sink: string, letters = 0, source = file) =>
     linesOf(

@@ -250,7 +250,7 @@ Deno.test("a restore changes nothing if another one starts meanwhile", async () 
   await using cluster = await StateCluster.start(1);
   const node = cluster.node(1);
   const store = new HeldBackups();
-  const handler = new BackupHandler(node.replicated, store);
+  const handler = new BackupHandler(node.replicated, store, node.activity);
   const client = new BackupClient(new Loopback().add(backupService, handler));
   await fill(node);
   await client.create("a");
@@ -275,6 +275,7 @@ Deno.test("a restore returns once the restored pipelines run on the called route
   const handler = new BackupHandler(
     node.replicated,
     new MemoryBackups(),
+    node.activity,
     () => {
       asked.resolve();
       return running.promise;
@@ -311,7 +312,11 @@ class FailingBackups extends MemoryBackups {
 Deno.test("a restore that fails halfway changes nothing, and leaves no lease", async () => {
   await using cluster = await StateCluster.start(1);
   const node = cluster.node(1);
-  const handler = new BackupHandler(node.replicated, new FailingBackups());
+  const handler = new BackupHandler(
+    node.replicated,
+    new FailingBackups(),
+    node.activity,
+  );
   const client = new BackupClient(new Loopback().add(backupService, handler));
   await fill(node);
   await client.create("a");
