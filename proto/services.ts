@@ -9,6 +9,7 @@ import type {
 import type { DeadLettersMethods } from "./messages/dead_letters.ts";
 import type { HealthMethods } from "./messages/health.ts";
 import type { PipelineHistoryMethods } from "./messages/history.ts";
+import type { DashboardLinksMethods } from "./messages/dashboard_links.ts";
 import type { JointChangesMethods } from "./messages/joint_changes.ts";
 import type { LookupServiceMethods } from "./messages/lookup.ts";
 import type { StagePlacementMethods } from "./messages/placement.ts";
@@ -43,6 +44,9 @@ export const checkpointService = serviceOf<CheckpointServiceMethods>(
 );
 export const clusterService = serviceOf<ClusterServiceMethods>(
   "conveyor.cluster.ClusterService",
+);
+export const dashboardService = serviceOf<DashboardLinksMethods>(
+  "conveyor.router.DashboardLinks",
 );
 export const foundingService = serviceOf<FoundingMethods>(
   "conveyor.cluster.Founding",

@@ -21,6 +21,9 @@ export const requestIdKey = "conveyor-request-id-bin";
 /** Trailer of a call that names something beyond the limits of its token. */
 export const beyondLimitsKey = "conveyor-beyond-limits";
 
+/** Trailer of a call that needs the token of the router's owner: the token's digest, and the path of its file. */
+export const ownerKey = "conveyor-owner";
+
 /** Length of a request id. */
 export const requestIdBytes = 16;
 

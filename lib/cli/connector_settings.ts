@@ -28,3 +28,15 @@ export function grantsOf(config: Configuration): ConnectorGrants | undefined {
     .filter(([, list]) => list.length > 0);
   return lists.length > 0 ? Object.fromEntries(lists) : undefined;
 }
+
+const privateKeys = [
+  "access.tokens_file",
+  "access.node_token_file",
+  "grpc.tls_key",
+];
+
+/** The files with the router's tokens and keys. Undefined if it has none. */
+export function privatePathsOf(config: Configuration): string[] | undefined {
+  const paths = privateKeys.flatMap((key) => config.text(key) ?? []);
+  return paths.length > 0 ? paths : undefined;
+}

@@ -44,7 +44,11 @@ import {
 } from "../router/listen_addresses.ts";
 import type { RouterServerOptions } from "../router/router_options.ts";
 import type { Configuration } from "./configuration.ts";
-import { connectorSettings, grantsOf } from "./connector_settings.ts";
+import {
+  connectorSettings,
+  grantsOf,
+  privatePathsOf,
+} from "./connector_settings.ts";
 import { omitUndefined } from "./omit_undefined.ts";
 import { logSettings } from "./log_settings.ts";
 import { joinNeeds, type Needs, needsOfAddress } from "../base/permissions.ts";
@@ -328,6 +332,7 @@ export async function toRouterOptions(
       }),
       dialTls,
       connectors: grantsOf(config),
+      privatePaths: privatePathsOf(config),
       hostedStagesMax: config.number("pipelines.max_hosted_stages"),
       functionsMax: config.number("pipelines.max_functions"),
       access: await accessOf(config, read),

@@ -64,6 +64,7 @@ export const parts = {
   "./sources/gaps": () => import("./sources/gaps.ts"),
   "./sources/offsets": () => import("./sources/offsets.ts"),
   "./sources/trigger": () => import("./sources/trigger.ts"),
+  "./status/dashboard": () => import("./status/dashboard.ts"),
   "./status/problems": () => import("./status/problems.ts"),
   "./status/status": () => import("./status/status.ts"),
 };

@@ -164,6 +164,11 @@ export class Session implements AsyncDisposable {
     }
   }
 
+  /** A connection to a running router, for a call that has no client. */
+  transport(): Promise<Transport> {
+    return this.#dial(this.routers);
+  }
+
   /** A connection to a user's service. It never gets the token or the certificate of the routers. */
   service(url: string): Promise<Transport> {
     if (this.#flags.text("router") !== undefined) {
@@ -194,7 +199,11 @@ export class Session implements AsyncDisposable {
     if (this.#flags.text("data-dir") !== undefined) {
       return (await this.local()).transport;
     }
-    return await this.#connected(async (options) => {
+    return await this.#dial(routers);
+  }
+
+  #dial(routers: readonly string[]): Promise<Transport> {
+    return this.#connected(async (options) => {
       const { RouterChannel } = await load("../../clients/router_channel");
       return await RouterChannel.connect(routers, options);
     });

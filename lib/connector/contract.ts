@@ -46,6 +46,8 @@ export interface StageContext extends StageName {
   readonly log: Log;
   /** The folders of `--connector-dirs`. Undefined if all are granted. */
   readonly dirs?: readonly string[] | undefined;
+  /** Files and folders of the router that no grant covers. */
+  readonly privatePaths?: readonly string[] | undefined;
   /** Adds to the router's metric of values that are not stored as their records have them, or to that of repeats. */
   countValues(kind: CountKind, count: number): void;
   /** Set under `once` and `peek`, which end with their input. */

@@ -265,3 +265,6 @@ export const historyYieldElections = 3;
 export const historyAlertElections = 15;
 /** Election timeouts for which candidates wait for a peer that has come with more committed entries. */
 export const longerLogElections = 5;
+
+/** Ids of leases with which a router without tokens proves that it is one. A single one that the callee knows is enough. */
+export const proofIdsMax = 8;

@@ -3,6 +3,7 @@
  * it. If the server goes away, the channel dials it again with growing pauses. Calls meanwhile fail
  * with Unavailable, or wait if they have a retry policy.
  */
+import { bareHost } from "../base/address_forms.ts";
 import { backoffMs, isTransient } from "../base/retry.ts";
 import { resolveRetryPolicy } from "../base/retry_option.ts";
 import {
@@ -27,6 +28,8 @@ import { requireCallOptions } from "./call_options.ts";
 import { canceled } from "./canceled.ts";
 import { authorizationOf, type ConnectOptions } from "./channel_options.ts";
 import { Connection, liveConnection } from "./connection.ts";
+import { optionsFor } from "./options_for.ts";
+import { mayCallAsOwner, OwnerCalls, type PlainCalls } from "./owner_calls.ts";
 import {
   resolveConnectOptions,
   type ResolvedConnectOptions,
@@ -47,8 +50,21 @@ export class Channel implements Transport {
   #lossesBefore = 0;
   /** The connection check that is running, if any. */
   #check: Promise<void> | undefined;
+  readonly #given: ConnectOptions;
+  readonly #plain: PlainCalls = {
+    unary: (...call) => this.#unary(...call),
+    stream: (...call) => this.#stream(...call),
+  };
+  readonly #asOwner = new OwnerCalls(this.#plain, (url) => this.#callsAt(url));
+  /** The routers behind this address that have asked for their owner's token, by their own addresses. */
+  readonly #routers = new Map<string, Promise<Channel>>();
 
-  private constructor(address: Address, options: ResolvedConnectOptions) {
+  private constructor(
+    address: Address,
+    options: ResolvedConnectOptions,
+    given: ConnectOptions,
+  ) {
+    this.#given = given;
     this.#address = address;
     this.#options = options;
     this.#connection = new Connection(address, options);
@@ -89,10 +105,30 @@ export class Channel implements Transport {
     const address = parseAddress(url);
     const resolved = await resolveConnectOptions(address, options);
     const channel = { ...resolved.channel, ...more };
-    return new Channel(address, { ...resolved, channel });
+    return new Channel(address, { ...resolved, channel }, options ?? {});
   }
 
-  async unary<I, O>(
+  unary<I, O>(
+    method: Method<I, O, "unary">,
+    request: MessageInit<I>,
+    options?: CallOptions,
+  ): Promise<Answer<O>> {
+    return mayCallAsOwner(method, options)
+      ? this.#asOwner.unary(method, request, options)
+      : this.#unary(method, request, options);
+  }
+
+  stream<I, O>(
+    method: Method<I, O>,
+    requests: AsyncIterable<MessageInit<I>>,
+    options?: StreamOptions,
+  ): AsyncGenerator<O, void, void> {
+    return mayCallAsOwner(method, options)
+      ? this.#asOwner.stream(method, requests, options)
+      : this.#stream(method, requests, options);
+  }
+
+  async #unary<I, O>(
     method: Method<I, O, "unary">,
     request: MessageInit<I>,
     options: CallOptions = {},
@@ -127,7 +163,7 @@ export class Channel implements Transport {
     }
   }
 
-  async *stream<I, O>(
+  async *#stream<I, O>(
     method: Method<I, O>,
     requests: AsyncIterable<MessageInit<I>>,
     options: StreamOptions = {},
@@ -165,7 +201,27 @@ export class Channel implements Transport {
     this.#closed.abort(reason);
     this.#connection.end(reason);
     await this.#check;
+    for (const router of this.#routers.values()) {
+      await router.then((channel) => channel.close(), () => {});
+    }
     await clientSessionsEnded(sessionEndTimeoutMs);
+  }
+
+  /** This channel can lead to a sidecar or a proxy, which must not get the owner's token. */
+  async #callsAt(url: string): Promise<PlainCalls> {
+    const { target, tls } = this.#address;
+    const isOwn = parseAddress(url).target === target;
+    // The calls of a closed channel fail as they should.
+    if (isOwn || this.#closed.signal.aborted) return this.#plain;
+    if (!this.#routers.has(url)) {
+      // The certificate has the name that the caller has dialled.
+      const serverName = tls && bareHost(new URL(this.#address.url).hostname);
+      const options = serverName
+        ? { ...this.#given, tls: { serverName, ...this.#given.tls } }
+        : this.#given;
+      this.#routers.set(url, Channel.open(url, optionsFor(url, options)));
+    }
+    return (await this.#routers.get(url)!).#plain;
   }
 
   /** Makes one attempt. If the server refuses the call unread, the call is sent again at once. */

@@ -172,3 +172,6 @@ export const streamSilenceMs = 5_000;
 export const listenBacklog = 511;
 /** A Unix socket is opened again if it has accepted nothing for this many looks after a probe. */
 export const socketProbeLooks = 4;
+
+/** Size of a file with an owner's token. A larger file is none, and is not read. */
+export const ownerFileBytesMax = 4_096;

@@ -13,6 +13,7 @@ import {
   requiredString,
   timeOption,
 } from "../base/options.ts";
+import { stateFolders } from "../connector/files/router_files.ts";
 import type { LocalRun } from "../hosting/stages/remote_driver.ts";
 import {
   type ConsensusOptions,
@@ -155,6 +156,8 @@ export interface RouterSettings {
   readonly access?: AccessOptions;
   /** What the connectors of pipelines may use. @default everything on loopback, else nothing */
   readonly connectors?: ConnectorGrants;
+  /** Files and folders that no pipeline may use, such as those with your tokens and keys. The router's state is always closed. @default [] */
+  readonly privatePaths?: readonly string[];
   /** Connectors and functions in all pipelines. This router refuses a pipeline that adds more. @default 4096 */
   readonly hostedStagesMax?: number;
   /** The same for functions alone. Each function is a process. @default 256 */
@@ -180,6 +183,7 @@ const settingNames = optionNames<RouterSettings>({
   dialTls: true,
   access: true,
   connectors: true,
+  privatePaths: true,
   hostedStagesMax: true,
   functionsMax: true,
   drainTimeoutMs: true,
@@ -256,6 +260,7 @@ export function resolveRouterOptions(
   const isLocal = [addresses.grpcAddr, ...hasPeers ? [addresses.raftAddr] : []]
     .every(isLocalAddress);
   const join = joinUrls(options);
+  const dataDir = requiredString("dataDir", options.dataDir ?? "./data");
   guard.protect(exposedAddresses(addresses, ownUrl));
   if (members.length > 1 || join.length > 0 || founders.length > 0) {
     guard.requireNodeRole();
@@ -266,7 +271,10 @@ export function resolveRouterOptions(
     defaultAddresses: addressNames.filter((name) =>
       options[name] === undefined
     ),
-    grants: new Grants(isLocal, settings.connectors),
+    grants: new Grants(isLocal, settings.connectors, undefined, [
+      ...privatePathsOf(settings),
+      ...stateFolders.map((name) => `${dataDir}/${name}`),
+    ]),
     bounds: boundsOf(settings),
     members,
     join,
@@ -277,7 +285,7 @@ export function resolveRouterOptions(
       removeAfterMs,
       removeAfterMsMin,
     ),
-    dataDir: requiredString("dataDir", options.dataDir ?? "./data"),
+    dataDir,
     consensus: resolveConsensusOptions(settings.consensus),
     flow: checkedFlow(settings.flow),
     grpc: checkedGrpc(settings.grpc),
@@ -313,6 +321,14 @@ function checkedOnLateWrite(found: OnLateWrite = "reread"): OnLateWrite {
   if (onLateWrites.includes(found)) return found;
   const rule = `must be one of ${onLateWrites.join(", ")}`;
   throw invalidArgument("settings.onLateWrite", rule, found);
+}
+
+function privatePathsOf({ privatePaths = [] }: RouterSettings): string[] {
+  const name = "settings.privatePaths";
+  if (!Array.isArray(privatePaths)) {
+    throw invalidArgument(name, "must be an array", privatePaths);
+  }
+  return privatePaths.map((path) => requiredString(name, path));
 }
 
 function boundsOf(settings: RouterSettings): HostedBounds {

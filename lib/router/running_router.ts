@@ -3,6 +3,8 @@
  * in the order in which records flow. The router takes nothing new, waits for records in flight,
  * commits offsets, leaves its cluster, and closes the disk.
  */
+import { dashboardService } from "../../proto/services.ts";
+import { listenerUrl } from "../base/address_forms.ts";
 import { systemClock } from "../base/clock.ts";
 import { log } from "../base/log.ts";
 import { inTime, pause } from "../base/pause.ts";
@@ -10,9 +12,14 @@ import { isRecovered } from "../metadata/consensus/lineage.ts";
 import { openKvStore } from "../metadata/store/open_kv_store.ts";
 import { type HttpContent, HttpServer } from "../monitor/http_server.ts";
 import { guardedServer } from "../net/access/guarded_server.ts";
+import type { ServiceHost } from "../net/rpc/handler.ts";
 import type { RpcServer } from "../net/rpc/server.ts";
 import type { DashboardParts } from "./dashboard/dashboard.ts";
 import type { FlowActivity } from "./flow_activity.ts";
+import {
+  dashboardLinks,
+  type ServedDashboard,
+} from "./handlers/dashboard_links.ts";
 import { dismissAgainMs, leaderlessTimeoutsMax } from "./limits.ts";
 import type { RouterAddresses } from "./router_addresses.ts";
 import type { RouterParts } from "./router_parts.ts";
@@ -24,6 +31,8 @@ import {
 import { advertised } from "./listen_addresses.ts";
 import { becomeMember, type Membership } from "./membership.ts";
 import { OwnAddress } from "./own_address.ts";
+import { OwnerGate } from "./owner/owner_gate.ts";
+import { OwnerToken } from "./owner/owner_token.ts";
 import { PeerServer } from "./peer_server.ts";
 import { noteRestore } from "./producers/stored_turns.ts";
 import type { PublicServices } from "./public_services.ts";
@@ -187,7 +196,14 @@ export class RunningRouter {
       own,
     );
 
-    services.addPeers(forPeers);
+    const token = options.guard.asksForOwner
+      ? started.add(new OwnerToken(options.dataDir))
+      : undefined;
+    const gated = (server: RpcServer): ServiceHost =>
+      token
+        ? new OwnerGate(server, { token, place: node, host: records.host })
+        : server;
+    services.addPeers(gated(forPeers));
     const raft = await peers.start(isReachable(options));
     const { tickMs, electionTicks } = options.consensus;
     const electionMs = leaderlessTimeoutsMax * electionTicks * tickMs;
@@ -223,13 +239,15 @@ export class RunningRouter {
       () => invalidPipelines(records.supervisor.invalidIds),
     );
     const server = this.#server = this.#newServer();
-    services.addPublic(server);
+    services.addPublic(gated(server));
+    gated(server).add(dashboardService, dashboardLinks(http));
     const grpc = await server.listen(
       options.grpcAddr,
       "grpcAddr",
       await socketsOf(options, "grpcAddr"),
     );
-    this.#addresses = { grpc, raft, http };
+    token?.write(listenerUrl(grpc, node.useTls));
+    this.#addresses = { grpc, raft, http: http?.address };
     started.add(options.guard).start();
     records.pulls.start(() => reachedAt(grpc, own.url));
     const checks = started.add(new StartChecks(options, records, readiness));
@@ -255,7 +273,7 @@ export class RunningRouter {
     activity: FlowActivity,
     readiness: Readiness,
     parts: DashboardParts,
-  ): Promise<string | undefined> {
+  ): Promise<ServedDashboard | undefined> {
     const { httpAddr } = this.#options;
     if (httpAddr === "") return undefined;
     const { Dashboard } = await import("./dashboard/dashboard.ts");
@@ -273,7 +291,7 @@ export class RunningRouter {
       "httpAddr",
       sockets,
     );
-    return this.#started.add(server).address;
+    return { address: this.#started.add(server).address, dashboard };
   }
 }
 

@@ -43,7 +43,8 @@ export interface StartedNode extends RouterPlace {
 }
 
 export async function startNode(
-  { nodeId, consensus, dataDir, dial, founders, grpc }: ResolvedRouterOptions,
+  { nodeId, consensus, dataDir, dial, founders, grpc, access }:
+    ResolvedRouterOptions,
   { store, membership: { members, stores }, onPeers, fail }: NodeParts,
   started: StartedParts,
 ): Promise<StartedNode> {
@@ -90,6 +91,7 @@ export async function startNode(
   return {
     nodeId,
     useTls: grpc.tls !== undefined,
+    isTokenless: !access.hasTokens && dial.bearerToken === undefined,
     replicated,
     leases,
     store,

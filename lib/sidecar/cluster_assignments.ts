@@ -80,6 +80,11 @@ export class ClusterAssignments {
     this.#intervalMs = parts.heartbeatIntervalMs;
   }
 
+  /** Empty while the sidecar is not registered. */
+  get registrationId(): string {
+    return this.#registrationId;
+  }
+
   /** Starts. Resolves with the first registration, or when closed before. */
   async start(): Promise<void> {
     this.#working = Promise.all([this.#keepAlive(), this.#keepWatching()]);

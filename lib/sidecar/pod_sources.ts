@@ -28,6 +28,8 @@ export interface PodSourcesParts
   readonly flow: Flow;
   readonly assigned: AssignedPipelines;
   readonly offsets: SidecarOffsets;
+  /** Gives the id of the sidecar's lease. Empty while it has none. */
+  readonly leaseId: () => string;
 }
 
 export class PodSources {
@@ -81,6 +83,7 @@ export class PodSources {
   addTo(server: ServiceHost): void {
     addRouterServices(server, {
       ...this.#parts,
+      guard: this.#parts.options.guard,
       sidecarId: this.#parts.options.sidecarId,
       routers: this.#routers,
       pass: this.#pass,

@@ -5,6 +5,7 @@ import {
   backupService,
   checkpointService,
   clusterService,
+  dashboardService,
   historyService,
   jointService,
   lettersService,
@@ -12,9 +13,11 @@ import {
   sourceAdminService,
   traceService,
 } from "../../proto/services.ts";
-import { messageOf } from "../base/errors.ts";
+import { Code, ConveyorError, messageOf } from "../base/errors.ts";
+import { bearerOf } from "../net/access/access.ts";
+import type { Guard } from "../net/access/guard.ts";
 import { onlyItem } from "../net/only_item.ts";
-import type { ServiceHost } from "../net/rpc/handler.ts";
+import type { CallContext, ServiceHost } from "../net/rpc/handler.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
 import { pullService } from "../records/pull/pull_handler.ts";
 import { TraceHandler } from "../records/traces/trace_handler.ts";
@@ -34,12 +37,16 @@ export interface RouterServicesParts extends SourceOffsetsParts {
   readonly flow: Flow;
   readonly pass: RouterPass;
   readonly pushes: PodPushes;
+  readonly guard: Pick<Guard, "asksForOwner" | "dial">;
+  /** Gives the id of the sidecar's lease, which routers without tokens send. */
+  readonly leaseId: () => string;
 }
 
 const passed: readonly Service<Record<never, never>>[] = [
   adminService,
   backupService,
   clusterService,
+  dashboardService,
   historyService,
   jointService,
   lettersService,
@@ -75,10 +82,31 @@ export function addRouterServices(
         ),
   });
   server.add(tailService, {
-    getStageErrors: (request) => stageErrorsIn(flow, request),
-    tail: (request, call) =>
-      request.thisRouterOnly
-        ? tailOfSidecar(sidecarId, flow.taps, request, call.signal)
-        : pass.stream(tailService.methods.tail, onlyItem(request), call),
+    getStageErrors(request, call) {
+      requireRouter(parts, call);
+      return stageErrorsIn(flow, request);
+    },
+    tail(request, call) {
+      if (!request.thisRouterOnly) {
+        return pass.stream(tailService.methods.tail, onlyItem(request), call);
+      }
+      requireRouter(parts, call);
+      return tailOfSidecar(sidecarId, flow.taps, request, call.signal);
+    },
   });
+}
+
+/** A sidecar has no file for its owner, so only a router gets its records. The router checks who asks. */
+function requireRouter(
+  { guard, leaseId }: RouterServicesParts,
+  { metadata }: CallContext,
+): void {
+  // Routers with tokens send their own, which a sidecar without a tokens file cannot check.
+  if (!guard.asksForOwner || guard.dial.bearerToken) return;
+  const token = bearerOf(metadata);
+  if (token !== "" && token === leaseId()) return;
+  throw new ConveyorError(
+    Code.PermissionDenied,
+    "A sidecar without tokens shows its records only to its routers: ask a router",
+  );
 }

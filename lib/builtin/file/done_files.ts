@@ -17,6 +17,7 @@ import {
   grantedPath,
   isInside,
   realPath,
+  routerFileTest,
 } from "../../connector/files/granted_path.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import { bookmarkText } from "./file_cursor.ts";
@@ -180,8 +181,11 @@ export class DoneFiles {
     const folder = grantedPath(dirname(wanted), this.#stage);
     Deno.mkdirSync(folder, { recursive: true });
     const first = join(folder, basename(wanted));
+    const isRouterFile = routerFileTest(this.#stage);
+    const isTaken = (path: string) =>
+      infoOf(path) || isRouterFile(realPath(path));
     let target = first;
-    for (let n = systemClock.nowMs(); infoOf(target); n++) {
+    for (let n = systemClock.nowMs(); isTaken(target); n++) {
       target = `${first}.${Math.floor(n)}`;
     }
     return target;

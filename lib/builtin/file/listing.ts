@@ -6,7 +6,11 @@ import { nextTurn } from "../../base/pause.ts";
 import { thisSystem } from "../../base/platform.ts";
 import { canExist } from "../../base/systems.ts";
 import type { StageContext } from "../../connector/contract.ts";
-import { grantedPath, realPath } from "../../connector/files/granted_path.ts";
+import {
+  grantedPath,
+  realPath,
+  routerFileTest,
+} from "../../connector/files/granted_path.ts";
 import { Leftovers } from "../../connector/files/lake.ts";
 import { ifFound } from "./disk.ts";
 import { hasIdentity, identityOf, type Recognizer } from "./file_identity.ts";
@@ -199,7 +203,7 @@ async function filesOf(
     }
     folders.push({ path, real, steps, version: folderVersion(path) });
   };
-  const { base } = pattern;
+  const { base } = pattern, isRouterFile = routerFileTest(stage);
   enter(base, realPath(grantedPath(base, stage)), pattern.first);
   const texts: string[] = [];
   let count = 0, entryCount = 0;
@@ -230,6 +234,8 @@ async function filesOf(
       const steps = isFile ? [] : pattern.below(folder.steps, name, isSymlink);
       const mayBeFolder = steps.length > 0 && !pattern.excludes(path, true);
       if (!mayBeFile && !mayBeFolder) continue;
+      // A pattern such as `data/*` means the user's files.
+      if (isRouterFile(realStart + name)) continue;
       if (++count % filesPerTurn === 0) await nextTurn();
       try {
         const real = isSymlink

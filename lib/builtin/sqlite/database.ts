@@ -12,8 +12,10 @@ import {
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { pause } from "../../base/pause.ts";
 import { processPermits } from "../../base/permissions.ts";
-import type { StageContext } from "../../connector/contract.ts";
-import { grantedPath } from "../../connector/files/granted_path.ts";
+import {
+  grantedPath,
+  type PathLimits,
+} from "../../connector/files/granted_path.ts";
 import { requireDistinct } from "../../sql/lookup_options.ts";
 import { floatText } from "../../sql/spelling.ts";
 import {
@@ -44,7 +46,7 @@ export class Database {
   /** Names the file in errors. */
   readonly label: string;
   readonly #path: string;
-  readonly #stage: Pick<StageContext, "dirs">;
+  readonly #stage: PathLimits;
   readonly #access: Access;
   readonly #pragma: string;
   readonly #closing = new AbortController();
@@ -56,7 +58,7 @@ export class Database {
 
   constructor(
     path: string,
-    stage: Pick<StageContext, "dirs">,
+    stage: PathLimits,
     access: Access,
     pragma = "foreign_keys = on",
   ) {

@@ -9,6 +9,12 @@ export const clusterCommands: readonly Command[] = [
     run: late("./cluster/cluster", "services"),
   },
   {
+    name: "dashboard",
+    help: "open the dashboard, with a link that logs in once",
+    flags: [{ name: "no-open", help: "only print the link" }],
+    run: late("./status/dashboard", "dashboard"),
+  },
+  {
     name: "nodes",
     help: "list the routers of the cluster",
     run: late("./cluster/cluster", "nodes"),

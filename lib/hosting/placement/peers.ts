@@ -13,10 +13,12 @@ import type { Member } from "../../metadata/consensus/members.ts";
 import {
   expectedMembers,
   otherRouters,
+  routerCallee,
   type RouterPlace,
 } from "../../metadata/consensus/other_routers.ts";
+import { ownerNeeds } from "../../net/access/owner_methods.ts";
 import { type ConnectOptions, quickPings } from "../../net/channel_options.ts";
-import { ChannelPool } from "../../net/channel_pool.ts";
+import { type Callee, ChannelPool } from "../../net/channel_pool.ts";
 import { askMs } from "./limits.ts";
 import { SpareConnections } from "./spare_connections.ts";
 
@@ -78,7 +80,7 @@ export class Peers {
       Asking,
   ): Promise<Response> {
     const answer = await (channels ?? this.#spares).call(
-      this.#urlOf(nodeId, includeExpired),
+      this.#calleeOf(this.#urlOf(nodeId, includeExpired), method),
       rawMethod(method),
       method.request.encode(request),
       { signal, timeoutMs },
@@ -94,7 +96,7 @@ export class Peers {
   ): AsyncGenerator<Response> {
     await using channels = this.newChannels();
     const answers = channels.stream(
-      this.#urlOf(nodeId),
+      this.#calleeOf(this.#urlOf(nodeId), method),
       rawMethod(method),
       method.request.encode(request),
       AbortSignal.any([signal, this.#closing.signal]),
@@ -110,6 +112,11 @@ export class Peers {
   close(): Promise<void> {
     this.#closing.abort();
     return this.#spares.close();
+  }
+
+  #calleeOf(url: string, { path }: { readonly path: string }): Callee {
+    const needsProof = ownerNeeds.get(path) === "always";
+    return needsProof ? routerCallee(this.#place, url) : url;
   }
 
   #urlOf(nodeId: number, includeExpired = false): string {

@@ -5,13 +5,14 @@ import { resolvedOptions } from "../../builtin/connector_options.ts";
 import type { LocalFiles } from "../../connector/facts.ts";
 import type { HostedStage } from "../../plan/hosted_stages.ts";
 import { type Placing, Presence } from "../../plan/placement.ts";
+import { requireGranted } from "../stages/default_grants.ts";
 import { runStep } from "../stages/hosted_connector.ts";
 import {
   type ConnectorHost,
   type ConnectorStage,
   requireAllowed,
 } from "../stages/remote_driver.ts";
-import { functionSecrets, resolveConnector } from "../stages/secrets.ts";
+import { resolveConnector } from "../stages/secrets.ts";
 
 /** By connector and role. A library that has loaded once is not tried again. */
 const loads = new Map<string, Promise<unknown>>();
@@ -22,16 +23,8 @@ export async function lackOf(
   host: ConnectorHost,
 ): Promise<string | undefined> {
   try {
-    if (stage.kind === "function") {
-      await functionSecrets(stage.secrets ?? {}, host.grants);
-      for (const each of stage.network?.hosts ?? []) {
-        host.grants.requireHost(each);
-      }
-      return undefined;
-    }
-    const resolved = await resolveConnector(stage, host.grants);
-    requireAllowed(resolved.stage, resolved.secrets, host);
-    await requireLibraries(stage, host);
+    await requireGranted(stage, host);
+    if (stage.kind === "connector") await requireLibraries(stage, host);
     return undefined;
   } catch (error) {
     return messageOf(error);

@@ -23,7 +23,12 @@ import {
   processPermits,
 } from "../../base/permissions.ts";
 import { shellWord } from "../../base/option_words.ts";
-import { isInside } from "../../connector/files/granted_path.ts";
+import {
+  isInside,
+  realPath,
+  routerFileReason,
+  routerFileTest,
+} from "../../connector/files/granted_path.ts";
 import type { Reference } from "../../connector/references/secret_references.ts";
 import { optionNames } from "../../base/unknown_options.ts";
 
@@ -70,15 +75,22 @@ export const grantForms: Readonly<Record<Kind, TextForm>> = {
 /** Each `require` method throws PermissionDenied with the flag to add. */
 export class Grants {
   readonly #granted: Required<ConnectorGrants>;
+  /** The lists that the operator has set. */
+  readonly #options: ConnectorGrants;
   readonly variables: Variables;
+  /** Files and folders that no grant covers, besides those in data directories. */
+  readonly privatePaths: readonly string[];
 
   /** `isLocal` is true if only this machine can reach the router. */
   constructor(
     isLocal: boolean,
     options: ConnectorGrants = {},
     variables: Variables = new Map(),
+    privatePaths: readonly string[] = [],
   ) {
+    this.#options = options;
     this.variables = variables;
+    this.privatePaths = privatePaths;
     requiredObject("settings.connectors", options);
     const listOf = (kind: Kind): readonly string[] => {
       const name = `settings.connectors.${kind}`;
@@ -110,6 +122,13 @@ export class Grants {
   /** The folders that a driver must stay in, because links can appear later. Undefined if all are granted. */
   get dirs(): readonly string[] | undefined {
     return this.#granted.dirs.includes("*") ? undefined : this.#granted.dirs;
+  }
+
+  /** What a caller may use that does not own the router. Undefined if that is the same. */
+  withoutDefaults(): Grants | undefined {
+    const { env, dirs, hosts } = this.#options;
+    if (env && dirs && hosts) return undefined;
+    return new Grants(false, this.#options, this.variables, this.privatePaths);
   }
 
   /** The flags that grant `wanted` beside all that is granted. Empty if nothing is missing. */
@@ -153,6 +172,11 @@ export class Grants {
       throw refusal(path, "allow-read");
     }
     this.#require("dirs", path);
+    if (!routerFileTest(this)(realPath(path))) return;
+    throw new ConveyorError(
+      Code.PermissionDenied,
+      `Connectors may not use ${quote(path)}: ${routerFileReason}`,
+    );
   }
 
   #require(kind: Kind, wanted: string): void {

@@ -279,11 +279,20 @@ export class RemoteDriver implements Tenant {
         this.#offered = this.#admit(batches).catch(() => {});
       },
     });
-    const { dirs } = grants, folder = definitionOf(stage.name)!.name;
+    const paths = { dirs: grants.dirs, privatePaths: grants.privatePaths };
+    const folder = definitionOf(stage.name)!.name;
     const run = host.local &&
       { runId: host.local.run.id, optionStyle: optionStyle() };
     const { counts: backlog } = this.#backlog = workers.openBacklog();
-    const setup = { ...stage, folder, nodeId, secrets, dirs, ...run, backlog };
+    const setup = {
+      ...stage,
+      folder,
+      nodeId,
+      secrets,
+      ...paths,
+      ...run,
+      backlog,
+    };
     this.#loaded = this.#link.call("load", setup)
       .then(() => {
         this.#isLoaded = this.#worker.hasLoaded = true;

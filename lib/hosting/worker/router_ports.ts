@@ -13,13 +13,14 @@ import type { DriverCalls, DriverSetup, RouterCalls } from "./worker_calls.ts";
 export type Router = Link<DriverCalls, RouterCalls>;
 
 export function contextOf(router: Router, setup: DriverSetup): StageContext {
-  const { pipelineId, stageId, nodeId, dirs, runId } = setup;
+  const { pipelineId, stageId, nodeId, dirs, privatePaths, runId } = setup;
   const log = logOf(router), memory = memoryOf(router), gaps = gapsOf(router);
   return {
     pipelineId,
     stageId,
     nodeId,
     dirs,
+    privatePaths,
     log,
     countValues: (kind, count) => router.notify("countValues", { kind, count }),
     reportRequests: (it) => router.notify("reportRequests", it),

@@ -80,6 +80,7 @@ export interface DriverSetup extends StageName, DriverName {
   readonly lookup?: LookupSettings;
   /** As in StageContext. */
   readonly dirs?: readonly string[] | undefined;
+  readonly privatePaths?: readonly string[] | undefined;
   readonly runId?: string | undefined;
   readonly optionStyle?: OptionStyle;
   readonly backlog?: BacklogCounts;

@@ -1,5 +1,10 @@
 /** Knows the callers of one router or sidecar, and whether a caller without a role is served. */
-import { invalidArgument, notAccepted, quote } from "../../base/errors.ts";
+import {
+  type CallMetadata,
+  invalidArgument,
+  notAccepted,
+  quote,
+} from "../../base/errors.ts";
 import { booleanOption, requiredObject } from "../../base/options.ts";
 import { type NameFacts, noFacts, Reach } from "./reach.ts";
 import type { SidecarSecret } from "./sidecar_secret.ts";
@@ -53,6 +58,13 @@ export interface Credentials {
 
 /** The header with which a sidecar passes on a call without a token. The sidecar's certificate then does not count. */
 export const anonymous = "None";
+
+const bearerForm = /^Bearer +(\S+)$/i;
+
+/** The token of a call. Empty if it has none. */
+export function bearerOf({ authorization }: CallMetadata): string {
+  return bearerForm.exec(`${authorization?.[0]}`)?.[1] ?? "";
+}
 
 export class Access {
   /** True if a caller without a token or a known certificate is refused. */
@@ -136,7 +148,7 @@ export class Access {
   identify({ authorization, certificateNames }: Credentials): Caller | string {
     if (authorization === anonymous) return "it has no token";
     if (authorization !== undefined) {
-      const token = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
+      const token = bearerForm.exec(authorization)?.[1];
       if (token === undefined) return 'its authorization is not "Bearer TOKEN"';
       return this.callerOfToken(token) ?? "its token is not in the tokens file";
     }

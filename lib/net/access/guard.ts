@@ -91,6 +91,11 @@ export class Guard {
     };
   }
 
+  /** True if no token and no certificate says who calls, and the operator has not waived them. */
+  get asksForOwner(): boolean {
+    return this.protection.tokens === "off";
+  }
+
   /** Throws InvalidArgument if routers with the same settings would refuse this one. */
   requireNodeRole(): void {
     if (!this.access.isRequired) return;

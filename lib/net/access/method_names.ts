@@ -166,6 +166,7 @@ export const methodNames: Readonly<
       refusal: refusalOfChanges,
     },
   },
+  "conveyor.router.DashboardLinks": { CreateLink: nameless },
   "conveyor.history.PipelineHistory": {
     ListChanges: byPipeline,
     GetVersion: byPipeline,

@@ -73,6 +73,7 @@ export const methodRoles: Readonly<
     DisablePipeline: operators,
   },
   "conveyor.router.JointChanges": { ChangePipelines: operators },
+  "conveyor.router.DashboardLinks": { CreateLink: viewers },
   "conveyor.history.PipelineHistory": {
     ListChanges: viewers,
     GetVersion: viewers,

@@ -50,6 +50,8 @@ const securityHeaders = {
   "cache-control": "no-store",
 };
 
+const linkPath = "/login";
+
 const statuses: Partial<Record<Code, number>> = {
   [Code.InvalidArgument]: 400,
   [Code.Unauthenticated]: 401,
@@ -120,6 +122,11 @@ export class Dashboard {
     }
   }
 
+  /** The path of a link that logs in once, with the rights of `token`. */
+  newLink(token: string): string {
+    return `${linkPath}?code=${this.#logins.newCode(token)}`;
+  }
+
   /** Ends the live streams and the surveys. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort();
@@ -137,6 +144,10 @@ export class Dashboard {
     }
     // A live stream reads the headers after the request has ended.
     const headers = new Headers(request.headers);
+    if (method === "GET" && pathname === linkPath) {
+      const code = new Query(search).text("code");
+      return toFirstPage(this.#logins.logInOnce(headers, code));
+    }
     if (method === "POST" && pathname.startsWith("/api/")) {
       requireOwnOrigin(headers);
     }
@@ -291,11 +302,15 @@ export class Dashboard {
   }
 }
 
-function requireViewer({ mayRead }: Session): void {
+const ownersLogin = 'Log in with "conveyor dashboard"';
+
+function requireViewer({ mayRead, hasTokens }: Session): void {
   if (mayRead) return;
   throw new ConveyorError(
     Code.Unauthenticated,
-    "Log in with a token of the role viewer or operator",
+    hasTokens
+      ? "Log in with a token of the role viewer or operator"
+      : ownersLogin,
   );
 }
 
@@ -304,7 +319,9 @@ function requireFileReader(session: Session): void {
   if (session.mayReadFiles) return;
   throw new ConveyorError(
     Code.PermissionDenied,
-    "Reading the file of a pipeline needs a login with the role viewer or operator",
+    session.hasTokens
+      ? "Reading the file of a pipeline needs a login with the role viewer or operator"
+      : `${ownersLogin} to read the file of a pipeline`,
   );
 }
 
@@ -313,7 +330,9 @@ function requireOperator(session: Session): void {
   if (session.mayOperate) return;
   throw new ConveyorError(
     Code.PermissionDenied,
-    "Reading records, pausing pipelines and changing dead letters needs the role operator",
+    session.hasTokens
+      ? "Reading records, pausing pipelines and changing dead letters needs the role operator"
+      : `${ownersLogin} to read records, pause pipelines and change dead letters`,
   );
 }
 
@@ -335,6 +354,14 @@ function json(value: object, reach?: Reach): Response {
 
 function withCookie(cookie: string): Response {
   const response = json({});
+  response.headers.set("set-cookie", cookie);
+  return response;
+}
+
+/** The location is relative, for proxies with a prefix. */
+function toFirstPage(cookie: string): Response {
+  const response = respond("text/plain", "Logged in\n", 303);
+  response.headers.set("location", "./");
   response.headers.set("set-cookie", cookie);
   return response;
 }

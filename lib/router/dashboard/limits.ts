@@ -49,3 +49,5 @@ export const streamsMax = 100;
 export const loginsMax = 1_000;
 /** Time after which a login ends. */
 export const loginMs = 7 * 24 * 3_600_000;
+/** Time in which a link of `conveyor dashboard` must be opened. */
+export const linkMs = 5 * 60_000;

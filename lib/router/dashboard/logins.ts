@@ -1,19 +1,24 @@
 /**
- * Decides what a browser may do. A browser logs in with a token and gets a cookie. The cookie is a random id and not
+ * Decides what a browser may do. A browser logs in with a token or a link, and gets a cookie. The cookie is a random id and not
  * the token, as browsers send cookies to all ports of a host.
  */
 import type { Clock } from "../../base/clock.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { Access } from "../../net/access/access.ts";
 import { readerRoles } from "../../net/access/roles.ts";
+import type { Caller } from "../../net/access/tokens_file.ts";
 import { isLoopback } from "../../base/address_forms.ts";
-import { loginMs, loginsMax } from "./limits.ts";
+import { linkMs, loginMs, loginsMax } from "./limits.ts";
 import type { Session } from "./types.ts";
 
 export interface LoginsParts {
   readonly access: Pick<
     Access,
-    "callerOfToken" | "hasTokens" | "isRequired" | "metricsRefusal"
+    | "callerOfToken"
+    | "hasTokens"
+    | "isRequired"
+    | "metricsRefusal"
+    | "tokensDisabled"
   >;
   /** The address on which the dashboard listens: `host:port`. */
   readonly httpAddr: string;
@@ -22,21 +27,58 @@ export interface LoginsParts {
   readonly clock: Clock;
 }
 
+/** The one caller that a router without tokens knows. */
+const owner: Caller = { name: "owner", role: "operator" };
+
+/** Gives random ids to tokens, for a limited time. The oldest ends first if there are too many. */
+class Tickets {
+  readonly #tickets = new Map<string, { token: string; endsMs: number }>();
+  readonly #clock: Clock;
+  readonly #lastsMs: number;
+
+  constructor(clock: Clock, lastsMs: number) {
+    this.#clock = clock;
+    this.#lastsMs = lastsMs;
+  }
+
+  add(token: string): string {
+    const id = crypto.randomUUID();
+    const endsMs = this.#clock.monotonicMs() + this.#lastsMs;
+    this.#tickets.set(id, { token, endsMs });
+    const [oldest] = this.#tickets.keys();
+    if (this.#tickets.size > loginsMax) this.#tickets.delete(oldest!);
+    return id;
+  }
+
+  tokenOf(id: string): string | undefined {
+    const { token, endsMs = -Infinity } = this.#tickets.get(id) ?? {};
+    return endsMs > this.#clock.monotonicMs() ? token : undefined;
+  }
+
+  delete(id: string): void {
+    this.#tickets.delete(id);
+  }
+}
+
 export class Logins {
   readonly #parts: LoginsParts;
-  readonly #logins = new Map<string, { token: string; endsMs: number }>();
+  readonly #logins: Tickets;
+  /** The codes of the links that have not been used. */
+  readonly #codes: Tickets;
 
   constructor(parts: LoginsParts) {
     this.#parts = parts;
+    this.#logins = new Tickets(parts.clock, loginMs);
+    this.#codes = new Tickets(parts.clock, linkMs);
   }
 
   /** The present rights of a request. A login ends when its token is revoked. */
   sessionOf(headers: Headers): Session {
-    const { access, clock, httpAddr, grpc } = this.#parts;
+    const { access, httpAddr, grpc } = this.#parts;
     const { hasTokens, isRequired } = access;
-    const login = this.#logins.get(this.#idIn(headers));
-    const caller = login && login.endsMs > clock.monotonicMs() &&
-      access.callerOfToken(login.token);
+    const token = this.#logins.tokenOf(this.#idIn(headers));
+    const caller = token !== undefined &&
+      (hasTokens ? access.callerOfToken(token) : owner);
     if (caller) {
       const { name, role, only } = caller;
       return {
@@ -55,43 +97,62 @@ export class Logins {
     const isGuarded = access.metricsRefusal(undefined) !== undefined ||
       !isLocal && grpc.tls?.clientCa !== undefined;
     const mayRead = !isRequired && !isRebound && !isGuarded;
+    // A proxy and another user look like the owner's browser, so only the waiver trusts loopback.
+    const isTrusted = mayRead && isLocal && access.tokensDisabled;
     return {
       name: undefined,
       hasTokens,
       mayRead,
-      mayReadFiles: mayRead && isLocal && grpc.tls?.clientCa === undefined,
-      mayOperate: mayRead && isLocal,
+      mayReadFiles: isTrusted && grpc.tls?.clientCa === undefined,
+      mayOperate: isTrusted,
     };
   }
 
   /** Logs in with the bearer token of the request. Returns the value of Set-Cookie. */
   logIn(headers: Headers): string {
-    const { access, clock } = this.#parts;
     const token = headers.get("authorization")?.replace(/^Bearer /i, "") ?? "";
-    const role = access.callerOfToken(token)?.role;
-    if (role === undefined) {
+    this.#requireReader(token);
+    return this.#cookie(headers, this.#logins.add(token), loginMs);
+  }
+
+  /** The code of a link, for a caller of the gRPC port. Without tokens, that port has checked the caller. */
+  newCode(token: string): string {
+    if (this.#parts.access.hasTokens) this.#requireReader(token);
+    return this.#codes.add(token);
+  }
+
+  /** Uses up the code of a link. Returns the value of Set-Cookie. */
+  logInOnce(headers: Headers, code: string): string {
+    const token = this.#codes.tokenOf(code);
+    this.#codes.delete(code);
+    if (token === undefined) {
       throw new ConveyorError(
         Code.Unauthenticated,
-        "Cannot log in: the router does not know this token",
+        'Cannot log in: this link was used, or is too old. Run "conveyor dashboard" again',
       );
     }
-    if (!readerRoles.includes(role)) {
-      throw new ConveyorError(
-        Code.PermissionDenied,
-        `Cannot log in: the token needs the role viewer or operator, found ${role}`,
-      );
-    }
-    const id = crypto.randomUUID();
-    this.#logins.set(id, { token, endsMs: clock.monotonicMs() + loginMs });
-    const [oldest] = this.#logins.keys();
-    if (this.#logins.size > loginsMax) this.#logins.delete(oldest!);
-    return this.#cookie(headers, id, loginMs);
+    return this.#cookie(headers, this.#logins.add(token), loginMs);
   }
 
   /** Ends the login of the request. Returns the value of Set-Cookie. */
   logOut(headers: Headers): string {
     this.#logins.delete(this.#idIn(headers));
     return this.#cookie(headers, "", 0);
+  }
+
+  #requireReader(token: string): void {
+    const role = this.#parts.access.callerOfToken(token)?.role;
+    if (role === undefined) {
+      throw new ConveyorError(
+        Code.Unauthenticated,
+        "Cannot log in: the router does not know this token",
+      );
+    }
+    if (readerRoles.includes(role)) return;
+    throw new ConveyorError(
+      Code.PermissionDenied,
+      `Cannot log in: the token needs the role viewer or operator, found ${role}`,
+    );
   }
 
   #idIn(headers: Headers): string {

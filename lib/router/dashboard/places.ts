@@ -31,7 +31,9 @@ import { msOf } from "../../base/wire_time.ts";
 import {
   expectedMembers,
   otherRouters,
+  routerCallee,
   type RouterPlace,
+  sidecarCallee,
 } from "../../metadata/consensus/other_routers.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import type { ConnectOptions } from "../../net/channel_options.ts";
@@ -165,7 +167,11 @@ export class Places {
         async () =>
           id === nodeId
             ? response.decode(response.encode(own.stageErrors(request)))
-            : await this.#call(this.#urlOf(id), getStageErrors, request),
+            : await this.#call(
+              routerCallee(this.#parts, this.#urlOf(id)),
+              getStageErrors,
+              request,
+            ),
       );
     }
     for (
@@ -175,7 +181,12 @@ export class Places {
       if (!sidecar || sidecar.expired) continue;
       questions.set(
         `sidecar ${sidecarId}`,
-        () => this.#call(sidecar, getStageErrors, request),
+        () =>
+          this.#call(
+            sidecarCallee(this.#parts, sidecar),
+            getStageErrors,
+            request,
+          ),
       );
     }
     return questions;

@@ -2,7 +2,10 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { BinaryInput } from "../../../formats/binary_format.ts";
-import { realPath } from "../../../connector/files/granted_path.ts";
+import {
+  grantedPath,
+  realPath,
+} from "../../../connector/files/granted_path.ts";
 import { hasPlaceholder } from "../../../connector/names/template.ts";
 import { type FileSinkOptions, fixedFolder } from "../definition.ts";
 import { diskError, ifFound, keepRights, readAt } from "../disk.ts";
@@ -86,7 +89,8 @@ export class DiskDestination implements Destination {
 
   prepare(files: readonly NewFile[]): void {
     this.#files = files.map(({ draft, name: given }) => {
-      const name = realPath(given);
+      // A placeholder can name a file of a router. A run has no other limits.
+      const name = realPath(grantedPath(given, {}));
       Deno.mkdirSync(dirname(name), { recursive: true });
       if (Deno.statSync(dirname(name)).dev !== Deno.statSync(draft).dev) {
         throw new Error(

@@ -5,7 +5,7 @@
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import type { Code, ConveyorError } from "../../../base/errors.ts";
 import type { DataType } from "../../../table/data_type.ts";
-import type { StageContext } from "../../../connector/contract.ts";
+import type { PathLimits } from "../../../connector/files/granted_path.ts";
 import type { TableDefinition } from "../../../connector/table_definition.ts";
 import type { ListedTable } from "../../../sql/query/dialect.ts";
 import { Database, resultColumns, type SqlFunction } from "../database.ts";
@@ -21,7 +21,7 @@ import {
   typeOf,
 } from "./value_sql.ts";
 
-interface Setup extends PageOptions, Pick<StageContext, "dirs"> {
+interface Setup extends PageOptions, PathLimits {
   readonly path: string;
   /** The FROM clause with the user's query. */
   readonly from: string;

@@ -4,6 +4,7 @@ import { Code, ConveyorError } from "../../../base/errors.ts";
 import { viewOf } from "../../../data/byte_writer.ts";
 import type { DataType } from "../../../table/data_type.ts";
 import type { StageContext } from "../../../connector/contract.ts";
+import type { PathLimits } from "../../../connector/files/granted_path.ts";
 import type { TableDefinition } from "../../../connector/table_definition.ts";
 import { identifier } from "../../../sql/clauses.ts";
 import { subquery } from "../../../connector/lookup/lookup_query.ts";
@@ -58,7 +59,7 @@ class Session implements QuerySession {
   readonly column = columnOf;
   readonly literal = literalOf;
   readonly #options: Options;
-  readonly #dirs: StageContext["dirs"];
+  readonly #limits: PathLimits;
   readonly #from: string;
   readonly #thread: ResultThread;
   readonly #release: () => Promise<void>;
@@ -66,12 +67,12 @@ class Session implements QuerySession {
 
   constructor(
     options: Options,
-    { dirs }: StageContext,
+    { dirs, privatePaths }: StageContext,
     thread: ResultThread,
     release: () => Promise<void>,
   ) {
     this.#options = options;
-    this.#dirs = dirs;
+    this.#limits = { dirs, privatePaths };
     this.#from = `from ${subquery(options.query, (n) => `$${n}`)} as q`;
     this.#thread = thread;
     this.#release = release;
@@ -106,7 +107,7 @@ class Session implements QuerySession {
       key,
       cursor,
       mark_blobs,
-      dirs: this.#dirs,
+      ...this.#limits,
       from: this.#from,
     };
     return {

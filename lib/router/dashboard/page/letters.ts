@@ -8,6 +8,7 @@ import type {
 } from "../types.ts";
 import { live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
+import { loginStep } from "./login.ts";
 import { ago, causeFirst, count, plural } from "./format.ts";
 import { act, listing, refresh } from "./letter_listing.ts";
 import { type Route, searchOf } from "./route.ts";
@@ -76,9 +77,7 @@ function counts({ groups }: LettersView): Child {
     notice(
       "calm",
       "To read, replay and discard the records, ",
-      live.session?.hasTokens
-        ? "log in as an operator."
-        : "start the router with --tokens-file, or with --http-addr on 127.0.0.1.",
+      loginStep(live.session),
     ),
   ];
 }

@@ -8,6 +8,13 @@ import { empty, notice } from "./widgets.ts";
 let isOpen = false;
 let refusal = "";
 
+/** The end of a sentence that begins with what the user wants to do. */
+export function loginStep(session: Session | undefined): string {
+  return session?.hasTokens
+    ? "log in as an operator."
+    : 'log in with the command "conveyor dashboard".';
+}
+
 export function loginButton({ name, hasTokens, mayRead }: Session): Child {
   if (name !== undefined) {
     const onclick = () =>
@@ -26,7 +33,7 @@ export function loginForm({ hasTokens, mayRead }: Session): Child {
   if (mayRead && !isOpen) return false;
   if (!hasTokens) {
     return empty(
-      "This address needs a login, but the router has no tokens. Start it with --tokens-file, or let it listen on loopback and open it as localhost.",
+      'This address needs a login. Run "conveyor dashboard", and open its link.',
     );
   }
   return h(

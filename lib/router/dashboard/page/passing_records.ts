@@ -2,6 +2,7 @@
 import type { PassingRecords } from "../types.ts";
 import { changed, live } from "./connection.ts";
 import { type Child, h } from "./dom.ts";
+import { loginStep } from "./login.ts";
 import { searchOf } from "./route.ts";
 import { notice } from "./widgets.ts";
 
@@ -48,7 +49,11 @@ function start(): void {
 
 export function passingRecords(): Child {
   if (!live.session?.mayOperate) {
-    return notice("calm", "To see errors and records, log in as an operator.");
+    return notice(
+      "calm",
+      "To see errors and records, ",
+      loginStep(live.session),
+    );
   }
   const isOpen = sample && sample.stream.readyState !== EventSource.CLOSED;
   const onclick = (): void => {

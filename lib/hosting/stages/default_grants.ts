@@ -1,0 +1,45 @@
+/** Finds out whether a pipeline needs more than the grants that the router's flags name. It opens no connector. */
+import { messageOf, quote } from "../../base/errors.ts";
+import { type AddressStage, addressStages } from "../../plan/address_checks.ts";
+import { type HostedStage, hostedStages } from "../../plan/hosted_stages.ts";
+import type { Plan } from "../../plan/plan.ts";
+import { targetOf } from "../addresses/service_target.ts";
+import { type ConnectorHost, requireAllowed } from "./remote_driver.ts";
+import { functionSecrets, resolveConnector } from "./secrets.ts";
+
+/**
+ * Words for the first stage that needs a default grant: `apply the stage "out" (…)`. Undefined if none does.
+ * Any failure counts, because a secret that is missing here can name any host on another router.
+ */
+export async function defaultGrantIn(
+  plan: Plan,
+  host: ConnectorHost,
+): Promise<string | undefined> {
+  const grants = host.grants.withoutDefaults();
+  if (grants === undefined) return undefined;
+  for (const stage of [...hostedStages(plan), ...addressStages(plan)]) {
+    try {
+      await requireGranted(stage, { ...host, grants });
+    } catch (error) {
+      return `apply the stage ${quote(stage.stageId)} (${messageOf(error)})`;
+    }
+  }
+  return undefined;
+}
+
+/** Rejects if the router lacks a grant or a secret of the stage. */
+export async function requireGranted(
+  stage: HostedStage | AddressStage,
+  host: ConnectorHost,
+): Promise<void> {
+  const { grants } = host;
+  if (stage.kind === "address") {
+    await targetOf(stage.address, grants);
+  } else if (stage.kind === "function") {
+    await functionSecrets(stage.secrets ?? {}, grants);
+    for (const each of stage.network?.hosts ?? []) grants.requireHost(each);
+  } else {
+    const resolved = await resolveConnector(stage, grants);
+    requireAllowed(resolved.stage, resolved.secrets, host);
+  }
+}
