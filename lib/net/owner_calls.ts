@@ -26,10 +26,11 @@ interface Way {
 
 /** A call with its own `authorization` is made for someone else, as when a sidecar passes it on. */
 export function mayCallAsOwner(
-  { path }: { readonly path: string },
+  { path, kind }: Pick<Method, "path" | "kind">,
   options: CallOptions | undefined,
 ): boolean {
-  return ownerNeeds.has(path) && options?.metadata?.authorization === undefined;
+  return kind !== "bidi" && ownerNeeds.has(path) &&
+    options?.metadata?.authorization === undefined;
 }
 
 export class OwnerCalls implements PlainCalls {
@@ -64,7 +65,7 @@ export class OwnerCalls implements PlainCalls {
   ): AsyncGenerator<O, void, void> {
     const call = (way: Way, sent: AsyncIterable<MessageInit<I>>) =>
       way.calls.stream(method, sent, withToken(options, way));
-    if (method.kind !== "server_stream") {
+    if (method.kind === "client_stream") {
       // The requests can be read only once, so a call without any finds out what the router needs.
       const way = await Array.fromAsync(call(this.#first, noItems())).then(
         () => this.#first,

@@ -20,6 +20,7 @@ import {
   launchBrowser,
   openPage,
 } from "../fixtures/routers/browser.ts";
+import { dashboardLink } from "../fixtures/routers/dashboard_login.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { markup, Shop } from "../fixtures/routers/shop.ts";
 import {
@@ -66,7 +67,7 @@ async function browsers(): Promise<void> {
   ) {
     const { page } = await openPage(
       browser,
-      `${await node.dashboard()}#view=${view}`,
+      `${await dashboardLink(node.url)}#view=${view}`,
     );
     await page.getByText("live · router").waitFor();
   }

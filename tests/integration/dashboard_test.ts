@@ -19,6 +19,10 @@ import {
   openPage,
   shows,
 } from "../fixtures/routers/browser.ts";
+import {
+  dashboardLink,
+  ownerHeaders,
+} from "../fixtures/routers/dashboard_login.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 import { numbers } from "../fixtures/routers/router_setup.ts";
 import { markup, Shop } from "../fixtures/routers/shop.ts";
@@ -49,7 +53,10 @@ testOrSkip(
       number,
     ];
     await using browser = await launchBrowser();
-    const { page, faults } = await openPage(browser, await here.dashboard());
+    const { page, faults } = await openPage(
+      browser,
+      await dashboardLink(here.url),
+    );
     await shows(page, "main", "No pipelines yet");
     await shows(page, ".banner.good", "No open problems");
     {
@@ -184,7 +191,11 @@ testOrSkip(
     await cluster.apply(file("numbers"));
     await using browser = await launchBrowser();
     const url = await cluster.nodes[0]!.dashboard();
-    const { page, faults } = await openPage(browser, `${url}#view=services`);
+    const { page, faults } = await openPage(
+      browser,
+      await dashboardLink(cluster.urls[0]!),
+    );
+    await page.goto(`${url}#view=services`);
     await shows(page, "tr", `out–sink${sink.url}idle`);
     await cluster.apply(file("other"));
     await shows(page, "tr", 'stage "out" of pipeline "numbers" and 1 more');
@@ -195,7 +206,9 @@ testOrSkip(
     await page.goto(`${url}#view=pipeline&pipeline=numbers&stage=out`);
     await shows(page, ".stage .problem", /^The disk is full/);
     await shows(page, "pre.file", /source: numbers.*- in -> out/s);
-    const long = await fetch(`${url}api/file?pipeline=numbers&version=1`);
+    const long = await fetch(`${url}api/file?pipeline=numbers&version=1`, {
+      headers: await ownerHeaders(cluster.urls[0]!),
+    });
     assertStringIncludes((await long.json()).text, "from_stage: in");
 
     isFull = false;

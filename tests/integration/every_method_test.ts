@@ -13,6 +13,7 @@ import type { RaftTransportMethods } from "../../proto/messages/cluster.ts";
 import { parseContract } from "../../proto/proto_files.ts";
 import { serviceOf } from "../../proto/service.ts";
 import {
+  dashboardService,
   foundingService,
   podService,
   sinkService,
@@ -47,7 +48,10 @@ const walks = [
 
 Deno.test("every method of every service answers through a follower and through the leader", async (t) => {
   const called: Called = new Map();
-  await using cluster = await RouterCluster.start();
+  await using cluster = await RouterCluster.start(3, {}, [
+    "--http-addr",
+    "127.0.0.1:0",
+  ]);
   await using store = await serveSink(() => {}, {
     address: "127.0.0.1:0",
     signals: false,
@@ -68,6 +72,9 @@ Deno.test("every method of every service answers through a follower and through 
     });
   }
   await t.step(leaderWalk.title, () => leaderWalk.run(leader, follower, ""));
+  await t.step("a router makes a link to its dashboard", async () => {
+    await follower.answers(dashboardService.methods.createLink, {});
+  });
   await t.step("connectors answer without a router", () => connectors(called));
   await t.step("methods between nodes refuse other callers", async () => {
     await using peer = await Calls.of(

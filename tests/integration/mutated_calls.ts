@@ -107,7 +107,10 @@ export async function runMutatedCalls(
     const random = seededRandom(seed);
     const all = targets();
     const statuses = new Map<string, number>();
-    const channel = await Channel.connect(url);
+    // Otherwise the calls for records and backups would end before their handlers.
+    const [bearerToken = ""] = Deno.readTextFileSync(`${dataDir}/owner.token`)
+      .split("\n");
+    const channel = await Channel.connect(url, { bearerToken });
     let left = calls;
     const work = async (until: number): Promise<void> => {
       while (left > until) {

@@ -10,6 +10,7 @@ import { conditionMutants } from "./conditions.ts";
 import { connectorMutants } from "./connectors.ts";
 import { cornerMutants } from "./corners.ts";
 import { diskMutants } from "./disks.ts";
+import { ownerMutants } from "./owner.ts";
 import { earlierTargetMutants } from "./earlier_targets.ts";
 import { editMutants } from "./edits.ts";
 import { resumeMutants } from "./resumes.ts";
@@ -51,6 +52,7 @@ export const mutants: readonly Mutant[] = [
   ...recoveryMutants,
   ...diskMutants,
   ...answerMutants,
+  ...ownerMutants,
   ...recordMutants,
   ...blameMutants,
   ...clientMutants,

@@ -15,6 +15,7 @@ import {
   openPage,
   shows,
 } from "../../fixtures/routers/browser.ts";
+import { dashboardLink } from "../../fixtures/routers/dashboard_login.ts";
 import { onLoopback } from "../../fixtures/routers/hosted_router.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -33,7 +34,10 @@ testOrSkip(
     }, ["--http-addr", "127.0.0.1:0"]);
     await using browser = await launchBrowser();
     const url = await cluster.nodes[0]!.dashboard();
-    const { page, faults } = await openPage(browser, url);
+    const { page, faults } = await openPage(
+      browser,
+      await dashboardLink(cluster.urls[0]!),
+    );
     page.on("dialog", (dialog) => dialog.accept());
     const open = (route: string) => page.goto(`${url}#${route}`);
 

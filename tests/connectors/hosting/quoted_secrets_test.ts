@@ -3,6 +3,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { QuotingServer, shows } from "../../fixtures/mocks/quoting_server.ts";
 import { ctl } from "../../fixtures/process/ctl.ts";
 import { freePort } from "../../fixtures/process/free_ports.ts";
+import { ownerHeaders } from "../../fixtures/routers/dashboard_login.ts";
 import {
   HostedRouter,
   onLoopback,
@@ -51,8 +52,9 @@ Deno.test("quoted secrets stay out of logs, dead letters, the dashboard and the 
   };
   const http = `127.0.0.1:${freePort()}`;
   await using router = await HostedRouter.start({ env, http });
+  const headers = await ownerHeaders(router.url);
   const get = async (path: string): Promise<string> =>
-    await (await fetch(`http://${http}/${path}`)).text();
+    await (await fetch(`http://${http}/${path}`, { headers })).text();
   const said = async (...args: string[]): Promise<string> =>
     Object.values(await router.ctl(...args)).join("\n");
 

@@ -2,6 +2,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { freePort } from "../../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import { ownerHeaders } from "../../fixtures/routers/dashboard_login.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { postgresMissing, PostgresServer } from "../servers/postgres.ts";
@@ -57,7 +58,9 @@ testOrSkip(
       /closed[^]*nowhere/.test((await router.ctl("letters", "list")).stdout)
     );
     assertStringIncludes(
-      await (await fetch(`http://${dashboard}/api/letters`)).text(),
+      await (await fetch(`http://${dashboard}/api/letters`, {
+        headers: await ownerHeaders(router.url),
+      })).text(),
       "may overwrite a newer row",
     );
     const replay = () => router.ctl("letters", "replay", "--all");

@@ -18,6 +18,7 @@ import { Channel } from "../../../lib/net/channel.ts";
 import { onlyItem } from "../../../lib/net/only_item.ts";
 import { sourceService } from "../../../proto/services.ts";
 import { chainOf, on } from "../../fixtures/routers/chains.ts";
+import { ownerHeaders } from "../../fixtures/routers/dashboard_login.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { all, Level, repeat, site } from "./repeats.ts";
 
@@ -130,8 +131,11 @@ const refused = await SourceClient.connect(router, "refused");
 const edited = await SourceClient.connect(router, "edited");
 
 /** Under an inspector, `fetch` would keep a copy of each body. */
+const headers = await ownerHeaders(router);
+
 async function get(url: string): Promise<http.IncomingMessage> {
-  const [response] = await once(http.get(url, { agent: false }), "response");
+  const request = http.get(url, { agent: false, headers });
+  const [response] = await once(request, "response");
   assertEquals(response.statusCode, 200, url);
   return response;
 }

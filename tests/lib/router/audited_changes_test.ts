@@ -10,7 +10,7 @@ import {
 const withoutLine = [
   // Reads.
   /\/(Get|List|Watch)\w*$/,
-  /\/(Stats|Status|Search|Tail|TraceRecord|PreviewEdit|Check|ServerReflectionInfo)$/,
+  /\/(Stats|Status|Search|Tail|TraceRecord|PreviewEdit|CreateLink|Check|ServerReflectionInfo)$/,
   // The work of sources and services.
   /^(SourceRouter|SourceService)\//,
   /\/(Register|Deregister|Heartbeat|JoinGroup|LeaveGroup)$/,

@@ -6,6 +6,7 @@ import { pageDigest } from "../../../../lib/router/dashboard/generate.ts";
 import { streamsMax } from "../../../../lib/router/dashboard/limits.ts";
 import { pageFilesDigest } from "../../../../lib/router/dashboard/page_files.ts";
 import { inFolder } from "../../../fixtures/process/in_folder.ts";
+import { ownerHeaders } from "../../../fixtures/routers/dashboard_login.ts";
 
 Deno.test("page_files.ts is current", async () => {
   assertEquals(pageFilesDigest, await pageDigest(), "run: deno task page");
@@ -25,9 +26,13 @@ Deno.test("Dashboard refuses foreign origins and bad input, and does not delay t
       dataDir,
     });
     const url = `http://${(await router.start()).http}`;
+    const login = await ownerHeaders(router.url);
     /** The status, and the first part of the body. */
     const ask = async (path: string, init?: RequestInit): Promise<string> => {
-      const { status, body } = await fetch(url + path, init);
+      const { status, body } = await fetch(url + path, {
+        ...init,
+        headers: { ...login, ...init?.headers },
+      });
       for await (const part of body!) {
         return `${status} ${new TextDecoder().decode(part)}`;
       }

@@ -2,7 +2,11 @@ import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import type { Caller } from "../../../../lib/net/access/tokens_file.ts";
 import { Access } from "../../../../lib/net/access/access.ts";
 import { roles } from "../../../../lib/net/access/roles.ts";
-import { loginMs, loginsMax } from "../../../../lib/router/dashboard/limits.ts";
+import {
+  linkMs,
+  loginMs,
+  loginsMax,
+} from "../../../../lib/router/dashboard/limits.ts";
 import {
   Logins,
   type LoginsParts,
@@ -20,6 +24,7 @@ function setup(isRequired: boolean, parts: Partial<LoginsParts> = {}) {
     access: {
       isRequired,
       hasTokens: true,
+      tokensDisabled: false,
       metricsRefusal: () => undefined,
       callerOfToken: (token) => tokens.get(token),
     },
@@ -35,15 +40,19 @@ function setup(isRequired: boolean, parts: Partial<LoginsParts> = {}) {
   return { tokens, time, logins, rights, logIn };
 }
 
-Deno.test("Logins lets a browser without a token operate on loopback only", () => {
+const waived = { access: new Access({ tokensDisabled: true }) };
+
+Deno.test("Logins lets a browser without a login operate only on loopback, with the waiver", () => {
   const httpAddr = "0.0.0.0:1";
-  assertEquals(setup(false).rights(), "operate");
+  assertEquals(setup(false).rights(), "read");
+  assertEquals(setup(false, { access: new Access() }).rights(), "read");
+  assertEquals(setup(false, waived).rights(), "operate");
   assertEquals(
-    setup(false, { httpAddr: "[::1]:1" }).rights("", "[::1]:1"),
+    setup(false, { ...waived, httpAddr: "[::1]:1" }).rights("", "[::1]:1"),
     "operate",
   );
-  assertEquals(setup(false).rights("", "127.0.0.1.example"), "none");
-  assertEquals(setup(false, { httpAddr }).rights(), "read");
+  assertEquals(setup(false, waived).rights("", "127.0.0.1.example"), "none");
+  assertEquals(setup(false, { ...waived, httpAddr }).rights(), "read");
   assertEquals(
     setup(false, { httpAddr, grpc: { tls: { clientCa: "ca" } } }).rights(),
     "none",
@@ -59,9 +68,12 @@ Deno.test("Logins lets a browser without a token operate on loopback only", () =
 
 Deno.test("Logins shows the file of a pipeline only to a browser that could get it by gRPC", () => {
   const shows = (parts: Partial<LoginsParts>): boolean =>
-    setup(false, parts).logins.sessionOf(new Headers({ host: "localhost:1" }))
+    setup(false, { ...waived, ...parts }).logins.sessionOf(
+      new Headers({ host: "localhost:1" }),
+    )
       .mayReadFiles;
   assertEquals(shows({}), true);
+  assertEquals(shows({ access: new Access() }), false);
   assertEquals(shows({ httpAddr: "0.0.0.0:1" }), false);
   assertEquals(shows({ grpc: { tls: { clientCa: "ca" } } }), false);
 });
@@ -80,6 +92,18 @@ Deno.test("Logins gives each token the rights of its role", () => {
     logIn("viewer"),
     /^conveyor_1=[\da-f-]{36}; .*HttpOnly; SameSite=Strict$/,
   );
+});
+
+Deno.test("Logins gives a link the rights of its token, for a short time", () => {
+  const { logins, rights, time } = setup(true);
+  const open = (code: string) =>
+    logins.logInOnce(new Headers({ host: "localhost:1" }), code);
+  assertEquals(rights(open(logins.newCode("viewer"))), "read");
+  assertThrows(() => logins.newCode(""), Error, "does not know");
+  const code = logins.newCode("operator");
+  assertEquals(rights(`conveyor_1=${code}`), "none");
+  time.ms += linkMs;
+  assertThrows(() => open(code), Error, "too old");
 });
 
 Deno.test("Logins ends a login by logout, revocation, age, and the limit", () => {

@@ -1,0 +1,75 @@
+/** Faults that give the records and files of a router to other users, or to pipelines. */
+import type { Edit, Mutant } from "./mutant.ts";
+
+function ofOwner(name: string, filter: string, edit: Edit): Mutant {
+  const job = "integration/owner";
+  return { name: `owner: ${name}`, job, filter, edits: [edit] };
+}
+
+function ofFiles(name: string, edit: Edit): Mutant {
+  const job = "integration/router_files";
+  return { name: `owner: ${name}`, job, edits: [edit] };
+}
+
+export const ownerMutants: readonly Mutant[] = [
+  ofOwner("each user may read the token", "another user", {
+    file: "lib/router/owner/owner_token.ts",
+    from: "mode: 0o600",
+    to: "mode: 0o644",
+  }),
+  ofOwner("each caller has the default grants", "the grants of the flags", {
+    file: "lib/hosting/stages/grants.ts",
+    from: "if (env && dirs && hosts) return",
+    to: "if (env || dirs || hosts) return",
+  }),
+  ofOwner("a single router takes any caller for a router", "is alone", {
+    file: "lib/router/owner/owner_gate.ts",
+    from: "!removed && id !== nodeId",
+    to: "!removed",
+  }),
+  ofOwner("a client sends any file that a server names", "another file", {
+    file: "lib/net/access/owner_file.ts",
+    from: " || basename(path) !== ownerFileName",
+    to: "",
+  }),
+  ofOwner("a client sends the token to a proxy", "another file", {
+    file: "lib/net/channel.ts",
+    from: "parseAddress(url).target === target",
+    to: "true",
+  }),
+  ofOwner("a sidecar lends its user's token", "lend no rights", {
+    file: "lib/sidecar/router_pass.ts",
+    from: "(vouches ? undefined : anonymous)",
+    to: "undefined",
+  }),
+  ofOwner("a sidecar shows its records to each caller", "lend no rights", {
+    file: "lib/sidecar/router_services.ts",
+    from: 'token !== "" && token === leaseId()',
+    to: "true",
+  }),
+  ofOwner("the dashboard trusts a proxy on loopback", "logs in once", {
+    file: "lib/router/dashboard/logins.ts",
+    from: " && access.tokensDisabled",
+    to: "",
+  }),
+  ofOwner("a link logs in twice", "logs in once", {
+    file: "lib/router/dashboard/logins.ts",
+    from: "this.#codes.delete(code);",
+    to: "",
+  }),
+  ofFiles("a reference reads the router's files", {
+    file: "lib/hosting/stages/grants.ts",
+    from: "if (!routerFileTest(this)(realPath(path))) return;",
+    to: "return;",
+  }),
+  ofFiles("a pattern lists the router's files", {
+    file: "lib/builtin/file/listing.ts",
+    from: "if (isRouterFile(realStart + name)) continue;",
+    to: "",
+  }),
+  ofFiles("a record names a file of the router", {
+    file: "lib/connector/files/granted_path.ts",
+    from: "if (routerFileTest(limits)(real)) {",
+    to: "if (false) {",
+  }),
+];
