@@ -116,7 +116,7 @@ testOrSkip(
     const closed = [
       "letters list",
       "letters discard --pipeline payroll",
-      "tail payroll s0",
+      "tail payroll/s0",
       "backup create b",
       "dashboard",
       "nodes add 2 http://127.0.0.1:1",
