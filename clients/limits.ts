@@ -147,5 +147,5 @@ export const copyConnectionsMax = 16;
 
 /** `SourceClient.close` waits this long for the router to store the offset. */
 export const pushCloseMs = 4_000;
-/** A producer of fresh events waits this long to hear whether it is alone. It then tries. */
-export const heldAskMs = 1_000;
+/** A producer without `replays` knows this many of its latest records again. An older one fails as a used number. */
+export const settledRecordsKept = 65_536;

@@ -84,6 +84,13 @@ function checked(
       id?.sequenceNumber,
     );
   }
+  if (isFresh && id?.partition !== undefined) {
+    throw invalidArgument(
+      `${field}.id.partition`,
+      'must be left out if a record has no sequence number. A "key" keeps records in order',
+      id.partition,
+    );
+  }
   // With "idempotency_key", each retry would get a new key.
   refuseUnknownOptions("the id of a record", id, idNames);
   if (isUsual(given)) {
@@ -130,7 +137,7 @@ function isUsual(record: Given): boolean {
 
 function isOnlyKey(id: GivenId | null): boolean {
   if (!(id?.idempotencyKey instanceof Uint8Array)) return false;
-  return id.idempotencyKey.length > 0 && id.partition === undefined &&
+  return id.idempotencyKey.length > 0 &&
     id.sequenceNumber === undefined && id.tag === undefined;
 }
 

@@ -10,10 +10,6 @@ import { inTime, pause } from "../lib/base/pause.ts";
 import { isReset, mayReopen, Reopening } from "../lib/net/reopening.ts";
 import { asOversized } from "../lib/net/runtime/oversized.ts";
 import type { Transport } from "../lib/net/transport.ts";
-import {
-  skippedNumbersWarning,
-  usedNumbersWarning,
-} from "../lib/records/flow/admission/offers.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record, RecordId } from "../proto/messages/common.ts";
 import type { AckWaits } from "./ack_waits.ts";
@@ -28,7 +24,6 @@ import type { RouterNotice } from "./wait_for_router.ts";
 export interface PushParts {
   readonly transport: Transport;
   readonly sourceId: string;
-  readonly replays: boolean;
   readonly wire: PushWire;
   readonly ledger: PushLedger;
   readonly waits: AckWaits;
@@ -46,7 +41,6 @@ export class PushConnection {
   /** Undefined before the first push, and after a failure. */
   #pushing: Promise<void> | undefined;
   #isEnding = false;
-  #hasWarned = false;
 
   constructor(parts: PushParts) {
     const { sourceId, ledger, signal } = parts;
@@ -94,19 +88,9 @@ export class PushConnection {
     return added;
   }
 
-  /** Warns once that the producer's numbers may have been used. */
-  warn(reason: string): void {
-    if (this.#hasWarned) return;
-    this.#hasWarned = true;
-    const { sourceId, replays } = this.#parts;
-    const warningOf = replays ? skippedNumbersWarning : usedNumbersWarning;
-    log.warn(warningOf(sourceId), { reason });
-  }
-
   #answered(answer: PushAnswer): void {
     const { notice, ledger } = this.#parts;
     notice.answered();
-    if (answer?.kind === "used numbers") this.warn(answer.reason);
     if (
       answer?.kind === "acks" &&
       answer.acks.some(({ status }) => status !== "again")

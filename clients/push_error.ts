@@ -4,6 +4,7 @@ import { mayPassLater } from "../lib/records/flow/acks/rejection.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import type { RecordOutcome } from "./push_ledger.ts";
 import type { RecordInit, RecordInput } from "./records.ts";
+import { usedNumber } from "./sent_records.ts";
 
 /** Number of records by result. */
 export interface PushSummary {
@@ -119,8 +120,9 @@ function messageFor(
   const read = accepted + duplicate + records.length;
   const hasNumbers = records.some((it) => it?.id?.sequenceNumber !== undefined);
   const other = hasNumbers ? ", or pass their ids to giveUp()" : "";
-  const advice =
-    `When the cause is gone, push "records" of this error again${other}`;
+  const advice = reason === usedNumber
+    ? 'The records that were not taken are in "records" of this error'
+    : `When the cause is gone, push "records" of this error again${other}`;
   if (hasRest) {
     return `Cannot push ${records.length} of the first ${read} records: ${reason}. ` +
       `The rest of the input was not read. ${advice}. Then pass "rest" of this error to pushAll()`;

@@ -17,6 +17,7 @@ import { repeatTest } from "./repeated_ids.ts";
 import type { PushAck } from "./push_wire.ts";
 import { pushedBytes } from "./record_bytes.ts";
 import { rangesOf, RefusedRecords } from "./refused_records.ts";
+import { type SentRecords, usedNumber } from "./sent_records.ts";
 import { isOfLargeBatch } from "../lib/records/flow/acks/rejection.ts";
 
 /** Result of one pushed record. */
@@ -87,6 +88,7 @@ export class PushLedger {
   readonly #batches = new PassingMap<string, SentBatch>();
   readonly #givenUp = new Set<GivenUp>();
   readonly #refused: RefusedRecords;
+  readonly #sent: SentRecords | undefined;
   #pushCount = 0;
   #count = 0;
   #refusal: string | undefined;
@@ -95,8 +97,13 @@ export class PushLedger {
   #batchBytes = pushBatchBytes;
   #sharedBytes = sharedBatchBytes;
 
-  /** `onAllSent` is called when `next` has taken the last record. It may add more. */
-  constructor(sourceId: string, onAllSent: () => void = () => {}) {
+  /** `onAllSent` is called when `next` has taken the last record. It may add more. A producer with `replays` has no `sent`. */
+  constructor(
+    sourceId: string,
+    onAllSent: () => void = () => {},
+    sent?: SentRecords,
+  ) {
+    this.#sent = sent;
     this.#onAllSent = onAllSent;
     this.#refused = new RefusedRecords(sourceId);
   }
@@ -303,6 +310,7 @@ export class PushLedger {
   /** The stream broke. Records without an ack are sent again. */
   sendAgain(): void {
     this.#waiting = undefined;
+    this.#noteUnanswered();
     this.#batches.clear();
     for (const each of this.#givenUp) {
       if (each.resolve) each.batchId = undefined;
@@ -330,6 +338,15 @@ export class PushLedger {
     this.sendAgain();
   }
 
+  #noteUnanswered(): void {
+    for (const { records, pushes, places } of this.#batches.values()) {
+      for (const [at, record] of records.entries()) {
+        const isOpen = pushes[at]!.states[places[at]!] === State.Sent;
+        if (isOpen) this.#sent?.noteUnanswered(record);
+      }
+    }
+  }
+
   #endGivenUp(batchId: string): boolean {
     for (const each of this.#givenUp) {
       if (each.batchId !== batchId) continue;
@@ -353,7 +370,8 @@ export class PushLedger {
       throw unknownAck("without a status of its record");
     }
     batch.left--;
-    const { partition = 0, sequenceNumber } = push.records[place]!.id!;
+    const record = push.records[place]!;
+    const { partition = 0, sequenceNumber } = record.id!;
     if (status === "again" || status === AckStatus.Rejected) {
       this.#refused.refused(partition, sequenceNumber!);
     } else this.#refused.settled(partition, sequenceNumber!);
@@ -363,6 +381,14 @@ export class PushLedger {
       this.#refusal = errorMessage;
       return false;
     }
+    if (
+      status === AckStatus.Duplicate &&
+      this.#sent?.mayBeRepeat(record) === false
+    ) {
+      this.#end(push, place, AckStatus.Rejected, usedNumber);
+      return true;
+    }
+    if (status !== AckStatus.Rejected) this.#sent?.noteSettled(record);
     this.#end(push, place, status, errorMessage);
     return true;
   }

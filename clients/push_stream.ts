@@ -238,7 +238,6 @@ export class PushStream {
         return;
       case "trouble":
         return this.#ledger.wait(answer.reason);
-      case "used numbers":
       case undefined:
         return;
       default:

@@ -45,11 +45,6 @@ export type PushAnswer =
     /** Why accepted records wait; empty if they continue. */
     readonly reason: string;
   }
-  | {
-    readonly kind: "used numbers";
-    /** Why offered numbers may have been used. */
-    readonly reason: string;
-  }
   | undefined;
 
 /** Pushes of one source over one kind of service. */

@@ -2,9 +2,9 @@
 import { systemClock } from "../lib/base/clock.ts";
 import type { Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
+import type { ProducerTraits } from "../proto/messages/common.ts";
 import type { PushRequest, PushResponse } from "../proto/messages/source.ts";
 import { pushService } from "../proto/services.ts";
-import type { OwnTraits } from "./own_traits.ts";
 import type { PushBatch } from "./push_ledger.ts";
 import type { PushAnswer, PushCredit, PushWire } from "./push_wire.ts";
 
@@ -13,9 +13,13 @@ const { methods } = pushService;
 export class RouterPush implements PushWire {
   readonly #sourceId: string;
   readonly #producerId: string;
-  readonly #traits: OwnTraits;
+  readonly #traits: MessageInit<ProducerTraits>;
 
-  constructor(sourceId: string, producerId: string, traits: OwnTraits) {
+  constructor(
+    sourceId: string,
+    producerId: string,
+    traits: MessageInit<ProducerTraits>,
+  ) {
     this.#sourceId = sourceId;
     this.#producerId = producerId;
     this.#traits = traits;
@@ -37,11 +41,13 @@ export class RouterPush implements PushWire {
     batches: AsyncIterable<PushBatch>,
   ): AsyncGenerator<MessageInit<PushRequest>, void, void> {
     // Sent in the first message of a stream only.
-    let producerId = this.#producerId;
-    const changedTraits = this.#traits.changes();
+    let head: MessageInit<PushRequest> = {
+      producerId: this.#producerId,
+      traits: this.#traits,
+    };
     for await (const { givenUp = [], ...batch } of batches) {
-      yield { batch, givenUp, producerId, traits: changedTraits() };
-      producerId = "";
+      yield { batch, givenUp, ...head };
+      head = {};
     }
   }
 
@@ -65,13 +71,12 @@ export class RouterPush implements PushWire {
 }
 
 function answerIn(
-  { ack, backpressure, credits, usedNumbers }: PushResponse,
+  { ack, backpressure, credits }: PushResponse,
 ): PushAnswer {
   if (ack) {
     return { kind: "acks", batchId: ack.batchId, acks: ack.recordAcks };
   }
   if (credits) return { kind: "credit", ...credits };
-  if (usedNumbers) return { kind: "used numbers", reason: usedNumbers };
   if (!backpressure) return undefined;
   const { pause, recommendedBatchSize, resumeAfterMs } = backpressure;
   return {

@@ -5,6 +5,7 @@
  */
 import type { Transport } from "../lib/net/transport.ts";
 import type { MessageInit } from "../proto/codec.ts";
+import type { ProducerTraits } from "../proto/messages/common.ts";
 import {
   AckStatus as PodAckStatus,
   type PushRecordsRequest,
@@ -12,7 +13,6 @@ import {
 } from "../proto/messages/sidecar.ts";
 import { AckStatus } from "../proto/messages/source.ts";
 import { sidecarDataService } from "../proto/services.ts";
-import type { OwnTraits } from "./own_traits.ts";
 import type { PushBatch } from "./push_ledger.ts";
 import type { PushAck, PushAnswer, PushWire } from "./push_wire.ts";
 
@@ -22,14 +22,14 @@ export class SidecarPush implements PushWire {
   readonly #sourceId: string;
   readonly #pipelineId: string;
   readonly #producerId: string;
-  readonly #traits: OwnTraits;
+  readonly #traits: MessageInit<ProducerTraits>;
 
   /** An empty `pipelineId` selects every pipeline that takes the source. */
   constructor(
     sourceId: string,
     pipelineId: string,
     producerId: string,
-    traits: OwnTraits,
+    traits: MessageInit<ProducerTraits>,
   ) {
     this.#sourceId = sourceId;
     this.#pipelineId = pipelineId;
@@ -59,15 +59,17 @@ export class SidecarPush implements PushWire {
         producerId: this.#producerId,
       },
     };
-    const changedTraits = this.#traits.changes();
+    // Sent with the first batch of a stream only.
+    let traits: MessageInit<ProducerTraits> | undefined = this.#traits;
     for await (const { givenUp = [], ...batch } of batches) {
-      yield { batch, givenUp, traits: changedTraits() };
+      yield { batch, givenUp, traits };
+      traits = undefined;
     }
   }
 }
 
 function answerIn(
-  { ack, backpressure, credits, trouble, usedNumbers }: PushRecordsResponse,
+  { ack, backpressure, credits, trouble }: PushRecordsResponse,
 ): PushAnswer {
   if (ack) {
     const { batchId, recordAcks } = ack;
@@ -86,7 +88,6 @@ function answerIn(
     return { kind: "credit", credits: granted, expiresAtMs: 0n, bufferBytes };
   }
   if (trouble) return { kind: "trouble", reason: trouble.reason };
-  if (usedNumbers) return { kind: "used numbers", reason: usedNumbers };
   if (!backpressure) return undefined;
   const { pause, waitMs } = backpressure;
   return {

@@ -12,14 +12,11 @@ import {
   refuseUnknownCallOptions,
 } from "../lib/net/channel_options.ts";
 import type { CallOptions, Transport } from "../lib/net/transport.ts";
-import { doubts } from "../lib/records/flow/admission/offers.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { RecordId } from "../proto/messages/common.ts";
 import { checkpointService } from "../proto/services.ts";
 import { ackWaitsOf } from "./ack_waits.ts";
-import { FreshEvents } from "./fresh_events.ts";
-import { pushCloseMs } from "./limits.ts";
-import { OwnTraits } from "./own_traits.ts";
+import { FreshEvents, randomPartition } from "./fresh_events.ts";
 import { type BatchPush, pushBatches } from "./push_all.ts";
 import { checkedIds, checkedRecords } from "./push_checks.ts";
 import { PushConnection } from "./push_connection.ts";
@@ -33,20 +30,19 @@ import {
   requirePushOptions,
 } from "./push_wait.ts";
 import { PushWindow } from "./push_window.ts";
-import { type NumberedPush, RecordNumbers } from "./record_numbers.ts";
 import type { Records } from "./record_stream.ts";
 import { type RecordInput, withPayloads } from "./records.ts";
 import { RouterPush } from "./router_push.ts";
+import { SentRecords } from "./sent_records.ts";
 import { SidecarChannel } from "./sidecar_channel.ts";
 import { SidecarPush } from "./sidecar_push.ts";
-import { SkippedLog } from "./skipped_log.ts";
 import { connected, connectOptionsIn, noticeOf } from "./source_connection.ts";
 
 /** What a producer says about itself. */
 export interface ProducerOptions {
   /**
-   * True if the producer reads a log, so that a sequence number always means the same record. The
-   * router then drops each settled number, and warns only if fresh events have used numbers.
+   * True if the producer reads a log, so that a sequence number always means the same record. A
+   * settled number is then a duplicate. Otherwise a new record with such a number fails its push.
    * @default false
    */
   readonly replays?: boolean;
@@ -117,10 +113,7 @@ export class SourceClient implements AsyncDisposable {
   readonly #ledger: PushLedger;
   readonly #connection: PushConnection;
   readonly #queue = new PushQueue((pushed) => this.#send(pushed));
-  readonly #traits: OwnTraits;
-  readonly #numbers: RecordNumbers;
   readonly #fresh: FreshEvents;
-  readonly #skipped = new SkippedLog((fresh) => this.#warnOfSkips(fresh));
   readonly #closing = new AbortController();
   /** The calls whose callers wait. */
   #openCalls = 0;
@@ -145,14 +138,19 @@ export class SourceClient implements AsyncDisposable {
     const { replays } = producerOf(producer);
     refuseUnknownOptions("a producer", producer, ["replays"]);
     refuseUnknownOptions("a push to a sidecar", sidecar, ["pipelineId"]);
-    const traits = new OwnTraits(replays);
+    const freshPartition = randomPartition();
+    const traits = { replays, freshPartition, findsNumbers: true };
     const notice = noticeOf(sidecar ? "sidecar" : "router");
-    const parts = { transport, sourceId, notice, signal: this.#closing.signal };
-    this.#traits = traits;
-    this.#ledger = new PushLedger(sourceId, () => this.#queue.allSent());
+    this.#ledger = new PushLedger(
+      sourceId,
+      () => this.#queue.allSent(),
+      replays ? undefined : new SentRecords(freshPartition),
+    );
     this.#connection = new PushConnection({
-      ...parts,
-      replays,
+      transport,
+      sourceId,
+      notice,
+      signal: this.#closing.signal,
       ledger: this.#ledger,
       waits: ackWaitsOf(this),
       wire: sidecar
@@ -160,15 +158,7 @@ export class SourceClient implements AsyncDisposable {
         : new RouterPush(sourceId, producerId, traits),
       onFailure: (reason) => this.#queue.fail(reason),
     });
-    const client: NumberedPush = {
-      ...parts,
-      producerId,
-      push: (records) => this.#connection.push(records),
-      giveUp: (ids) => this.#connection.giveUp(ids),
-    };
-    this.#numbers = new RecordNumbers(client);
-    const shared = sidecar ? undefined : this.#numbers;
-    this.#fresh = new FreshEvents(client, traits.freshPartition, shared);
+    this.#fresh = new FreshEvents(this.#connection, freshPartition);
   }
 
   /**
@@ -246,11 +236,6 @@ export class SourceClient implements AsyncDisposable {
     if (this.#closed) throw closed();
     if (records.length === 0) return Promise.resolve([]);
     const pushed = checkedRecords(withPayloads(records), this.sourceId);
-    if (pushed.areFresh) this.#traits.pushesFresh();
-    else {
-      this.#traits.pushes(pushed.records, this.#numbers.used);
-      this.#numbers.noteUsed(pushed.records);
-    }
     return this.#queue.add(pushed, options)
       .then((outcomes) => requireSettled(pushed.records, outcomes));
   }
@@ -327,8 +312,6 @@ export class SourceClient implements AsyncDisposable {
       {
         sourceId: this.sourceId,
         pipelineId: this.#pipelineId,
-        untracked: true,
-        replays: this.#traits.replays,
       },
       options,
     );
@@ -337,15 +320,12 @@ export class SourceClient implements AsyncDisposable {
       const next = offsets[Number(partition)] ?? 0n;
       this.#ledger.resumes(Number(partition), next, last);
     }
-    const positions = new Map(
+    return new Map(
       Object.entries(offsets).map(([partition, next]) => [
         Number(partition),
         next,
       ]),
     );
-    this.#traits.offered(new Map(positions));
-    this.#skipped.watch(positions, message.partitionOfFreshEvents);
-    return positions;
   }
 
   /**
@@ -377,20 +357,7 @@ export class SourceClient implements AsyncDisposable {
     await this.#connection.end();
     this.#abort();
     await this.#connection.ended();
-    await this.#skipped.close(this.#numbers.used.size > 0);
     await this.#transport.close();
-  }
-
-  async #warnOfSkips(partition: number): Promise<void> {
-    this.#connection.warn(doubts.fresh(partition));
-    // This question puts the warning into the router's log too.
-    await this.#transport.unary(checkpointService.methods.getSourceOffset, {
-      sourceId: this.sourceId,
-      pipelineId: this.#pipelineId,
-      partition,
-      untracked: true,
-      replays: true,
-    }, { timeoutMs: pushCloseMs }).catch(() => {});
   }
 
   #abort(): void {

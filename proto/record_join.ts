@@ -150,15 +150,20 @@ export class RecordJoin {
     },
     batchId: string,
     lineages: Float64Array | undefined,
+    checksums?: Uint32Array,
   ): Uint8Array {
     const batchHead = stringField(0x0a, batchId);
     const head = new WireWriter().raw(stringField(0x0a, to.pipelineId))
       .raw(stringField(0x12, to.stageId)).raw(stringField(0x1a, to.sender))
       .uint32(0x22).uint32(batchHead.length + this.byteLength).raw(batchHead);
-    return this.#message(
-      head.finish(),
-      lineages === undefined ? none : packedDoubles(lineages),
-    );
+    const tail = new WireWriter();
+    if (lineages) tail.raw(packedDoubles(lineages));
+    if (checksums) {
+      tail.uint32(23 << 3 | 2).fork();
+      for (const checksum of checksums) tail.uint32(checksum);
+      tail.ldelim();
+    }
+    return this.#message(head.finish(), tail.finish());
   }
 
   /**

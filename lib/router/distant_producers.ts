@@ -31,7 +31,6 @@ import {
   dataPlaneService,
 } from "./handlers/data_plane_handler.ts";
 import { producersAskTimeoutMs } from "./limits.ts";
-import { isOfLog } from "./producers/stored_turns.ts";
 
 const { request, response } = pushService.methods.requestCredits;
 const heldRequest = sidecarDataService.methods.getHeldPartitions.request;
@@ -61,10 +60,6 @@ export class DistantProducers implements ProducersPort, ClusterProducers {
   get hasOthers(): boolean {
     return otherRouters(this.#place).size > 0 ||
       this.#place.replicated.state.sidecars.size > 0;
-  }
-
-  isOfLog(source: string, partition: number): boolean {
-    return isOfLog(this.#place.replicated.state, source, partition);
   }
 
   async heldElsewhere(

@@ -34,7 +34,6 @@ import { OwnAddress } from "./own_address.ts";
 import { OwnerGate } from "./owner/owner_gate.ts";
 import { OwnerToken } from "./owner/owner_token.ts";
 import { PeerServer } from "./peer_server.ts";
-import { noteRestore } from "./producers/stored_turns.ts";
 import type { PublicServices } from "./public_services.ts";
 import { Readiness } from "./readiness.ts";
 import { refuseCopy } from "./recovery/copies.ts";
@@ -217,10 +216,6 @@ export class RunningRouter {
     });
     if (node.presence) started.add(node.presence).start();
     started.add(await becomeMember(options, metadata, signal));
-    // A follower has got its state from the leader.
-    if (isDoubted && metadata.role.role === "leader") {
-      await noteRestore(node.replicated, signal);
-    }
     lastParts.add(await noteRun(options.dataDir));
     // The presence stores the address itself, and Raft would refuse a second change at the same time.
     await (node.presence?.seated(signal) ?? own.announce(signal));

@@ -62,7 +62,6 @@ import { PipelineSupervisor } from "./pipeline_supervisor.ts";
 import { openWritesIn } from "./open_writes_file.ts";
 import { pipelinesPort } from "./pipelines_port.ts";
 import { ClusterRates } from "./cluster_rates.ts";
-import { StoredTurns } from "./producers/stored_turns.ts";
 import { Peers } from "../hosting/placement/peers.ts";
 import { RouterPlacement } from "../hosting/placement/router_placement.ts";
 import { WrittenFiles } from "../hosting/placement/written_files.ts";
@@ -145,8 +144,6 @@ export async function startRecords(
     otherKeys: placement?.otherKeys,
     producers,
     rates: options.local ? undefined : rates,
-    noteTurn: new StoredTurns(replicated, () =>
-      node.store.identity.clusterId).note,
     offsets: {
       committed: (...partition) => state.position(...partition),
       commit: (positions) => pulls.commit(positions),

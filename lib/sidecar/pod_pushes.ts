@@ -162,7 +162,7 @@ export class PodPushes {
     }
     const { places, pass } = this.#parts;
     return await places.find(sourceId, pipelineId) === "pod"
-      ? this.#own.requestCredits(request, call)
+      ? this.#own.requestCredits(request)
       : pass.unary(requestCredits, request, call);
   }
 

@@ -87,7 +87,6 @@ export class PodSources {
       sidecarId: this.#parts.options.sidecarId,
       routers: this.#routers,
       pass: this.#pass,
-      places: this.#places,
       pushes: this.pushes,
     });
   }

@@ -12,25 +12,21 @@ import type { Handlers } from "../net/rpc/handler.ts";
 import type { Transport } from "../net/transport.ts";
 import { progressName } from "../records/flow/admission/progress_name.ts";
 import type { Flow } from "../records/flow/front/flow.ts";
-import { offeredPartitionsMax } from "../records/limits.ts";
 import type { OffsetsPort } from "../router/handlers/checkpoint_handler.ts";
 import type { RouterPass } from "./router_pass.ts";
 import type { SidecarOffsets } from "./sidecar_offsets.ts";
-import type { SourcePlaces } from "./source_places.ts";
 
 const { getSourceOffset, skipRefusedRecords } = checkpointService.methods;
 
 export interface SourceOffsetsParts {
-  /** The connection of the passed streams. A router knows by it which stream follows an answer. */
   readonly routers: Pick<Transport, "unary">;
   readonly pass: Pick<RouterPass, "unary">;
-  readonly places: Pick<SourcePlaces, "find">;
   readonly offsets: Pick<SidecarOffsets, "skipRefused">;
   readonly flow: OffsetsPort & Pick<Flow, "skipRefused">;
 }
 
 export function sourceOffsets(
-  { routers, pass, places, offsets, flow }: SourceOffsetsParts,
+  { routers, pass, offsets, flow }: SourceOffsetsParts,
 ): Handlers<CheckpointServiceMethods> {
   return {
     skipRefusedRecords: (request, call) => {
@@ -46,31 +42,24 @@ export function sourceOffsets(
       return {};
     },
     getSourceOffset: async (request, call) => {
-      const { sourceId, pipelineId, untracked } = request, { signal } = call;
+      const { sourceId, pipelineId } = request, { signal } = call;
       requiredString("source_id", sourceId);
       const name = progressName(sourceId, pipelineId);
       await abortable(flow.commitOffsets(name), signal);
-      const isPassed = !untracked &&
-        await places.find(sourceId, pipelineId) === "router";
-      const asked = { ...request, untracked: !isPassed };
       // Each caller that may push to this sidecar may know its offsets. Cursors can have keys of rows.
       const answer = request.includeCursors
-        ? await pass.unary(getSourceOffset, asked, call)
-        : await routers.unary(getSourceOffset, asked, { signal }).then(
+        ? await pass.unary(getSourceOffset, request, call)
+        : await routers.unary(getSourceOffset, request, { signal }).then(
           ({ message }) => message,
           // The caller's token can reach more than that of the sidecar.
           (error) =>
             hasCode(error, Code.PermissionDenied) &&
               error.metadata[beyondLimitsKey]
-              ? pass.unary(getSourceOffset, asked, call)
+              ? pass.unary(getSourceOffset, request, call)
               : Promise.reject(error),
         );
-      const positions = Object.entries(answer.offsets)
-        .map(([partition, next]) => [Number(partition), next] as const);
-      for (const [each, next] of positions) flow.resumesAt(name, each, next);
-      if (!untracked) {
-        const offered = new Map(positions.slice(0, offeredPartitionsMax));
-        flow.turns?.offers.add(name, call.peer, offered);
+      for (const [partition, next] of Object.entries(answer.offsets)) {
+        flow.resumesAt(name, Number(partition), next);
       }
       return answer;
     },

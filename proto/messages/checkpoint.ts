@@ -25,7 +25,7 @@ export interface CheckpointServiceMethods {
     kind: "unary";
   };
   /**
-   * For sidecars: notes that a stream begins or ends its pushes to a partition.
+   * Sidecars up to 0.1.3 call it. It changes nothing, and its answer is empty.
    */
   noteTurn: {
     request: NoteTurnRequest;
@@ -198,7 +198,7 @@ export enum TurnStep {
   Pass = 4,
 }
 
-/** A note of a turn. */
+/** A note of a turn. The router ignores it. */
 export interface NoteTurnRequest {
   /** Name under which the progress of the source is stored. Never empty. */
   sourceId: string;
@@ -235,7 +235,7 @@ export interface NoteTurnRequest {
   findsNumbers?: boolean | undefined;
 }
 
-/** Answers the beginning of a turn. */
+/** Answers a note of a turn. Only routers up to 0.1.3 set its fields. */
 export interface NoteTurnResponse {
   /** Numbers below this one were used before the producer began. */
   ownFrom: bigint;
@@ -249,7 +249,10 @@ export interface NoteTurnResponse {
   followsFreshEvents?: boolean | undefined;
 }
 
-/** The last turn of a partition, as the data of a checkpoint. */
+/**
+ * The last turn of a partition, as the data of a checkpoint. Only routers up to
+ * 0.1.3 use it.
+ */
 export interface StoredTurn {
   /** A digest of NoteTurnRequest.producer. */
   producer: string;
@@ -300,12 +303,9 @@ export interface GetOffsetRequest {
   pipelineId: string;
   /** Whether to describe the cursors of all partitions too. */
   includeCursors: boolean;
-  /**
-   * The router need not remember its answer: the caller pushes nothing, or its
-   * streams have traits.
-   */
+  /** The router ignores it. */
   untracked?: boolean | undefined;
-  /** As in ProducerTraits. */
+  /** The router ignores it. */
   replays?: boolean | undefined;
 }
 
@@ -327,10 +327,7 @@ export interface GetOffsetResponse {
    * requested.
    */
   cursors: { [key: number]: string };
-  /**
-   * For a caller that replays: a partition whose offset counts fresh events.
-   * The router logs a warning if that caller then asks for this partition.
-   */
+  /** Only routers up to 0.1.3 set it. */
   partitionOfFreshEvents?: number | undefined;
 }
 

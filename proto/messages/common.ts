@@ -103,8 +103,9 @@ export interface RecordBatch {
 /** What a producer says about its sequence numbers. */
 export interface ProducerTraits {
   /**
-   * The producer reads a log, so a number always means the same record. The
-   * router then drops each settled number, and gives no warning.
+   * The producer reads a log, so a number always means the same record.
+   * Otherwise the idempotency key that the router makes for a record also
+   * covers its content.
    */
   replays: boolean;
   /**
@@ -114,19 +115,13 @@ export interface ProducerTraits {
    * is stored. It needs a producer_id.
    */
   freshPartition?: number | undefined;
-  /**
-   * The producer numbers its records from an answer of GetSourceOffset. Without
-   * this field, only the process that gave the answer knows that.
-   */
+  /** The router ignores it. */
   resumed: boolean;
-  /**
-   * How often such an answer has made the producer go back to a number that it
-   * had sent.
-   */
+  /** The router ignores it. */
   rewinds: number;
   /**
-   * The producer finds free numbers with CreditRequest.numbered_partition. Its
-   * numbers rise in its fresh partition too, so the router drops repeats there.
+   * The producer's numbers rise in its fresh partition too, so the router drops
+   * repeats there.
    */
   findsNumbers: boolean;
 }

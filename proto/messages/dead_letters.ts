@@ -149,6 +149,11 @@ export interface DeadLetter {
    * another edge failed on it. A replay skips them. List and Get leave it out.
    */
   sentTo?: string[] | undefined;
+  /**
+   * Checksum of the source's record, if its producer may use a number again.
+   * The idempotency key of a replay contains it. List and Get leave it out.
+   */
+  checksum?: number | undefined;
 }
 
 /**

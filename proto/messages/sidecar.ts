@@ -674,6 +674,11 @@ export interface ReceiveRecordsRequest {
    * Other records have no spans.
    */
   traceparents: { [key: number]: string };
+  /**
+   * For each record, the checksum that its idempotency key must contain, or 0.
+   * Empty: all are 0.
+   */
+  checksums: number[];
 }
 
 /** History of a replayed dead letter. */

@@ -166,10 +166,7 @@ export interface PushResponse {
   backpressure?: BackpressureSignal | undefined;
   /** Credit for more records. */
   credits?: CreditGrant | undefined;
-  /**
-   * Why offered numbers may have been used before. Sent once, and only after
-   * `traits`.
-   */
+  /** A warning of routers up to 0.1.3. Later ones never send it. */
   usedNumbers?: string | undefined;
 }
 
@@ -281,9 +278,9 @@ export interface CreditRequest {
   /** Partitions that the producer wants to push to. */
   partitions: number[];
   /**
-   * Asks which sequence numbers of this partition are used, to number records
-   * that have none. `partitions` are then also looked for at the other routers
-   * and at sidecars.
+   * For clients up to 0.1.3: asks which sequence numbers of this partition are
+   * used. All `partitions` then count as held, so that fresh events take none
+   * of their numbers.
    */
   numberedPartition?: number | undefined;
 }

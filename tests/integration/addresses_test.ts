@@ -615,12 +615,6 @@ Deno.test("a source that replaces another at its stage is read whole after the a
     );
   await apply(old);
   await until(() => old.acks.length === 3);
-  // A pushed record would take the number of the source's next one.
-  const push = ["push", "p/s0", "--router", setup.url];
-  assertStringIncludes(
-    (await runInProcess("conveyor", push, {})).stderr,
-    "numbers its own records",
-  );
   await apply(next);
   const [, advised] = /conveyor (offsets reset.*)/.exec(warnings.join())!;
   const { code, stderr } = await runInProcess("conveyor", [

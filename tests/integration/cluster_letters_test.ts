@@ -53,8 +53,7 @@ async function push(
   );
   const file = `${folder}/in${node.id}.jsonl`;
   await Deno.writeTextFile(file, lines.join("\n"));
-  const flags = ["-f", file, "--partition", `${node.id}`];
-  const { code, stderr } = await at(node, "push", "people", ...flags);
+  const { code, stderr } = await at(node, "push", "people", "-f", file);
   assertEquals(code, 0, stderr);
   return lines;
 }

@@ -9,7 +9,7 @@ import { assertSays, ctl } from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { HostedRouter, onLoopback } from "../fixtures/routers/hosted_router.ts";
-import { line, numberOf, numbers } from "../fixtures/routers/router_setup.ts";
+import { line, numberOf } from "../fixtures/routers/router_setup.ts";
 import { RoutersInProcess } from "../fixtures/routers/routers_in_process.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { until } from "../fixtures/time/until.ts";
@@ -161,10 +161,6 @@ edges: [in -> out, made -> big -> out]`);
   const cut = await push(router, ["1", "", "{", "2"], "--format", "jsonl");
   assertEquals([cut.code, cut.stdout], [64, "1 record settled\n"]);
   assertStringIncludes(cut.stderr, 'Cannot read "in.txt": line 3 is not JSON');
-  assertStringIncludes(
-    (await router.ctl("push", "p/made")).stderr,
-    "numbers its own records",
-  );
   const { stdout } = await router.ctl("tail", "big", "--json", "--limit", "1");
   assertEquals(JSON.parse(stdout).source_id, "p/made");
   assertStringIncludes(stdout, '"json":[18446744073709551616]');
@@ -190,7 +186,7 @@ Deno.test("a tail at one router shows the records of all", async () => {
   const pushToEach = async (): Promise<void> => {
     for (const [at, url] of cluster.urls.entries()) {
       await using source = await SourceClient.connect(url, "numbers");
-      await source.push([{ ...numbers(1, at + 1)[0], id: { partition: at } }]);
+      await source.push({ json: at + 1 });
     }
   };
   const seen = new Set<string>();
@@ -300,7 +296,7 @@ edges: [in -> out]`;
   );
   assertStringIncludes(await run("b.csv"), '  {"id":"5"}\n');
   await router.apply(pipeline);
-  await router.ctl("push", "p/in", "--partition", "1", "-f", "a.csv");
+  await router.ctl("push", "p/in", "-f", "a.csv");
   assertEquals(
     Deno.readTextFileSync(`${cwd}/out.jsonl`),
     '{"id":"1","name":"Ann"}\n',

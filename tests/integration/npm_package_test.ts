@@ -264,7 +264,7 @@ END`);
   );
   assertStringIncludes(await user.output(`${ctl} status ${name}`), "2000");
   await user.output(
-    `echo '{"id":9007199254740993}' | ${ctl} push ${name} --partition 1 --key json.id`,
+    `echo '{"id":9007199254740993}' | ${ctl} push ${name} --key json.id`,
   );
   assertEquals(await program.end("SIGTERM"), {
     code: 0,
@@ -318,7 +318,7 @@ END
   const packed = zstdFrame(new TextEncoder().encode("tock\n")).toBase64();
   assertStringIncludes(
     await user.output(`echo ${packed} | base64 -d > in.zst
-      ${ctl} push logged/ticks --partition 1 --file in.zst`),
+      ${ctl} push logged/ticks --file in.zst`),
     "1 record",
   );
   const book = workbookOf({ a: rowsXml(["word"], ["tack"]) }).toBase64();

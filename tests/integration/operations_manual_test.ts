@@ -135,11 +135,14 @@ testPage(
   "trace prints what the manual shows for a record that waits",
   ["traces", "Follow one record"],
   async (recipe) => {
-    recipe.write("billing.yaml", pipeline("billing", "sink: store"));
+    const source = "connector: { generate: { count: 1 } }";
+    recipe.write(
+      "billing.yaml",
+      pipeline("billing", "sink: store").replace("source: shop", source),
+    );
     await recipe.shell(`conveyor serve --drain-timeout-ms 1 &
       conveyor apply -f billing.yaml
-      conveyor push shop <<< order &
-      until conveyor trace shop 1 | grep UNAVAILABLE; do kill -0 $!; done`);
+      until conveyor trace billing/read 1 | grep UNAVAILABLE; do kill -0 $!; done`);
     await recipe.run();
   },
 );

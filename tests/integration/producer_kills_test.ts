@@ -1,33 +1,33 @@
-/** Goal: a producer is warned after a crash or a restore that can have lost an offset, and after no other restart. Method: signals. */
+/** Goal: a sink that drops repeats has each record, although a restored disk offers used numbers. Method: signals. */
 import { cpSync, rmSync } from "node:fs";
 import { assertEquals } from "@std/assert";
 import { SourceClient } from "@conveyor/grpc";
-import { onWarning } from "../../lib/base/log.ts";
+import { serveSink } from "@conveyor/grpc/connector";
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { HostedRouter } from "../fixtures/routers/hosted_router.ts";
-import { until } from "../fixtures/time/until.ts";
 
-const isWarning = (text: string) => text.includes("may have been used");
-
-Deno.test("only a kill during a push, or a restored disk, makes the next producer hear of used numbers", async () => {
+Deno.test("a closed client's offset survives a kill, and a restored disk loses no record with a used number", async () => {
+  const rows = new Map<string, string>();
+  await using sink = await serveSink({
+    capacity: () => ({ exactlyOnce: true }),
+    write({ id, text }) {
+      const key = id.idempotencyKey.toHex();
+      if (!rows.has(key)) rows.set(key, text);
+    },
+  }, { address: "127.0.0.1:0", signals: false });
   await using router = await HostedRouter.start({ port: freePort() });
   await router.apply(`
 id: shop
 enabled: true
-stages: [{ id: shop, source: shop }, { id: out, connector: log }]
+stages: [{ id: shop, source: shop }, { id: out, sink: { url: "${sink.url}" } }]
 edges: [shop -> out]`);
-  await using stack = new AsyncDisposableStack();
-  let heard = 0;
-  stack.defer(onWarning((message) => heard += Number(isWarning(message))));
   const offers: bigint[] = [];
-  const sell = async (): Promise<SourceClient> => {
-    const source = stack.use(await SourceClient.connect(router.url, "shop"));
+  const sell = async (): Promise<void> => {
+    await using source = await SourceClient.connect(router.url, "shop");
     const sequenceNumber = (await source.resumePositions()).get(0) ?? 1n;
     const text = `order-${offers.push(sequenceNumber)}`;
     await source.push([{ id: { sequenceNumber }, text }]);
-    return source;
   };
-
   const copy = (from: string, to: string) => () => {
     rmSync(`${router.folder}/${to}`, { recursive: true, force: true });
     cpSync(`${router.folder}/${from}`, `${router.folder}/${to}`, {
@@ -35,24 +35,11 @@ edges: [shop -> out]`);
     });
   };
 
-  await router.restart("SIGTERM", copy("data", "unused"));
-  await (await sell()).close();
+  await sell();
   await router.restart("SIGKILL", copy("data", "used"));
-  const connected = await sell();
-  await router.restart("SIGTERM", () => connected.close());
-  const surprised = await sell();
-  assertEquals([offers, heard], [[1n, 2n, 3n], 0]);
-
-  await router.restart("SIGKILL", () => surprised.close());
-  await (await sell()).close();
-  await (await sell()).close();
-  await until(() => router.logged.length === 2);
-  assertEquals([heard, router.process.lines.filter(isWarning).length], [1, 1]);
-
-  for (const [snapshot, offer] of [["used", 2n], ["unused", 1n]] as const) {
-    heard = 0;
-    await router.restart("SIGKILL", copy(snapshot, "data"));
-    await (await sell()).close();
-    assertEquals([offers.at(-1), heard], [offer, 1]);
-  }
+  await sell();
+  await router.restart("SIGKILL", copy("used", "data"));
+  await sell();
+  assertEquals(offers, [1n, 2n, 2n]);
+  assertEquals([...rows.values()], ["order-1", "order-2", "order-3"]);
 });

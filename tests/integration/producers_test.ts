@@ -1,20 +1,21 @@
 /**
- * Goal: each acked record of a producer arrives, and a warning comes exactly if its key may be a used one. Method: a
- * router and sidecars in this process, with clients and with plain streams that know nothing of traits.
+ * Goal: each acked record of a producer arrives, under a key that no other record has. Method: a router and sidecars in
+ * this process, with clients and with plain streams that know nothing of traits.
  */
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import {
   AckStatus,
   BackupClient,
-  CheckpointClient,
+  Code,
   ConveyorError,
+  DeadLetterClient,
   type ProducerOptions,
+  PushError,
   type Record,
   Sidecar,
   SourceClient,
 } from "@conveyor/grpc";
 import { Channel } from "../../lib/net/channel.ts";
-import { onWarning } from "../../lib/base/log.ts";
 import { pause } from "../../lib/base/pause.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { PushRequest } from "../../proto/messages/source.ts";
@@ -26,8 +27,8 @@ import {
   numbers,
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
-import { until } from "../fixtures/time/until.ts";
-import { outcomesIn } from "../../clients/push_error.ts";
+import { Consumer } from "../fixtures/services/consumer.ts";
+import { pulled } from "../fixtures/state/checked_plans.ts";
 
 const places = ["router", "sidecar"] as const;
 const range = (count: number, first: number) =>
@@ -35,20 +36,12 @@ const range = (count: number, first: number) =>
 
 async function startShop() {
   const setup = await RouterSetup.start();
-  const stored: number[] = [], keys = new Set<string>(), warned: unknown[] = [];
+  const stored: number[] = [], keys = new Set<string>();
   const sink = await setup.sink("store", (record: Record) => {
     stored.push(numberOf(record));
     keys.add(record.id!.idempotencyKey.toHex());
-  });
+  }, { capabilities: ["exactly_once"] });
   await (await setup.admin()).createPipeline(line("store"));
-  const skipped: string[] = [];
-  const stop = onWarning((message) => {
-    if (message.startsWith("Fresh events have used")) skipped.push(message);
-    if (message.includes("may have been used")) {
-      warned.push(/source "(\w+)"/.exec(message)?.[1]);
-    }
-  });
-  setup.own({ [Symbol.asyncDispose]: () => Promise.resolve(stop()) });
   const pod = async (): Promise<string> => {
     const sidecar = new Sidecar({
       sidecarId: crypto.randomUUID(),
@@ -58,6 +51,7 @@ async function startShop() {
         name: "store",
         type: "sink",
         url: `http://${sink.address}`,
+        exactlyOnce: true,
       }],
     });
     return `http://${(await setup.own(sidecar).start()).grpc}`;
@@ -80,8 +74,6 @@ async function startShop() {
     connect,
     stored,
     keys,
-    warned,
-    skipped,
     pod,
     producer,
   });
@@ -117,12 +109,11 @@ Deno.test("several producers push fresh events at once, each in its order", asyn
     assertEquals(own, range(50, at * 100));
   }
   for (const source of sources) await source.close();
-  assertEquals([shop.keys.size, shop.warned], [300, []]);
+  assertEquals(shop.keys.size, 300);
   const offsets = await (await shop.checkpoints()).committedPositions(
     "numbers",
   );
-  assertEquals([...offsets.keys()], [0]);
-  assertEquals(offsets.get(0)!.hold, undefined);
+  assertEquals(offsets.size, 0);
 });
 
 Deno.test("the threads of a plain producer can push fresh events out of order", async () => {
@@ -140,7 +131,6 @@ Deno.test("the threads of a plain producer can push fresh events out of order", 
   for (const number of [9, 1]) await push(number);
   await Promise.all([5, 10, 2, 8, 3, 7, 4, 6].map(push));
   assertEquals(shop.stored.sort((a, b) => a - b), range(10, 1));
-  assertEquals(shop.warned, []);
 });
 
 Deno.test("a sidecar drops a fresh event that is sent again, and says so", async () => {
@@ -161,222 +151,164 @@ Deno.test("a sidecar drops a fresh event that is sent again, and says so", async
   );
 });
 
-for (const place of places) {
-  Deno.test(`an overtaken producer at a ${place} is delivered and warned, unless it replays or has keys`, async () => {
-    await using shop = await startShop();
-    const old = await shop.producer(place), late = await shop.producer(place);
-    const keyed = await shop.producer(place);
-    const reader = await shop.producer(place, { replays: true });
-    await old.push(numbers(1, await offer(old)));
-    for (const each of [old, late, keyed, reader]) {
-      assertEquals(await offer(each), 2);
-    }
-    await old.push(numbers(2, 2));
-    await old.close();
-    assertEquals(
-      (await reader.push(numbers(1, 2)))[0]!.status,
-      AckStatus.Duplicate,
-    );
-    await reader.close();
-    const id = { sequenceNumber: 2n, idempotencyKey: Uint8Array.of(7) };
-    await keyed.push([{ id, json: 20 }]);
-    await keyed.close();
-    assertEquals([shop.stored.splice(0), shop.warned], [[1, 2, 3, 20], []]);
+/** The rows of one night, numbered from 1. */
+const night = (first: number, count = 2) =>
+  range(count, first).map((json, at) => ({
+    id: { sequenceNumber: BigInt(at + 1) },
+    json,
+  }));
 
-    for (const first of [2, 3, 2, 4, 4]) await late.push(numbers(1, first));
-    assertEquals(shop.stored, [2, 3, 4]);
-    // The client, the router and a sidecar each warn once.
-    assertEquals(
-      shop.warned,
-      Array(place === "router" ? 2 : 3).fill("numbers"),
+for (const place of places) {
+  Deno.test(`a used number fails its push at a ${place}, and both cures work`, async () => {
+    await using shop = await startShop();
+    const monday = await shop.producer(place);
+    await monday.push(night(10));
+    const repeats = await monday.push(night(10));
+    assert(repeats.every(({ status }) => status === AckStatus.Duplicate));
+    await assertRejects(() => monday.push(night(20)), PushError);
+    await monday.close();
+
+    const tuesday = await shop.producer(place);
+    const error = await assertRejects(
+      () => tuesday.push(night(20, 3)),
+      PushError,
     );
+    assertMatch(error.message, /2 of 3 .* without numbers.* replays: true/);
+    assertEquals(error.code, Code.FailedPrecondition);
+    await tuesday.push(error.records.map(({ payload }) => ({ payload })));
+    await tuesday.close();
+
+    const reader = await shop.producer(place, { replays: true });
+    const { duplicate } = await reader.pushAll(night(10));
+    assertEquals([shop.stored, duplicate], [[10, 11, 22, 20, 21], 2]);
+  });
+
+  Deno.test(`a log at a ${place} arrives whole after fresh events`, async () => {
+    await using shop = await startShop();
+    const web = await shop.producer("router");
+    await web.push([{ json: -1 }, { json: -2 }]);
+    await web.close();
+    const reader = await shop.producer(place, { replays: true });
+    await reader.push(numbers(3, await offer(reader)));
+    assertEquals(shop.stored, [-1, -2, 1, 2, 3]);
   });
 }
 
-Deno.test("an offered number is rejected, and not dropped, while its other producer is connected", async () => {
-  await using shop = await startShop();
-  const ann = await shop.source(), bob = await shop.source();
-  const first = await offer(bob);
-  await ann.push(numbers(2));
-  await offer(ann);
-  assertEquals(
-    (await bob.push(numbers(1, first)).catch(outcomesIn))[0]!.status,
-    AckStatus.Rejected,
-  );
+Deno.test("a record whose ack was lost is a duplicate, and no error", async () => {
+  await using setup = await RouterSetup.start();
+  await using proxy = new TcpProxy(Number(new URL(setup.url).port));
+  const stored: number[] = [];
+  await setup.sink("store", (record) => {
+    stored.push(numberOf(record));
+    proxy.cut();
+  });
+  await (await setup.admin()).createPipeline(line("store"));
+  await using source = await SourceClient.connect(proxy.url, "numbers");
+  const [{ status }] = await source.push(numbers(1));
+  assertEquals([status, stored], [AckStatus.Duplicate, [1]]);
 });
 
-for (const hasProxy of [false, true]) {
-  Deno.test(`two plain producers of the same offer are delivered${hasProxy ? ", with a connection for each call" : ""}`, async () => {
-    await using shop = await startShop();
-    const { connect } = shop;
-    const channels = [await connect(), await connect()], sourceId = "numbers";
-    for (const channel of channels) {
-      await channel.unary(checkpointService.methods.getSourceOffset, {
-        sourceId,
-      });
-    }
-    for (const { id, payload } of numbers(3)) {
-      const batch = { records: [{ id: { ...id, sourceId }, payload }] };
-      for (const channel of channels) {
-        await pushRaw(hasProxy ? await connect() : channel, { batch });
-      }
-    }
-    assertEquals([shop.stored, shop.warned], [[1, 1, 2, 2, 3, 3], [sourceId]]);
-  });
-}
-
-Deno.test("a producer that comes back is delivered although a fresh event has taken its number", async () => {
+Deno.test("a plain producer's settled number is not delivered again", async () => {
   await using shop = await startShop();
-  await using proxy = new TcpProxy(Number(new URL(shop.url).port));
-  await using away = await SourceClient.connect(proxy.url, "numbers");
-  await away.push(numbers(1, await offer(away)));
-  proxy.cut();
-  await until(async () => {
-    await using other = await shop.source();
-    return (await other.push([{ json: 0 }]))[0]!.id.sequenceNumber === 2n;
-  });
-  await away.push(numbers(1, 2));
-  assert(shop.stored.includes(2));
+  const channel = await shop.connect(), sourceId = "numbers";
+  const [{ id, payload }] = numbers(1);
+  const batch = { records: [{ id: { ...id, sourceId }, payload }] };
+  await channel.unary(checkpointService.methods.getSourceOffset, { sourceId });
+  await (await shop.source()).push(numbers(1));
+  await pushRaw(channel, { batch });
+  assertEquals(shop.stored, [1]);
 });
 
 for (const step of ["reset", "restore"]) {
-  Deno.test(`a producer is warned after a ${step}, also by a restarted router`, async () => {
+  Deno.test(`after a ${step}, only the same record gets the key of its number again`, async () => {
     await using shop = await startShop();
-    const run = async (): Promise<void> => {
-      await using source = await shop.source();
-      await source.push(numbers(1, await offer(source)));
-    };
     await using backups = await BackupClient.connect(shop.url);
-    await run();
-    await backups.create("monday");
-    await run();
-    assertEquals(shop.warned, []);
-    if (step === "restore") await backups.restore("monday");
-    else await (await shop.checkpoints()).resetOffset("numbers", 2n);
-    await shop.router.close();
-    await shop.boot(new URL(shop.url).host);
-    await run();
-    await run();
-    assertEquals([shop.stored, shop.warned.length], [[1, 2, 2, 3], 2]);
+    await backups.create("empty");
+    for (const first of [10, 20, 10]) {
+      await using source = await shop.source();
+      await source.push(night(first));
+      await source.close();
+      if (step === "restore") await backups.restore("empty");
+      else await (await shop.checkpoints()).resetToStart("numbers");
+      await shop.router.close();
+      await shop.boot(new URL(shop.url).host);
+    }
+    assertEquals([shop.stored.length, shop.keys.size], [6, 4]);
   });
-}
-
-Deno.test("fresh events take no numbers from a producer that reads a log", async () => {
-  await using shop = await startShop();
-  const reader = await shop.producer("router", { replays: true });
-  await reader.push(numbers(2));
-  await reader.close();
-  const other = await shop.source();
-  await other.push([{ json: 0 }]);
-  assertEquals([shop.stored, await offer(other)], [[1, 2, 0], 3]);
-});
-
-async function shopWithFreshEvents() {
-  const shop = await startShop();
-  await using web = await shop.producer("router");
-  await web.push([{ json: -1 }, { json: -2 }]);
-  return shop;
 }
 
 for (const place of places) {
-  Deno.test(`a log that is offered the offset of fresh events at a ${place} is warned if it pushes nothing`, async () => {
-    await using shop = await shopWithFreshEvents();
-    assertEquals(await offer(await shop.producer(place)), 3);
-    assertEquals(shop.skipped, []);
-    const reader = await shop.producer(place, { replays: true });
-    assertEquals(await offer(reader), 3);
-    assertEquals(shop.skipped.length, 1, "the program may exit at once");
-    await until(() => shop.skipped.length === 2);
-  });
-
-  Deno.test(`a log that copies all positions at a ${place} is warned if it closes without a push`, async () => {
-    await using shop = await shopWithFreshEvents();
-    const reader = await shop.producer(place, { replays: true });
-    assertEquals([...await reader.resumePositions()], [[0, 3n]]);
-    await reader.close();
-    assertEquals(shop.skipped.length, 2, "the router and the client");
-  });
-
-  Deno.test(`an empty log in another partition than fresh events at a ${place} is not warned`, async () => {
-    await using shop = await shopWithFreshEvents();
-    const reader = await shop.producer(place, { replays: true });
-    assertEquals((await reader.resumePositions()).get(1), undefined);
-    await reader.close();
-    assertEquals(shop.skipped, []);
-  });
-
-  Deno.test(`a log at a ${place} is not warned of fresh events before a reset`, async () => {
-    await using shop = await shopWithFreshEvents();
-    await using checkpoints = await CheckpointClient.connect(shop.url);
-    await checkpoints.resetToStart("numbers");
-    const reader = await shop.producer(place, { replays: true });
-    await reader.push(numbers(3, await offer(reader)));
-    await reader.close();
-    assertEquals([shop.stored, shop.skipped], [[-1, -2, 1, 2, 3], []]);
-  });
-
-  Deno.test(`a log in another partition than fresh events at a ${place} is not warned`, async () => {
-    await using shop = await shopWithFreshEvents();
-    const reader = await shop.producer(place, { replays: true });
-    await reader.resumePositions();
-    await reader.push({ id: { partition: 1, sequenceNumber: 1n }, json: 1 });
-    await reader.close();
-    assertEquals([shop.stored, shop.skipped], [[-1, -2, 1], []]);
-  });
-
-  Deno.test(`the first log that pushes after fresh events at a ${place} is warned`, async () => {
-    await using shop = await shopWithFreshEvents();
-    const reader = await shop.producer(place, { replays: true });
-    await reader.push(numbers(1, 3));
-    const processes = place === "router" ? 2 : 3;
-    await until(() => shop.skipped.length === processes);
-    await reader.close();
-    const next = await shop.producer(place, { replays: true });
-    await offer(next);
-    await next.close();
-    assertEquals([shop.stored, shop.skipped.length], [[-1, -2, 3], processes]);
+  Deno.test(`a numbered record at a ${place} keeps its key behind a changing transform, and as a dead letter`, async () => {
+    await using setup = await RouterSetup.start();
+    const keys: string[] = [];
+    let stamp = 0;
+    const transform = await setup.transform(
+      "stamp",
+      (it) => ({ ...it, json: stamp++ }),
+    );
+    const sink = await setup.sink("store", ({ id }) => {
+      if (keys.push(id!.idempotencyKey.toHex()) > 1) return;
+      throw Object.assign(new Error("no"), { permanent: true });
+    }, { capabilities: ["exactly_once"] });
+    await (await setup.admin()).createPipeline(line("stamp", "store"));
+    const startPod = () =>
+      setup.own(
+        new Sidecar({
+          sidecarId: "pod",
+          routers: setup.url,
+          grpcAddr: "127.0.0.1:0",
+          services: [
+            { name: "numbers", type: "source" },
+            { name: "stamp", type: "transform", url: transform.url },
+            { name: "store", type: "sink", url: sink.url, exactlyOnce: true },
+          ],
+        }),
+      ).start();
+    const url = place === "router"
+      ? setup.url
+      : `http://${(await startPod()).grpc}`;
+    await using source = await SourceClient.connect(url, "numbers");
+    await source.push(numbers(1));
+    await source.close();
+    await using letters = await DeadLetterClient.connect(setup.url);
+    await Array.fromAsync(letters.replay({ pipelineId: "line" }));
+    await (await setup.checkpoints()).resetToStart("numbers");
+    await using again = await SourceClient.connect(setup.url, "numbers");
+    await again.push(numbers(1));
+    assertEquals([keys.length, new Set(keys).size], [3, 1]);
   });
 }
 
-Deno.test("a log is warned of fresh events that go on through a reset", async () => {
-  await using shop = await startShop();
-  await using checkpoints = await CheckpointClient.connect(shop.url);
-  const web = await shop.producer("router");
-  await web.push({ json: -1 });
-  await checkpoints.resetToStart("numbers");
-  await web.push({ json: -2 });
-  await web.close();
-  const reader = await shop.producer("router", { replays: true });
-  assertEquals(await offer(reader), 3);
-  await reader.close();
-  assertEquals(shop.skipped.length, 2);
-});
-
-Deno.test("a log with its own source arrives whole beside fresh events", async () => {
-  await using shop = await shopWithFreshEvents();
-  await (await shop.admin()).apply({
-    id: "backfill",
+Deno.test("a consumer behind a sidecar gets the key that it gets at a router", async () => {
+  await using setup = await RouterSetup.start();
+  await (await setup.admin()).apply({
+    id: "line",
     enabled: true,
-    stages: [{ id: "in", source: "old" }, { id: "out", sink: "store" }],
+    stages: [{ id: "in", source: "numbers" }, { id: "out", ...pulled }],
     edges: ["in -> out"],
   });
-  await using reader = await SourceClient.connect(shop.url, "old", {
-    replays: true,
-  });
-  assertEquals(await offer(reader), 1);
-  await reader.push({ id: { sequenceNumber: 1n }, json: 1 });
-  assertEquals([shop.stored, shop.skipped], [[-1, -2, 1], []]);
-});
-
-Deno.test("a log that begins to set replays is not warned of its own numbers", async () => {
-  await using shop = await startShop();
-  const old = await shop.producer("router");
-  await old.push({ id: { sequenceNumber: 1n, idempotencyKey: "a" }, json: 1 });
-  await old.close();
-  const reader = await shop.producer("router", { replays: true });
-  await reader.push(numbers(1, await offer(reader)));
-  await reader.close();
-  assertEquals([shop.stored, shop.skipped], [[1, 2], []]);
+  const sidecar = setup.own(
+    new Sidecar({
+      sidecarId: "pod",
+      routers: setup.url,
+      grpcAddr: "127.0.0.1:0",
+      services: [{ name: "numbers", type: "source" }],
+    }),
+  );
+  const { grpc } = await sidecar.start();
+  await using consumer = await Consumer.connect(setup.url);
+  const keys: string[] = [];
+  for (const url of [`http://${grpc}`, setup.url]) {
+    await using source = await SourceClient.connect(url, "numbers");
+    const pushed = source.push(numbers(1));
+    const batch = (await consumer.next())!;
+    keys.push(batch.records[0].id!.idempotencyKey.toHex());
+    await consumer.acknowledge(batch);
+    await pushed;
+    await source.close();
+    await (await setup.checkpoints()).resetToStart("numbers");
+  }
+  assertEquals(keys[0], keys[1]);
 });
 
 Deno.test("bad traits are refused with their field", async () => {

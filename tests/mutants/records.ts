@@ -196,32 +196,67 @@ export const recordMutants: readonly Mutant[] = [{
     to: "this.#pipelines.set(pipeline);",
   }],
 }, {
-  name:
-    "producers: flow drops an offered number that another producer has used",
+  name: "producers: client takes a used number for a repeat",
   job: "integration/producers",
-  filter: "an overtaken producer",
+  filter: "both cures",
   edits: [{
-    file: "lib/records/flow/acks/partition_window.ts",
-    from: " && !isNew",
+    file: "clients/push_ledger.ts",
+    from: "this.#sent?.mayBeRepeat(record) === false",
+    to: "false",
+  }],
+}, {
+  name: "producers: client takes its own repeat for a used number",
+  job: "integration/producers",
+  filter: "both cures",
+  edits: [{
+    file: "clients/push_ledger.ts",
+    from: "this.#sent?.noteSettled(record)",
+    to: "{}",
+  }],
+}, {
+  name: "producers: client fails a record whose ack was lost",
+  job: "integration/producers",
+  filter: "ack was lost",
+  edits: [{
+    file: "clients/push_ledger.ts",
+    from: "this.#noteUnanswered();",
     to: "",
   }],
 }, {
-  name: "producers: flow drops an offered number beside a connected producer",
+  name: "producers: a new record gets the key of a used number",
   job: "integration/producers",
-  filter: "is rejected",
+  filter: "only the same record",
   edits: [{
-    file: "lib/records/flow/admission/admission.ts",
-    from: "turns!.isOffered(window) ||",
+    file: "lib/records/flow/admission/source_session.ts",
+    from: "isPushed && !replays",
+    to: "false",
+  }],
+}, {
+  name: "producers: a dead letter forgets the checksum of its key",
+  job: "integration/producers",
+  filter: "as a dead letter",
+  edits: [{
+    file: "lib/records/flow/admission/stage_entry.ts",
+    from: "batch.checksums = entry.checksums;",
     to: "",
   }],
 }, {
-  name: "producers: router forgets its offer to a plain producer",
+  name: "producers: a sidecar hands a record over without its checksum",
   job: "integration/producers",
-  filter: "two plain",
+  filter: "a consumer behind",
   edits: [{
-    file: "lib/router/handlers/checkpoint_handler.ts",
-    from: "if (!untracked)",
-    to: "if (false)",
+    file: "lib/records/flow/calls/relay_call.ts",
+    from: "if (!lacksKeys) return undefined;",
+    to: "return undefined;",
+  }],
+}, {
+  name: "producers: fresh events take the numbers of a log",
+  job: "integration/producers",
+  filter: "after fresh events",
+  edits: [{
+    file: "clients/fresh_events.ts",
+    from: "const partition = this.#partition;",
+    to: "const partition = 0;",
   }],
 }, {
   name: "producers: sidecar accepts a record that it drops",
@@ -242,56 +277,13 @@ export const recordMutants: readonly Mutant[] = [{
     to: "if (false)",
   }],
 }, {
-  name: "producers: restore forgets the numbers of producers",
-  job: "integration/producers",
-  filter: "a producer is warned after",
-  edits: [{
-    file: "lib/router/handlers/backup_handler.ts",
-    from: ", turnKeysPrefix]",
-    to: "]",
-  }],
-}, {
-  name: "producers: a restored disk offers its numbers without a warning",
-  job: "integration/producer_kills",
-  edits: [{
-    file: "lib/router/producers/stored_turns.ts",
-    from: ' + (restore?.checkpointId ?? "")',
-    to: "",
-  }],
-}, {
-  name: "producers: a disk from before the first push gives no warning",
-  job: "integration/producer_kills",
-  edits: [{
-    file: "lib/router/producers/turn_decision.ts",
-    from: "return mayLackTurn ?",
-    to: "return false ?",
-  }],
-}, {
   name: "producers: flow drops a fresh event that another thread has overtaken",
   job: "integration/producers",
   filter: "out of order",
   edits: [{
-    file: "lib/records/flow/admission/stream_turns.ts",
-    from: "window.isFresh && !this.#traits.findsNumbers",
+    file: "lib/records/flow/admission/admission.ts",
+    from: "!inputs.areFreshInOrder",
     to: "false",
-  }],
-}, {
-  name: "producers: a log skips the numbers of fresh events without a warning",
-  job: "integration/producers",
-  filter: "offset of fresh events",
-  edits: [{
-    file: "lib/router/producers/turn_decision.ts",
-    from: "freshEventsEpoch: BigInt(past.epoch)",
-    to: "freshEventsEpoch: undefined",
-  }],
-}, {
-  name: "producers: a new cluster trusts the offsets of a backup",
-  job: "lib/router/handlers/backup_handler",
-  filter: "founded again",
-  edits: [{
-    file: "lib/router/handlers/backup_handler.ts",
-    from: "await noteRestore(replicated, signal);",
-    to: "",
   }],
 }, {
   name: "producers: client closes before its offset is stored",
@@ -300,22 +292,6 @@ export const recordMutants: readonly Mutant[] = [{
     file: "clients/push_connection.ts",
     from: "await inTime(pushCloseMs, this.#pushing!);",
     to: "",
-  }],
-}, {
-  name: "producers: router trusts the offset of a turn without an end",
-  job: "lib/router/producers/turn_decision",
-  edits: [{
-    file: "lib/router/producers/turn_decision.ts",
-    from: "last.isOpen ? doubts",
-    to: "false ? doubts",
-  }],
-}, {
-  name: "producers: router trusts a producer's offset after a recovery",
-  job: "lib/router/producers/turn_decision",
-  edits: [{
-    file: "lib/router/producers/turn_decision.ts",
-    from: "if (last.clusterId !== clusterId)",
-    to: "if (false)",
   }],
 }, {
   name: "flow keeps a batch that arrives after the end of its stream",

@@ -133,6 +133,8 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.sidecar.HeartbeatResponse",
     // The address under which a service of a pod has registered.
     "conveyor.sidecar.PodReplica",
+    // The checksums for idempotency keys.
+    "conveyor.sidecar.ReceiveRecordsRequest",
     "conveyor.sidecar.RegisterSidecarRequest",
     "conveyor.sidecar.RegisterSidecarResponse",
     "conveyor.sidecar.RouterSources",

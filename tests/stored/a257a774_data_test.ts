@@ -11,7 +11,7 @@ import { storedIdentity } from "../../lib/metadata/store/stored_identity.ts";
 import { liftedState } from "../../lib/mirror/backfill/floor.ts";
 import { firstState } from "../../lib/mirror/backfill/progress.ts";
 import { mirrorGapCommits } from "../../lib/mirror/limits.ts";
-import { isOfLog } from "../../lib/router/producers/stored_turns.ts";
+import { turnKeysPrefix } from "../../lib/router/handlers/checkpoint_handler.ts";
 import { remainsOf } from "../../lib/router/recovery/remains.ts";
 import { runServer } from "../fixtures/process/server_process.ts";
 import { linesOf, push, query } from "../fixtures/releases/pipelines.ts";
@@ -84,12 +84,9 @@ Deno.test("a backup of release a257a774", (t) =>
 
 Deno.test("a data directory of release a257a774", (t) =>
   inWritten("a257a774/router", async (cwd) => {
-    await t.step("knows the partition of a producer with a log", async () => {
+    await t.step("has the stored turns of its producers", async () => {
       const { state } = await remainsIn(`${cwd}/data`);
-      assertEquals([0, 1].map((it) => isOfLog(state, "orders", it)), [
-        false,
-        true,
-      ]);
+      assertEquals(state.checkpoints.under(turnKeysPrefix).length > 0, true);
     });
 
     await Deno.remove(`${cwd}/pipelines/served.yaml`);
@@ -116,13 +113,12 @@ Deno.test("a data directory of release a257a774", (t) =>
     });
 
     await t.step(
-      "is a copy, so a producer is warned of its numbers",
+      "lets a producer go on at its offset",
       async () => {
         await using source = await SourceClient.connect(router.url, "orders");
         const sequenceNumber = (await source.resumePositions()).get(0)!;
         assertEquals(sequenceNumber, 2n);
         await source.push([{ id: { sequenceNumber }, json: { id: 3 } }]);
-        await router.process.line("may have been used");
       },
     );
 

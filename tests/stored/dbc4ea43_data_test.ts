@@ -3,7 +3,7 @@
  * files that the release wrote (see fixtures/releases/dbc4ea43/write.ts), and gets more input.
  */
 import { assertEquals, assertRejects } from "@std/assert";
-import { AdminClient, DeadLetterClient, SourceClient } from "@conveyor/grpc";
+import { AdminClient, DeadLetterClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { noteKey } from "../../lib/hosting/stages/gap_checkpoints.ts";
 import {
@@ -33,15 +33,6 @@ async function checkState(
     for (const id of ["keyed", "named", "patient"]) {
       assertEquals(await said(router, "get", id), written(id));
     }
-  });
-
-  await t.step("knows that an offset counts fresh events", async () => {
-    await using log = await SourceClient.connect(url, "named", {
-      replays: true,
-    });
-    (await log.resumePositions()).get(0);
-    const warns = (line: string) => line.includes("counts fresh events");
-    await untilEqual(router, () => router.process.lines.some(warns), true);
   });
 
   await t.step("knows the source that a table has counted", async () => {

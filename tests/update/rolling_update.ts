@@ -102,7 +102,9 @@ async function updateCluster(release: string): Promise<number> {
   });
   await using admin = await AdminClient.connect(urls);
   await admin.createPipeline(line("store"));
-  await using source = await SourceClient.connect(urls, "numbers");
+  await using source = await SourceClient.connect(urls, "numbers", {
+    replays: true,
+  });
   const pushing = source.pushAll(load.records(), {
     onOutcome: ({ id, status }) => {
       if (status !== AckStatus.Rejected) load.acked.add(id!.sequenceNumber!);
@@ -146,7 +148,9 @@ async function repeatFirstRecord(cluster: RouterCluster): Promise<void> {
   await said(cluster, "disable", "line");
   await said(cluster, "offsets", "reset", "numbers", "--to", "0", "--yes");
   await said(cluster, "enable", "line");
-  await using source = await SourceClient.connect(cluster.urls, "numbers");
+  await using source = await SourceClient.connect(cluster.urls, "numbers", {
+    replays: true,
+  });
   await source.push([{ id: { sequenceNumber: 1n }, payload }]);
 }
 

@@ -114,11 +114,6 @@ export const recordCommands: readonly Command[] = [
       },
       ...inputFlags,
       {
-        name: "partition",
-        value: "P",
-        help: "partition of the source (default: 0)",
-      },
-      {
         name: "fail-on-dead-letters",
         help: "exit with 1 if a record becomes a dead letter",
       },

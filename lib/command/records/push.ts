@@ -1,15 +1,9 @@
 /** `push`: sends the lines of a file as records of a source, and waits until they are settled. */
 import process from "node:process";
 import { abortable } from "../../base/abortable.ts";
-import {
-  asConveyorError,
-  Code,
-  ConveyorError,
-  quote,
-} from "../../base/errors.ts";
+import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { runInDeno } from "../../cli/deno_launcher.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
-import { sourceIdLabel } from "../../metadata/state/pull_shares.ts";
 import type { Stage } from "../../../proto/messages/router.ts";
 import { AckStatus } from "../../../proto/messages/source.ts";
 import { ackWaitsOf } from "../../../clients/ack_waits.ts";
@@ -19,7 +13,6 @@ import { recordBytes } from "../../../clients/record_bytes.ts";
 import type { Call } from "../command.ts";
 import { LetterReasons, lettersText } from "../letters/letter_reasons.ts";
 import type { Session } from "../session.ts";
-import { partitionOf } from "../sources/offsets.ts";
 import { PushedLetters } from "./pushed_letters.ts";
 import { type InputRecord, needsDeno, readRecords } from "./record_input.ts";
 import { sourceReading } from "./source_reading.ts";
@@ -27,28 +20,15 @@ import { sourceReading } from "./source_reading.ts";
 /** Stops reading at the first line that is rejected, or that `readRecords` refuses. */
 export async function push(call: Call): Promise<void> {
   const { words, flags, session, say, fail } = call;
-  const id = { partition: partitionOf(flags) };
   const path = flags.text("file") ?? "-";
   if (await needsDeno(path, flags)) process.exit(await runInDeno());
-  const { connector, address } = await stageOf(session, words[0]!) ?? {};
+  const { connector } = await stageOf(session, words[0]!) ?? {};
   const input = readRecords(
     path,
     flags,
     connector && sourceReading(connector),
     call.note,
   );
-  if (
-    id.partition === undefined &&
-    (connector || address || await hasService(session, words[0]!))
-  ) {
-    throw new ConveyorError(
-      Code.FailedPrecondition,
-      `Cannot push to ${
-        quote(words[0])
-      }: the source numbers its own records, and its next ` +
-        "ones would count as duplicates; add a source stage, or name an unused --partition",
-    );
-  }
   await using source = await session.source(words[0]!);
   const letters = await PushedLetters.start(session);
   if (flags.isSet("fail-on-dead-letters")) letters.requireRight();
@@ -59,7 +39,7 @@ export async function push(call: Call): Promise<void> {
   let unreadable: string | undefined;
   const send = async (chunk: readonly InputRecord[]): Promise<void> => {
     const outcomes = await source.push(
-      chunk.map(({ record }) => ({ ...record, id })),
+      chunk.map(({ record }) => record),
     ).catch(outcomesIn);
     letters.add(outcomes);
     for (const [at, { status, error }] of outcomes.entries()) {
@@ -122,20 +102,6 @@ async function reportLetters(
   ].join("\n");
   if (mustFail) fail(new ConveyorError(Code.Aborted, text));
   else note(text);
-}
-
-/** True if a registered service has this source id, as far as the caller may know. */
-async function hasService(
-  session: Session,
-  sourceId: string,
-): Promise<boolean> {
-  await using registry = await session.registry();
-  const services = await registry.listServices({ includeUnhealthy: true })
-    .catch(noneIfDenied);
-  const ids = services.map(({ identity, metadata }) =>
-    metadata?.labels[sourceIdLabel] ?? identity?.serviceId
-  );
-  return ids.includes(sourceId);
 }
 
 /** The stage that has this source id, as far as the caller may know. */

@@ -8,15 +8,21 @@ import type { Timestamp } from "../../../proto/messages/google.ts";
 import type { RecordOutcome } from "../../../clients/push_ledger.ts";
 import type { Session } from "../session.ts";
 
+interface PushedRange {
+  readonly sourceId: string;
+  readonly partition: number;
+  first: bigint;
+  last: bigint;
+}
+
 export class PushedLetters {
   readonly #session: Session;
   /** By router, the time of its latest dead letter before the push. Clocks can differ. */
   readonly #newest = new Map<string, Timestamp | undefined>();
   /** Why the dead letters cannot be read. The role of a source may not read them. */
   #failure: unknown;
-  #sourceId: string | undefined;
-  /** The pushed numbers by partition. A push moves to another partition if it meets a second producer. */
-  readonly #ranges = new Map<number, { first: bigint; last: bigint }>();
+  /** The ids of the pushed records. They are all in one fresh partition. */
+  #pushed: PushedRange | undefined;
 
   private constructor(session: Session) {
     this.#session = session;
@@ -43,25 +49,23 @@ export class PushedLetters {
   /** The numbers of a push only rise, but its acks can come in any order. */
   add(outcomes: readonly RecordOutcome[]): void {
     for (const { id } of outcomes) {
-      const { sourceId, partition = 0, sequenceNumber: number = 0n } = id;
-      const range = this.#ranges.get(partition);
-      this.#sourceId = sourceId;
-      if (!range) this.#ranges.set(partition, { first: number, last: number });
-      else if (number < range.first) range.first = number;
-      else if (number > range.last) range.last = number;
+      const { sourceId = "", partition = 0, sequenceNumber: number = 0n } = id;
+      this.#pushed ??= { sourceId, partition, first: number, last: number };
+      if (number < this.#pushed.first) this.#pushed.first = number;
+      if (number > this.#pushed.last) this.#pushed.last = number;
     }
   }
 
   async *list(): AsyncGenerator<DeadLetter> {
-    if (this.#ranges.size === 0) return;
+    const range = this.#pushed;
+    if (range === undefined) return;
     if (this.#failure) throw this.#failure;
     for (const [router, failedFrom] of this.#newest) {
       await using letters = await this.#session.letters(router);
       for await (const letter of letters.list({ failedFrom })) {
         const id = (letter.sourceRecord ?? letter.record)?.id;
-        const range = id && this.#ranges.get(id.partition);
         if (
-          range && id.sourceId === this.#sourceId &&
+          id?.sourceId === range.sourceId && id.partition === range.partition &&
           id.sequenceNumber >= range.first && id.sequenceNumber <= range.last
         ) yield letter;
       }

@@ -228,6 +228,7 @@ export function letterOf(letter: DeadLetter): FailedRecord {
     ...letter.sourceRecord &&
       { sourceRecord: recordCodec.encode(letter.sourceRecord) },
     ...letter.sentTo?.length && { sentTo: letter.sentTo },
+    ...letter.checksum && { checksum: letter.checksum },
     pipelineId: requiredString("letters.pipeline_id", letter.pipelineId),
     stageId: requiredString("letters.stage_id", letter.stageId),
     lineage: integerOption("letters.lineage", letter.lineage, 0, 0),

@@ -29,6 +29,8 @@ export interface KeptLetter extends LetterHead {
   readonly sourceRecord?: Uint8Array;
   /** As in `FailedRecord`. */
   readonly sentTo?: readonly string[];
+  /** As in `FailedRecord`. */
+  readonly checksum?: number;
   /** The node that stores it. */
   readonly nodeId: number;
 }

@@ -32,11 +32,12 @@ export function encodeLetter(
 
 /** The DeadLetter with all that a replay needs, for a file. */
 export function wholeLetter(letter: KeptLetter): DeadLetter {
-  const { sourceRecord, sentTo = [] } = letter;
+  const { sourceRecord, sentTo = [], checksum } = letter;
   return {
     ...message.decode(encodeLetter(letter, Infinity)),
     ...sourceRecord && { sourceRecord: recordCodec.decode(sourceRecord) },
     sentTo: [...sentTo],
+    ...checksum && { checksum },
   };
 }
 

@@ -313,7 +313,13 @@ export class LetterReplay {
 function replayOf(letter: MendedLetter, fromSource: boolean): Replay {
   const { id: letterId, pipelineId, attempts, firstFailureMs } = letter;
   const { record, sourceRecord, lineage, stageId, goal, sentTo } = letter;
-  const history = { letterId, pipelineId, attempts, firstFailureMs };
+  const history = {
+    letterId,
+    pipelineId,
+    attempts,
+    firstFailureMs,
+    ...letter.checksum && { checksum: letter.checksum },
+  };
   if (!fromSource) {
     return {
       ...history,

@@ -30,7 +30,13 @@ export async function lettersOf(
       signal.throwIfAborted();
       const letter = await store.get(indexed.id);
       if (letter === undefined) continue;
-      const { record, sourceRecord: _, sentTo: _sentTo, ...head } = letter;
+      const {
+        record,
+        sourceRecord: _,
+        sentTo: _sentTo,
+        checksum: _checksum,
+        ...head
+      } = letter;
       indexed.numberHash = numberHashOf(record);
       const ids = idsOf(record);
       if (ids && isIt(ids, 0)) found.push(head);

@@ -1,8 +1,8 @@
 // Pure: no I/O, no clock, no randomness.
 /**
- * Stores what a replay needs beside the record of a dead letter: the stages that have the record, and then the source's
- * record. They are the last fields of the stored record, with numbers that protobuf reserves, so no Record can ever
- * have them. A stored dead letter can lack each of these fields.
+ * Stores what a replay needs beside the record of a dead letter: the source's checksum, the stages that have the
+ * record, and then the source's record. They are the last fields of the stored record, with numbers that protobuf
+ * reserves, so no Record can ever have them. A stored dead letter can lack each of these fields.
  */
 import { FieldReader } from "../../../proto/field_reader.ts";
 import { WireError } from "../../../proto/wire.ts";
@@ -12,20 +12,22 @@ import type { FailedRecord } from "../flow/ports.ts";
 /** The records of a dead letter. */
 export type LetterRecords = Pick<
   FailedRecord,
-  "record" | "sourceRecord" | "sentTo"
+  "record" | "sourceRecord" | "sentTo" | "checksum"
 >;
 
+const checksumTag = 19_997 << 3 | 5;
 const sentToTag = 19_998 << 3 | 2;
 const sourceTag = 19_999 << 3 | 2;
 const decoder = new TextDecoder();
 
 /** The bytes to store. */
 export function joinRecords(
-  { record, sourceRecord, sentTo }: LetterRecords,
+  { record, sourceRecord, sentTo, checksum }: LetterRecords,
 ): Uint8Array {
-  if (sourceRecord === undefined && sentTo === undefined) return record;
+  if ((sourceRecord ?? sentTo ?? checksum) === undefined) return record;
   const bytes = record.length + (sourceRecord?.length ?? 0);
-  const writer = new WireWriter(bytes + 16).raw(record);
+  const writer = new WireWriter(bytes + 24).raw(record);
+  if (checksum) writer.uint32(checksumTag).fixed32(checksum);
   for (const id of sentTo ?? []) writer.uint32(sentToTag).string(id);
   if (sourceRecord) writer.uint32(sourceTag).bytes(sourceRecord);
   return writer.finish();
@@ -36,6 +38,7 @@ export function splitRecords(stored: Uint8Array): LetterRecords {
   const reader = new FieldReader(stored);
   const sentTo: string[] = [];
   let sourceRecord: Uint8Array | undefined;
+  let checksum: number | undefined;
   let end = 0;
   try {
     while (reader.pos < reader.end) {
@@ -48,8 +51,11 @@ export function splitRecords(stored: Uint8Array): LetterRecords {
       reader.skipValue(tag);
       if (tag === sentToTag) {
         sentTo.push(decoder.decode(stored.subarray(start, reader.pos)));
+      } else if (tag === checksumTag) {
+        checksum = reader.view.getUint32(start, true);
       } else {
         end = reader.pos;
+        checksum = undefined;
         sentTo.length = 0;
       }
     }
@@ -62,5 +68,6 @@ export function splitRecords(stored: Uint8Array): LetterRecords {
     record: stored.subarray(0, end),
     ...sourceRecord && { sourceRecord },
     ...sentTo.length > 0 && { sentTo },
+    ...checksum && { checksum },
   };
 }

@@ -1,8 +1,4 @@
 /** The state and the ports that all parts of a flow share. */
-import type {
-  NoteTurnRequest,
-  NoteTurnResponse,
-} from "../../../proto/messages/checkpoint.ts";
 import type { SentOn } from "../pipeline/replay_routes.ts";
 import type { CompiledStage, Effect } from "../pipeline/types.ts";
 import type { RecordView } from "../../../proto/record_view.ts";
@@ -92,10 +88,6 @@ export interface FlowPorts {
   readonly producers?: ProducersPort;
   /** Without this port, the flow has the whole rate of each stage. */
   readonly rates?: RatesPort | undefined;
-  /** Stores a step of a turn, or rejects within seconds. Resolves with undefined if the cluster stores no such turn. */
-  readonly noteTurn?: (
-    request: NoteTurnRequest,
-  ) => Promise<NoteTurnResponse | undefined>;
   /** Undefined if tracing is off. */
   readonly spans?: SpanPort | undefined;
   /** Writes a warning to the log. @default that of the process */

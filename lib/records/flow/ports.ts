@@ -210,6 +210,8 @@ export interface FailedRecord {
   readonly sourceRecord?: Uint8Array;
   /** The ids of the next stages that have the record. Only set if a condition has failed, and other edges took it. */
   readonly sentTo?: readonly string[];
+  /** The `contentChecksum` of the source's record. Only set if its producer may use a number again. */
+  readonly checksum?: number;
   /** Identifies the record among those that were made of the same source record. */
   readonly lineage: number;
   readonly pipelineId: string;

@@ -56,13 +56,7 @@ export class EventCalls {
       granted: () => {},
       pressed: () => {},
     }, { producerId, isUnary: true });
-    this.#session.turns!.declare({
-      freshPartition: partition,
-      replays: false,
-      resumed: false,
-      rewinds: 0,
-      findsNumbers: false,
-    });
+    this.#session.traits = { freshPartition: partition };
   }
 
   /** False before the first call has entered the flow. */

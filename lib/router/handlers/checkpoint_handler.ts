@@ -4,10 +4,9 @@
  * Reads are linearizable, so a source that asks any node where to resume misses no confirmed
  * commit.
  */
-import {
-  type CheckpointServiceMethods,
-  type SkipRefusedRecordsRequest,
-  TurnStep,
+import type {
+  CheckpointServiceMethods,
+  SkipRefusedRecordsRequest,
 } from "../../../proto/messages/checkpoint.ts";
 import type { Watermark } from "../../../proto/messages/common.ts";
 import { abortable } from "../../base/abortable.ts";
@@ -34,12 +33,6 @@ import { progressName } from "../../records/flow/admission/progress_name.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
 import { shareKeysPrefix } from "../../records/pull/stored_share.ts";
 import { gapKeysPrefix } from "../../hosting/stages/gap_checkpoints.ts";
-import { offeredPartitionsMax } from "../../records/limits.ts";
-import { doubts } from "../../records/flow/admission/offers.ts";
-import {
-  partitionOfFreshEvents,
-  turnKeysPrefix,
-} from "../producers/stored_turns.ts";
 import { audit } from "./audit.ts";
 import { GlobalWatermark } from "./global_watermark.ts";
 import { bySource, holdsIn } from "./offset_maps.ts";
@@ -51,10 +44,11 @@ import {
 } from "./source_offsets_answer.ts";
 import { SourceResets } from "./source_resets.ts";
 
+/** Begins the service ids of checkpoints that routers of 0.1.3 write and read. */
+export const turnKeysPrefix = "conveyor-turns/";
+
 /** The flow that has the offsets. */
-export type OffsetsPort =
-  & Pick<Flow, "commitOffsets" | "resumesAt">
-  & Partial<Pick<Flow, "turns">>;
+export type OffsetsPort = Pick<Flow, "commitOffsets" | "resumesAt">;
 
 /** The sidecars of the cluster, which can also hold offsets back. */
 export interface HoldingSidecars {
@@ -122,38 +116,22 @@ export class CheckpointHandler implements CheckpointHandlers {
     return {};
   };
 
-  noteTurn: CheckpointHandlers["noteTurn"] = (request) => {
-    requiredString("source_id", request.sourceId);
-    if (!request.step || !(request.step in TurnStep)) {
-      throw invalidArgument("step", "must be a step of a turn", request.step);
-    }
-    return this.#flow.turns?.relay(request) ?? {};
-  };
+  /** A sidecar of 0.1.3 repeats this call until it gets an answer. */
+  noteTurn: CheckpointHandlers["noteTurn"] = () => ({});
 
   getSourceOffset: CheckpointHandlers["getSourceOffset"] = async (
-    { sourceId, partition, pipelineId, includeCursors, untracked, replays },
-    { signal, peer },
+    { sourceId, partition, pipelineId, includeCursors },
+    { signal },
   ) => {
     requiredString("source_id", sourceId);
     const name = progressName(sourceId, pipelineId);
-    const offered = new Map<number, bigint>();
     const state = await this.#stateWithAcks(name, signal);
-    // A log that is shorter than the offset pushes nothing, so its first push cannot give this warning.
-    const fresh = replays ? partitionOfFreshEvents(state, name) : undefined;
-    if (fresh !== undefined && fresh === partition) {
-      this.#flow.turns?.warnOfSkips(name, doubts.fresh(fresh));
-    }
     const question: OffsetQuestion = {
       state,
-      partitionOfFreshEvents: fresh,
       name,
       includeCursors,
-      resumesAt: (each, next) => {
-        this.#flow.resumesAt(name, each, next);
-        if (offered.size < offeredPartitionsMax) offered.set(each, next);
-      },
+      resumesAt: (each, next) => this.#flow.resumesAt(name, each, next),
     };
-    if (!untracked) this.#flow.turns?.offers.add(name, peer, offered);
     return partition === undefined
       ? answerForSource(question, signal)
       : answerForPartition(question, partition);

@@ -78,11 +78,6 @@ export function pushTroubleMessage(reason: string): Uint8Array {
   return codec.encode({ trouble: { reason } });
 }
 
-/** Writes why offered numbers may have been used. */
-export function pushWarningMessage(usedNumbers: string): Uint8Array {
-  return codec.encode({ usedNumbers });
-}
-
 /** Writes the answer to records from another process, once each has a result. */
 export function receivedMessage(intake: InboundBatch): Uint8Array {
   const { count, ids, outcomes, reasons } = intake;
@@ -106,6 +101,7 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
     let stageId = "";
     let [start, end] = [0, 0];
     const lineages: number[] = [];
+    const checksums: number[] = [];
     const traceparents = new Map<number, string>();
     let isReplay = false;
     while (reader.pos < reader.end) {
@@ -119,6 +115,9 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
       } else if (tag === lineagesTag) {
         const last = reader.delimited();
         while (reader.pos < last) lineages.push(reader.double());
+      } else if (tag === checksumsTag) {
+        const last = reader.delimited();
+        while (reader.pos < last) checksums.push(reader.uint32());
       } else if (tag === replayedTag) {
         reader.bytes();
         isReplay = true;
@@ -133,6 +132,7 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
       start,
       end,
       lineages: lineages.length === 0 ? undefined : Float64Array.from(lineages),
+      ...checksums.length > 0 && { checksums: Uint32Array.from(checksums) },
       isReplay,
       ...traceparents.size > 0 && { traceparents },
     };
@@ -145,6 +145,7 @@ export function handoverIn(bytes: Uint8Array): ReceivedHandover {
 const lineagesTag = 20 << 3 | 2;
 const replayedTag = 21 << 3 | 2;
 const traceparentsTag = 22 << 3 | 2;
+const checksumsTag = 23 << 3 | 2;
 
 /** Reads an entry of a map from numbers to texts. */
 function entryIn(bytes: Uint8Array): [number, string] {

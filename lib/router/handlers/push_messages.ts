@@ -45,8 +45,3 @@ export function pressureMessage(
   const resumeAfterMs = pause ? BigInt(pauseMs) : 0n;
   return codec.encode({ backpressure: { level, pause, resumeAfterMs } });
 }
-
-/** Writes why offered numbers may have been used. */
-export function warningMessage(usedNumbers: string): Uint8Array {
-  return codec.encode({ usedNumbers });
-}

@@ -55,12 +55,12 @@ export interface PushWire {
   readonly pressed: (
     ...pressure: Parameters<SourceListener["pressed"]>
   ) => Uint8Array;
-  readonly warned: (reason: string) => Uint8Array;
 }
 
-export type PushCall =
-  & Pick<CallContext, "signal" | "answersPing" | "takeOverSourceIds">
-  & Partial<Pick<CallContext, "peer">>;
+export type PushCall = Pick<
+  CallContext,
+  "signal" | "answersPing" | "takeOverSourceIds"
+>;
 
 /** The messages of all streams that wait for `caughtUp`. */
 let catchingUpBytes = 0;
@@ -76,8 +76,6 @@ export class PushReceiver implements SourceListener {
   readonly #answersPing: NonNullable<CallContext["answersPing"]>;
   readonly #onAbort = (): void => this.close();
   #closed = false;
-  /** A producer without traits may not know the message of a warning. */
-  #hasTraits = false;
   /** Bytes of answers that wait for a commit. */
   #lateBytes = 0;
   /** Wakes the loop that waits for room or for the last ack. */
@@ -95,11 +93,10 @@ export class PushReceiver implements SourceListener {
     call: PushCall,
     caughtUp: () => Promise<void> = () => Promise.resolve(),
   ) {
-    const { signal, answersPing, peer = "" } = call;
+    const { signal, answersPing } = call;
     this.#requireSource = call.takeOverSourceIds?.();
     this.#wire = wire;
     this.#session = open(this);
-    this.#session.peer = peer;
     this.#signal = signal;
     this.#caughtUp = caughtUp;
     this.#answersPing = answersPing ?? (() => Promise.resolve(true));
@@ -140,10 +137,6 @@ export class PushReceiver implements SourceListener {
 
   pressed: SourceListener["pressed"] = (...pressure) =>
     this.answers.put(this.#wire.pressed(...pressure));
-
-  warned = (reason: string): void => {
-    if (this.#hasTraits) this.answers.put(this.#wire.warned(reason));
-  };
 
   requireSources: NonNullable<SourceListener["requireSources"]> = (ids) => {
     if (this.#requireSource) ids.eachSourceId(this.#requireSource);
@@ -216,8 +209,7 @@ export class PushReceiver implements SourceListener {
         throw invalidArgument("traits.fresh_partition", rule, freshPartition);
       }
     }
-    this.#hasTraits = true;
-    this.#session.turns!.declare(traits);
+    this.#session.traits = traits;
   }
 
   /** Whether there is room for another batch and its answers. */

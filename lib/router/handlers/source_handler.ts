@@ -13,19 +13,13 @@ import { requiredString } from "../../base/options.ts";
 import type { CallContext, Handlers } from "../../net/rpc/handler.ts";
 import { progressName } from "../../records/flow/admission/progress_name.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
-import type { ClusterProducers } from "./data_plane_handler.ts";
 import { batchIn, readable } from "./batch_in.ts";
-import {
-  ackMessage,
-  grantMessage,
-  pressureMessage,
-  warningMessage,
-} from "./push_messages.ts";
+import { ackMessage, grantMessage, pressureMessage } from "./push_messages.ts";
 import { PushReceiver, type PushWire } from "./push_receiver.ts";
 
 export type RecordIntakePort = Pick<
   Flow,
-  "openSource" | "requestCredits" | "heldPartitions" | "numbers" | "turns"
+  "openSource" | "requestCredits" | "heldPartitions" | "numbers"
 >;
 
 /** The methods for pushing. The messages of the stream stay bytes. */
@@ -54,15 +48,12 @@ export const pushServices: readonly Service<PushMethods>[] = [
 export class SourceHandler implements Required<Handlers<PushMethods>> {
   readonly #intake: RecordIntakePort;
   readonly #caughtUp: () => Promise<void>;
-  readonly #producers: ClusterProducers | undefined;
 
   /** `caughtUp` resolves when this node knows every pipeline and offset that was confirmed. */
   constructor(
     intake: RecordIntakePort,
     caughtUp: () => Promise<void>,
-    producers?: ClusterProducers,
   ) {
-    this.#producers = producers;
     this.#intake = intake;
     this.#caughtUp = caughtUp;
   }
@@ -87,17 +78,15 @@ export class SourceHandler implements Required<Handlers<PushMethods>> {
 
   async requestCredits(
     request: CreditRequest,
-    { peer }: CallContext,
   ): Promise<MessageInit<CreditResponse>> {
     const { sourceId, pipelineId, requestedCredits } = request;
     requiredString("source_id", sourceId);
     const name = progressName(sourceId, pipelineId);
-    if (request.numberedPartition !== undefined) {
-      this.#intake.turns.offers.withdraw(name, peer);
-    }
-    const heldPartitions = request.partitions.length === 0
-      ? []
-      : await this.#heldPartitions(name, request);
+    const { partitions, producerId, numberedPartition } = request;
+    // A client of 0.1.3 asks for numbers for its fresh events. If it hears of another producer, it uses its fresh partition.
+    const heldPartitions = numberedPartition !== undefined
+      ? partitions
+      : await this.#intake.heldPartitions(name, partitions, producerId);
     const { granted, available, expiresInMs, level } = this.#intake
       .requestCredits(sourceId, Number(requestedCredits), pipelineId);
     return {
@@ -106,32 +95,9 @@ export class SourceHandler implements Required<Handlers<PushMethods>> {
       expiresInMs: BigInt(Math.ceil(expiresInMs)),
       currentPressure: level,
       heldPartitions,
-      ...request.numberedPartition !== undefined &&
-        this.#intake.numbers(
-          name,
-          request.numberedPartition,
-          request.producerId,
-        ),
+      ...numberedPartition !== undefined &&
+        this.#intake.numbers(name, numberedPartition, producerId),
     };
-  }
-
-  /** Routers ask each other without `numberedPartition`, so the question is not passed on twice. */
-  async #heldPartitions(
-    name: string,
-    { partitions, producerId, numberedPartition }: CreditRequest,
-  ): Promise<number[]> {
-    const cluster = numberedPartition === undefined
-      ? undefined
-      : this.#producers;
-    if (partitions.every((each) => cluster?.isOfLog(name, each))) {
-      return partitions;
-    }
-    const claim = [name, partitions, producerId] as const;
-    const [here, elsewhere = []] = await Promise.all([
-      this.#intake.heldPartitions(...claim),
-      cluster?.heldElsewhere(...claim, ""),
-    ]);
-    return [...new Set([...here, ...elsewhere])];
   }
 }
 
@@ -143,5 +109,4 @@ const wire: PushWire = {
   acked: ackMessage,
   granted: grantMessage,
   pressed: pressureMessage,
-  warned: warningMessage,
 };

@@ -29,8 +29,6 @@ export interface OffsetQuestion {
   readonly name: string;
   /** Only an answer for the whole source can have cursors. */
   readonly includeCursors?: boolean;
-  /** The same holds for this field. */
-  readonly partitionOfFreshEvents?: number | undefined;
   /** Called for each offset of the answer, in the turn in which it is read. */
   readonly resumesAt: (partition: number, next: bigint) => void;
 }
@@ -52,7 +50,7 @@ export async function answerForSource(
   question: OffsetQuestion,
   signal: AbortSignal,
 ): Promise<MessageInit<GetOffsetResponse>> {
-  const { state, name, partitionOfFreshEvents } = question;
+  const { state, name } = question;
   const parts: Uint8Array[] = [];
   for (let first: number | undefined = 0; first !== undefined;) {
     if (first > 0) await abortable(nextTurn(), signal);
@@ -63,9 +61,6 @@ export async function answerForSource(
   if (question.includeCursors) {
     const cursors = Object.fromEntries(cursorsInWords(state, name));
     parts.push(codec.encode({ cursors }));
-  }
-  if (partitionOfFreshEvents !== undefined) {
-    parts.push(codec.encode({ partitionOfFreshEvents }));
   }
   const whole = new WireWriter(
     parts.reduce((bytes, { length }) => bytes + length, 0),

@@ -46,7 +46,7 @@ export async function noteRun(
   const closing = new AbortController(), { signal } = closing;
   const note = (): Promise<void> =>
     write(pathIn(directory), signal.aborted ? "stopped" : "running")
-      // The store reports a full disk. An old file only costs a warning to producers.
+      // The store reports a full disk. An old file only looks like a restore.
       .catch((error) => log.debug('Cannot write "last-run"', { error }));
   const renew = async (): Promise<void> => {
     for (let isLast = false; !isLast; await note()) {

@@ -7,6 +7,7 @@
  *   order-41207/1f0c2a9be04d17 (a split)   N order-41/1f0c2a9be04d17  207
  *   p/log/a1:0:8312044:2915731106 (a row)  f p/log/a1:0:831           2044:2915731106
  *   a key that the router has made         r and all its other bytes  the last byte of the sequence number
+ *   the same, with a checksum              m and all its other bytes  that byte, and the checksum
  */
 import { hash } from "node:crypto";
 import { sameRange } from "../../base/same_bytes.ts";
@@ -23,8 +24,10 @@ export interface Place {
 
 /** `idempotency_key.ts` appends these to a source's id, and to the key of a split record. */
 const madeTailBytes = 21, madeLineageBytes = 8, splitTailBytes = 15;
+/** A made key can have "#" and 8 hexadecimal digits before its lineage. */
+const madeChecksumBytes = 9;
 const checksumDigitsMax = 10;
-const slash = 0x2f, colon = 0x3a, tilde = 0x7e;
+const slash = 0x2f, colon = 0x3a, tilde = 0x7e, hashSign = 0x23;
 
 export class PageFinder {
   readonly #keyStart: Uint8Array;
@@ -50,6 +53,12 @@ export class PageFinder {
   ofKey(key: ByteWriter): Place {
     const { bytes, length } = key, isSplit = hasSplitTail(key);
     const end = isSplit ? length - splitTailBytes : length;
+    if (hasMadeChecksum(bytes, end)) {
+      const to = end - madeLineageBytes, at = to - madeChecksumBytes - 1;
+      const page = this.#page(isSplit ? "M" : "m", key, at, to);
+      const checksum = String.fromCharCode(...bytes.subarray(at + 1, to));
+      return { page, entry: `${bytes[at]}${checksum}`, hasLineage: true };
+    }
     if (end >= madeTailBytes && bytes[end - madeTailBytes] === 0) {
       const at = end - madeLineageBytes - 1;
       const page = this.#page(isSplit ? "R" : "r", key, at, at + 1);
@@ -109,8 +118,19 @@ export class PageFinder {
 function hasSplitTail({ bytes, length }: ByteWriter): boolean {
   const start = length - splitTailBytes;
   return start >= 0 && bytes[start] === slash &&
-    bytes.subarray(start + 1, length)
-      .every((byte) => isDigit(byte) || byte >= 0x61 && byte <= 0x66);
+    bytes.subarray(start + 1, length).every(isHexDigit);
+}
+
+function hasMadeChecksum(bytes: Uint8Array, end: number): boolean {
+  const to = end - madeLineageBytes, start = to - madeChecksumBytes;
+  return end >= madeTailBytes + madeChecksumBytes &&
+    bytes[end - madeTailBytes - madeChecksumBytes] === 0 &&
+    bytes[start] === hashSign &&
+    bytes.subarray(start + 1, to).every(isHexDigit);
+}
+
+function isHexDigit(byte: number): boolean {
+  return isDigit(byte) || byte >= 0x61 && byte <= 0x66;
 }
 
 function areEqual(a: ByteWriter, b: ByteWriter): boolean {

@@ -77,8 +77,7 @@ export const progressWalks: readonly Walk[] = [
       await here.refuses(Code.InvalidArgument, progress.reportWatermark, {});
       await here.refuses(Code.InvalidArgument, progress.getSourceOffset, {});
       const turn = { sourceId, step: TurnStep.Begin };
-      await there.answers(progress.noteTurn, turn, { ownFrom: 6n });
-      await here.refuses(Code.InvalidArgument, progress.noteTurn, { sourceId });
+      await there.answers(progress.noteTurn, turn, { doubt: "" });
     },
   },
   {

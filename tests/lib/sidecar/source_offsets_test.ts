@@ -31,7 +31,6 @@ Deno.test("sourceOffsets() returns the positions of a source from the cluster, a
     sourceOffsets({
       routers,
       pass: { unary: () => Promise.reject(new Error("passed on")) },
-      places: { find: () => Promise.resolve("pod") },
       offsets: { skipRefused: (...asked) => steps.push(`forgot ${asked}`) },
       flow,
     }),

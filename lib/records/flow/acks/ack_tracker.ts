@@ -112,6 +112,13 @@ export class AckTracker implements EntryOwner {
     };
   }
 
+  /** As `InboundBatch.checksumAt`. */
+  checksumOf(slot: number): number {
+    return this.#batches[this.#batchOf[slot]!]!.checksumAt(
+      this.#placeOf[slot]!,
+    );
+  }
+
   /** The account for all that stages make of a record in flight. */
   accountOf(slot: number): SourceAccount {
     return this.#windowOf[slot]?.account ??

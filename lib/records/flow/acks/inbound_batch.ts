@@ -11,6 +11,7 @@ import type { RecordView } from "../../../../proto/record_view.ts";
 import type { Histogram } from "../../../monitor/histogram.ts";
 import type { Budget, SourceAccount } from "./budget.ts";
 import type { Fence } from "./fence.ts";
+import { contentChecksum, noChecksum } from "../content_checksum.ts";
 import { sourceLineage } from "../lineage.ts";
 import { RecordBuffer } from "../record_buffer.ts";
 import { Rejection } from "./rejection.ts";
@@ -67,7 +68,7 @@ export interface FreshRanges {
 
 const noReasons = new Uint8Array(4_096);
 
-/** Its public fields are changed only by AckTracker, except for `arrival`. */
+/** Its public fields are changed only by AckTracker, except for `arrival` and `checksums`. */
 export class InboundBatch {
   readonly sender: BatchSender;
   readonly view: RecordView;
@@ -91,6 +92,8 @@ export class InboundBatch {
   isQueued = false;
   /** Undefined if the batch brought no new records from a source. */
   arrival: Arrival | undefined;
+  /** "computed" for a producer without `replays`. Records that enter at a stage bring the checksums of their source records. */
+  checksums: "computed" | Uint32Array | undefined;
   readonly #memory: BatchMemory;
   readonly #lineage: number | Float64Array;
   /** The account of the bytes, if records were accepted. */
@@ -178,6 +181,14 @@ export class InboundBatch {
     const lineage = this.#lineage;
     const own = typeof lineage === "number" ? lineage : lineage[place];
     return own === sourceLineage ? this.view.record(place) : undefined;
+  }
+
+  /** The `contentChecksum` of the source's record. Only valid while the batch is open. */
+  checksumAt(place: number): number {
+    const { checksums, view } = this;
+    if (checksums !== "computed") return checksums?.[place] ?? noChecksum;
+    const recordType = view.recordTypes[place]!;
+    return contentChecksum(recordType, view.key(place), view.payload(place));
   }
 
   /** Notes that the sender has all acks. */

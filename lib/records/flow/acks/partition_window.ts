@@ -13,7 +13,6 @@ import type { SourceAccount } from "./budget.ts";
 import type { Producer } from "../flow_context.ts";
 import type { PartitionPosition } from "../ports.ts";
 import { RefusedRecords, type SequenceRange } from "./refused_records.ts";
-import type { Turn } from "./turn.ts";
 
 /** A new record. It is in flight now. */
 export const newRecord = 0;
@@ -46,9 +45,6 @@ export class PartitionWindow {
   producer: Producer | undefined;
   /** From this number on, all records come from `producer`. */
   ownFrom = 0n;
-  /** The latest turn of a stream that pushes. The stream recognizes its turn by the mark. */
-  turn: Turn | undefined;
-  turnMark: object | undefined;
   /** True if a producer of fresh events has drawn the partition. Its offset is not committed. */
   isFresh = false;
   /** True while a commit of the offset is in flight. */

@@ -1,7 +1,7 @@
 /**
  * Decides for each record of a batch whether it is accepted. A new record is accepted if its source has credit and
- * there is room. A copy of a record in flight shares its ack. A settled record is a duplicate, unless another producer
- * has used its offered number. All other records are rejected with a reason.
+ * there is room. A copy of a record in flight shares its ack. A settled record is a duplicate. All other records are
+ * rejected with a reason.
  */
 import type { AckTracker } from "../acks/ack_tracker.ts";
 import { type InboundBatch, Outcome } from "../acks/inbound_batch.ts";
@@ -18,7 +18,6 @@ import type { FlowContext, Producer } from "../flow_context.ts";
 import type { Records } from "../record_buffer.ts";
 import type { Pipelines, SourceEntry } from "../pipelines/pipelines.ts";
 import type { Source, Sources } from "./sources.ts";
-import type { StreamTurns } from "./stream_turns.ts";
 
 /** The accepted records of one source in a batch. */
 export interface Admitted {
@@ -45,8 +44,8 @@ export interface AdmissionInputs {
   readonly badTexts: BadTexts;
   /** Other connected producers of the batch's partitions. Undefined if there are none. */
   readonly rivals: ReadonlySet<Producer> | undefined;
-  /** Undefined if the batch was pulled. */
-  readonly turns: StreamTurns | undefined;
+  /** False if threads may push fresh events in any order, so that a low number proves no repeat. */
+  readonly areFreshInOrder: boolean;
 }
 
 /** What the router can accept from one source of the batch. */
@@ -106,10 +105,7 @@ export function admit(
     }
     const low = sequenceLows[place]!, high = sequenceHighs[place]!;
     let found = window.admit(low, high, tracker.nextSlot);
-    if (
-      found === settledRecord &&
-      inputs.turns?.takeForeign(window, ids.sequence(place))
-    ) {
+    if (found === settledRecord && window.isFresh && !inputs.areFreshInOrder) {
       found = window.admitAgain(low, high, tracker.nextSlot);
     }
     if (found === newRecord) {
@@ -278,13 +274,13 @@ function known(
 
 /** True if another producer owns the partition and the record may be a new one. */
 function isOfRival(
-  { rivals, turns }: AdmissionInputs,
+  { rivals }: AdmissionInputs,
   window: PartitionWindow,
   { ids }: InboundBatch,
   place: number,
 ): boolean {
   if (!rivals?.has(window.producer!)) return false;
-  return turns!.isOffered(window) || ids.sequence(place) >= window.resumesAt;
+  return window.isFresh || ids.sequence(place) >= window.resumesAt;
 }
 
 function only(sequence: bigint): SequenceRange {

@@ -30,6 +30,8 @@ export interface Handover {
   readonly end: number;
   /** The lineage of each record. Undefined if all came directly from their source. */
   readonly lineages: Float64Array | undefined;
+  /** The checksum of each source record, if a record needs one for its idempotency key. */
+  readonly checksums?: Uint32Array;
   /** The records that the sender has sampled. */
   readonly traceparents?: Traceparents;
 }
@@ -104,6 +106,7 @@ export class Receiver {
       bytes: end - start,
       account,
       lineage: lineages ?? sourceLineage,
+      checksums: handover.checksums,
       traceparents: handover.traceparents ?? new Map(),
       done: (batch) => {
         if (account.records === 0) this.#accounts.delete(key);

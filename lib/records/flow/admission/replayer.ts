@@ -14,6 +14,7 @@ import { Outcome } from "../acks/inbound_batch.ts";
 import { type Failure, stopping } from "../failure.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { WireError } from "../../../../proto/wire.ts";
+import { noChecksum } from "../content_checksum.ts";
 import type { FlowContext, ReplayHistory } from "../flow_context.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";
@@ -33,6 +34,8 @@ export interface Replay {
   /** True if the record had passed its stage, and then no edge or rule took it, or a condition failed. */
   readonly isUnrouted?: boolean;
   readonly lineage: number;
+  /** As in `FailedRecord`. */
+  readonly checksum?: number;
   readonly pipelineId: string;
   /** The stage at which the record continues. Undefined for the start of the pipeline. */
   readonly stageId: string | undefined;
@@ -169,6 +172,7 @@ export class Replayer {
       bytes,
       account: this.#accountOf(running[0]!.run),
       lineage: Float64Array.from(replays, ({ lineage }) => lineage),
+      checksums: Uint32Array.from(replays, (it) => it.checksum ?? noChecksum),
       send: (buffer) => this.#send(running, buffer),
       acked: ({ fresh, freshCount, outcomes }) => {
         for (const place of fresh.subarray(0, freshCount)) {

@@ -2,11 +2,10 @@
  * What a partition knows of the session that pushes to it. A partition outlives its producer, and a session holds its
  * whole connection. So partitions refer only to this link, which lets go of the session when that closes.
  */
-import type { TurnStream } from "../acks/turn.ts";
 import type { Producer } from "../flow_context.ts";
 import type { SourceSession } from "./source_session.ts";
 
-export class SessionLink implements Producer, TurnStream {
+export class SessionLink implements Producer {
   #session: SourceSession | undefined;
   #lastProducerId = "";
 
@@ -22,10 +21,6 @@ export class SessionLink implements Producer, TurnStream {
     return this.#session?.isThere ?? false;
   }
 
-  get isClosed(): boolean {
-    return this.#session === undefined;
-  }
-
   /** As in `SourceSession`, while that is open. */
   get hasPushed(): boolean {
     return this.#session?.hasPushed ?? false;
@@ -33,10 +28,6 @@ export class SessionLink implements Producer, TurnStream {
 
   ping(): Promise<void> {
     return this.#session?.ping() ?? Promise.resolve();
-  }
-
-  warn(reason: string): void {
-    this.#session?.turns?.warn(reason);
   }
 
   close(): void {

@@ -14,8 +14,6 @@ export interface SourceListener {
   granted(records: number, untilMs: number, bufferBytes: number): void;
   /** Reports a new backpressure level. If `pause` is true, the source must stop sending, for `pauseMs` if given. */
   pressed(level: BackpressureLevel, pause: boolean, pauseMs?: number): void;
-  /** Reports why offered numbers may have been used. */
-  warned?(reason: string): void;
   /** Throws if the client may not push records with these ids. Called before a batch has any effect. */
   requireSources?(ids: Pick<RecordIds, "eachSourceId">): void;
   /** Called when `mayRead` becomes true again. */

@@ -9,14 +9,16 @@ import {
 } from "../acks/inbound_batch.ts";
 import { pauses, pressureLevel, SourceAccount } from "../acks/budget.ts";
 import type { Fence } from "../acks/fence.ts";
-import { Rejection } from "../acks/rejection.ts";
 import {
   passedPullMs,
   refusedBatchesMax,
   refusedPauseMs,
   refusedPauseMsMax,
 } from "../../limits.ts";
-import type { RecordRange } from "../../../../proto/messages/common.ts";
+import type {
+  ProducerTraits,
+  RecordRange,
+} from "../../../../proto/messages/common.ts";
 import type { BackpressureLevel } from "../../../../proto/messages/source.ts";
 import { setIngestionTime } from "../../../../proto/ingestion_time.ts";
 import type { BadTexts } from "../../../../proto/bad_texts.ts";
@@ -31,8 +33,6 @@ import { stopping } from "../failure.ts";
 import { countOutcomes } from "./outcome_counts.ts";
 import { arrivalOf } from "./settlement_latency.ts";
 import { answerRefusedLate, type SourceListener } from "./source_listener.ts";
-import type { NotedTurns } from "./noted_turns.ts";
-import { StreamTurns } from "./stream_turns.ts";
 import { StreamCredit } from "./stream_credit.ts";
 import {
   readBatch,
@@ -79,14 +79,13 @@ export interface SessionHost {
   readonly context: FlowContext;
   readonly sources: Sources;
   readonly pipelines: Pipelines;
-  readonly turns: NotedTurns;
   readonly holds: SourceHolds;
   readonly crowding: Crowding;
   /** The one pipeline that gets the records. Empty if all pipelines of the source do. */
   readonly pipelineId: string;
   /** Commits the refused records that hold offsets back. Resolves with false if the commit failed. */
   readonly held: () => Promise<boolean>;
-  /** Resolves after one attempt to store the offsets and the ends of the turns. */
+  /** Resolves after one attempt to store the offsets. */
   readonly sessionClosed: (session: SourceSession) => Promise<void>;
   /** Called when the session waits for room. The flow then calls `update` after each change. */
   readonly sessionWaits: (session: SourceSession) => void;
@@ -96,10 +95,8 @@ export class SourceSession implements BatchSender {
   readonly link: SessionLink = new SessionLink(this);
   /** Name of the client. Empty if it gave none. */
   producerId = "";
-  /** Address of the client's connection. */
-  peer = "";
-  /** Undefined for a pulled source. */
-  readonly turns: StreamTurns | undefined;
+  /** What the producer says of its numbers. */
+  traits: Partial<ProducerTraits> = {};
   /** After `close`, resolves when the offsets are stored, or when one attempt has failed. Undefined without offsets. */
   stored: Promise<void> | undefined;
   readonly fence: Fence | undefined;
@@ -117,6 +114,8 @@ export class SourceSession implements BatchSender {
   /** The source of the latest batch. */
   #source: Source | undefined;
   #inFlight = 0;
+  /** True once the stream has pushed outside its fresh partition. */
+  #hasOffsets = false;
   #level: BackpressureLevel = 0;
   /** Defined if the source sends refused records again. */
   readonly #order: ResendOrder | undefined;
@@ -149,7 +148,6 @@ export class SourceSession implements BatchSender {
     this.#batches = new WaitingBatches(host, this, pulled !== undefined);
     this.#sender = new SenderWindow(pulled?.inFlightMax);
     this.#wait = new SessionWait(this, host.pipelines, host.context.tracker);
-    this.turns = pulled ? undefined : new StreamTurns(host, this, listener);
     this.#pulledFrom = pulled?.sourceId;
     this.#next = new NextBatch(host.context.budget, pulled);
     this.fence = pulled?.fence;
@@ -311,7 +309,14 @@ export class SourceSession implements BatchSender {
     const { tracker } = context;
     const nowMs = context.ports.clock.nowMs();
     setIngestionTime(view, nowMs, badTexts);
+    const isPushed = this.#pulledFrom === undefined;
+    const { replays, freshPartition, findsNumbers = false } = this.traits;
     const batch = new InboundBatch(this, view, context);
+    if (isPushed && !replays) batch.checksums = "computed";
+    this.#hasOffsets ||= isPushed &&
+      view.ids.partitions.subarray(0, view.count).some((it) =>
+        it !== freshPartition
+      );
     tracker.register(batch);
     if (this.fence) this.fence.records += batch.count;
     const slots = new Uint32Array(batch.count);
@@ -328,7 +333,7 @@ export class SourceSession implements BatchSender {
         bytes,
         badTexts,
         rivals,
-        turns: this.turns,
+        areFreshInOrder: findsNumbers,
       },
       batch,
       slots,
@@ -340,12 +345,12 @@ export class SourceSession implements BatchSender {
       context.tracer?.accepted(batch, slots);
       const buffer = batch.bufferOf(slots);
       // A sidecar passes its pulled records on as a producer that resends and replays.
-      const mayBePulled = this.#order !== undefined && this.turns?.replays;
+      const mayBePulled = this.#order !== undefined && replays;
       const pushedMs = mayBePulled ? nowMs - passedPullMs : nowMs;
       for (const { source, entries, records } of admitted) {
         this.#wait.carries(source);
         for (const { run, stage } of entries) {
-          if (this.#pulledFrom === undefined) {
+          if (isPushed) {
             run.pushedMs.set(run.pipeline.stages[stage]!.id, pushedMs);
           }
           run.enter(stage, buffer, records);
@@ -450,19 +455,15 @@ export class SourceSession implements BatchSender {
     this.#credit.close();
     // Waiting batches have no answer, so their source sends them again.
     this.#inFlight -= this.#batches.clear();
-    this.turns?.close();
     const stored = this.#host.sessionClosed(this);
-    if (this.turns?.hasOffsets) this.stored = stored;
+    if (this.#hasOffsets) this.stored = stored;
   }
 
   /** Counts the outcomes. Returns true if records were refused that can be sent again. */
   #count(batch: InboundBatch): boolean {
-    const { ids, reasons } = batch;
+    const { ids } = batch;
     let areRefused = false;
     countOutcomes(this.#host.context, batch, this.#pulledFrom, (place) => {
-      if (reasons[place] === Rejection.PipelineRemoved) {
-        this.turns?.giveBack(ids, place);
-      }
       if (!areRefused) this.#order?.refused(ids, place, this.#credit.available);
       areRefused = true;
     });

@@ -188,6 +188,8 @@ export class Sources {
   setFresh(window: PartitionWindow, isFresh: boolean): void {
     window.isFresh = isFresh;
     if (isFresh) {
+      // An earlier producer may have drawn the same partition.
+      window.resumeAt(0n);
       this.#fresh.set(window, this.#context.ports.clock.monotonicMs());
     } else this.#fresh.delete(window);
   }
@@ -282,7 +284,6 @@ export class Sources {
     }
     source.pusher = undefined;
     const next = new PartitionWindow(account, partition, tracker, committed);
-    next.turn = window.turn;
     this.#fresh.delete(window);
     next.refused = refused;
     window.refused = undefined;

@@ -18,6 +18,8 @@ export interface Entry {
   readonly account: SourceAccount;
   /** The lineages of the records, as in a RecordBuffer. */
   readonly lineage: number | Float64Array;
+  /** As in an InboundBatch. */
+  readonly checksums?: Uint32Array | undefined;
   /** The records that the sending sidecar has sampled. Undefined if they are sampled here. */
   readonly traceparents?: Traceparents;
   /** Sends each record to its stage. */
@@ -61,6 +63,7 @@ export class StageEntry implements BatchSender {
     const { view, bytes, account, lineage } = entry;
     const { count } = view;
     const batch = new InboundBatch(this, view, context, lineage);
+    batch.checksums = entry.checksums;
     tracker.register(batch);
     this.#open.set(batch, entry);
     if (count === 0) {

@@ -135,7 +135,7 @@ export class WaitingBatches {
       return false;
     }
     this.#session.hasPushed = true;
-    return this.#session.turns!.areBegun(batch) && this.#fits(batch);
+    return this.#fits(batch);
   }
 
   #fits({ view: { ids, count }, bytes, credit }: WaitingBatch): boolean {
@@ -162,7 +162,7 @@ export class WaitingBatches {
     for (const window of taken) {
       sources.setFresh(
         window,
-        window.partition === session.turns!.freshPartition,
+        window.partition === session.traits.freshPartition,
       );
     }
     const isAlone = taken.every(isFresh) || !producers?.hasOthers;

@@ -3,13 +3,18 @@
  * Makes the idempotency_key for a sink that stores one record for each key. A record has the same key after retries
  * and restarts, and no two records have the same one. A record with a key keeps it. If a transform split the record,
  * the parts have the same key, so their lineages are appended. A record without a key gets one made of its identity
- * and lineage.
+ * and lineage. If its producer may use a number again, a checksum of the source's record stands between them.
  */
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
+import { noChecksum } from "../content_checksum.ts";
 
-/** Follows the source id: a zero byte, partition, sequence number and lineage. */
-const tailBytes = 1 + 4 + 8 + 8;
+/** Follows the source id: a zero byte, partition and sequence number. */
+const numberBytes = 1 + 4 + 8;
+/** "#" and 8 hexadecimal digits. */
+const checksumBytes = 9;
+const lineageBytes = 8;
+const hashSign = 0x23;
 const slash = 0x2f;
 const twoTo32 = 0x1_0000_0000;
 
@@ -23,6 +28,7 @@ export function identityKey(
   ids: RecordIds,
   i: number,
   lineage: number,
+  checksum: number,
 ): ByteWriter {
   out.length = 0;
   if (ids.sourceIds[i] !== sourceId) {
@@ -30,15 +36,22 @@ export function identityKey(
     source.length = 0;
     source.text(sourceId);
   }
-  out.range(source.view, 0, source.length).reserve(tailBytes);
+  out.range(source.view, 0, source.length).reserve(
+    numberBytes + checksumBytes + lineageBytes,
+  );
   const { view, length: at } = out;
   view.setUint8(at, 0);
   view.setUint32(at + 1, ids.partitions[i]!);
   view.setUint32(at + 5, ids.sequenceHighs[i]!);
   view.setUint32(at + 9, ids.sequenceLows[i]!);
-  view.setUint32(at + 13, lineage / twoTo32 >>> 0);
-  view.setUint32(at + 17, lineage >>> 0);
-  out.length += tailBytes;
+  out.length += numberBytes;
+  if (checksum !== noChecksum) {
+    out.byte(hashSign);
+    writeHex(checksum, 8);
+  }
+  view.setUint32(out.length, lineage / twoTo32 >>> 0);
+  view.setUint32(out.length + 4, lineage >>> 0);
+  out.length += lineageBytes;
   return out;
 }
 

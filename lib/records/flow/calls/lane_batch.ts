@@ -154,6 +154,11 @@ export class LaneBatch {
     );
   }
 
+  /** True if a record may have no idempotency key. */
+  get lacksKeys(): boolean {
+    return this.buffers.some(({ view }) => !view.hasAllKeys);
+  }
+
   /** Visits the records in these positions. Neighbours in a buffer come together. */
   eachRange(
     positions: Uint32Array,

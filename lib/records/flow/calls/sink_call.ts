@@ -4,6 +4,7 @@ import { blockRequest, cutAtBlocks, hasBlockRows } from "./block_call.ts";
 import { callIds, joinTagged } from "./equal_ids.ts";
 import { extendedKey, identityKey } from "./idempotency_key.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
+import type { AckTracker } from "../acks/ack_tracker.ts";
 import { answeredPending } from "../failure.ts";
 import { childLineage, sharesKey } from "../lineage.ts";
 import type { ServiceInstance } from "../ports.ts";
@@ -40,6 +41,7 @@ export class SinkCall implements StageCall {
   readonly #settings: SinkStage;
   readonly #stageHash: number;
   readonly #views: Views["writes"];
+  readonly #origins: Pick<AckTracker, "checksumOf">;
   readonly #batch: LaneBatch;
   readonly #instance: ServiceInstance<"sink">;
   readonly #isTagged: boolean;
@@ -50,6 +52,7 @@ export class SinkCall implements StageCall {
     settings: SinkStage,
     stageHash: number,
     { writes }: Views,
+    origins: Pick<AckTracker, "checksumOf">,
     batch: LaneBatch,
     positions: Uint32Array,
     instance: ServiceInstance<"sink">,
@@ -57,6 +60,7 @@ export class SinkCall implements StageCall {
     this.#settings = settings;
     this.#stageHash = stageHash;
     this.#views = writes;
+    this.#origins = origins;
     this.#batch = batch;
     const isConnector = settings.selector.hosted?.kind === "connector";
     const isInOrder = instance.answersInOrder || settings.delivery === "pull" ||
@@ -76,7 +80,8 @@ export class SinkCall implements StageCall {
     const { retry, selector: { serviceName } } = this.#settings;
     const { exactlyOnce = false, mayNeedKeys = false } = this.#instance;
     const needsKeys = exactlyOnce || mayNeedKeys;
-    const changesKeys = this.#mayShareKeys() || needsKeys && this.#lacksKeys();
+    const changesKeys = this.#mayShareKeys() ||
+      needsKeys && this.#batch.lacksKeys;
     const blocks = this.#hasBlocks && !changesKeys &&
       blockRequest(this.#batch, this.positions);
     if (blocks) return blocks;
@@ -179,10 +184,6 @@ export class SinkCall implements StageCall {
       );
   }
 
-  #lacksKeys(): boolean {
-    return this.#batch.buffers.some(({ view }) => !view.hasAllKeys);
-  }
-
   /** The records with distinct idempotency keys. A record without a key gets one only with `needsKeys`. */
   #withKeys(needsKeys: boolean): RecordRewriter {
     const batch = this.#batch;
@@ -198,7 +199,8 @@ export class SinkCall implements StageCall {
       if (own.length > 0 && sharing) {
         keyed.addWithKey(view, i, extendedKey(own, lineage));
       } else if (own.length === 0 && needsKeys) {
-        keyed.addWithKey(view, i, identityKey(view.ids, i, lineage));
+        const checksum = this.#origins.checksumOf(buffer.slots[i]!);
+        keyed.addWithKey(view, i, identityKey(view.ids, i, lineage, checksum));
       } else keyed.add(view, i);
     }
     return keyed;

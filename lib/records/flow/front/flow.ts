@@ -37,7 +37,6 @@ import type { CreditAnswer } from "../admission/credits.ts";
 import { grantCredits } from "../admission/credit_requests.ts";
 import { Crowding } from "../admission/crowding.ts";
 import { heldPartitions } from "../admission/held_partitions.ts";
-import { NotedTurns } from "../admission/noted_turns.ts";
 import { type Handover, Receiver } from "../admission/receiver.ts";
 import {
   type Replay,
@@ -65,7 +64,6 @@ export class Flow implements AsyncDisposable {
   readonly counters: FlowCounters = new FlowCounters();
   readonly taps: FlowContext["taps"] = new Set();
   readonly repairer: Repairer;
-  readonly turns: NotedTurns;
   readonly crowding: Crowding;
   readonly #context: FlowContext;
   readonly #sources: Sources;
@@ -111,7 +109,6 @@ export class Flow implements AsyncDisposable {
       hold: new CallHold(() => this.#flushAcks()),
       flushAcks: () => this.#flushAcks(),
     };
-    this.turns = new NotedTurns(ports);
     this.#sources = new Sources(this.#context);
     this.#pipelines = new Pipelines(this.#context);
     this.#committer = new OffsetCommitter(this.#context);
@@ -413,7 +410,6 @@ export class Flow implements AsyncDisposable {
       waited = this.#context.budget.waitingBytes < waitingBytes;
     }
     await this.#committer.flush();
-    await this.turns.endAll();
   }
 
   /** Stops at once. Records in flight have no ack. Idempotent. */
@@ -474,7 +470,6 @@ export class Flow implements AsyncDisposable {
       context: this.#context,
       sources: this.#sources,
       pipelines: this.#pipelines,
-      turns: this.turns,
       holds: this.#holds,
       crowding: this.crowding,
       pipelineId,
@@ -484,13 +479,12 @@ export class Flow implements AsyncDisposable {
         if (session.isUnary) return;
         // The source may continue at another router, which needs the offsets.
         if (!this.#closed) await this.#committer.commitAll();
-        if (!this.#closed) await this.turns.update();
       },
       sessionWaits: (session) => void this.#waiting.add(session),
     };
   }
 
-  /** Runs the periodic checks: stuck pipelines, reset and fresh partitions, ended turns, expired credit, and new room. */
+  /** Runs the periodic checks: stuck pipelines, reset and fresh partitions, expired credit, and new room. */
   #tickLater(): () => void {
     const { scheduler } = this.#context.ports;
     return onBeat(scheduler).after(housekeepingMs, () => {
@@ -498,7 +492,6 @@ export class Flow implements AsyncDisposable {
       this.#sources.closeResets();
       this.#sources.forgetFresh();
       this.crowding.forgetTurnedAway();
-      void this.turns.update();
       const { usedRuns } = this;
       endCrossedWaits(usedRuns, this.#context.tracker);
       for (const { stages } of usedRuns) {

@@ -11,6 +11,7 @@
  */
 import type { SourceAccount } from "../acks/budget.ts";
 import { type Failure, failureOf } from "../failure.ts";
+import { noChecksum } from "../content_checksum.ts";
 import { sourceLineage } from "../lineage.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 import type { FailedRecord } from "../ports.ts";
@@ -122,8 +123,10 @@ export class DeadLetterQueue {
     const sourceRecord = lineage === sourceLineage
       ? undefined
       : replay?.sourceRecord ?? this.#sourceRecordOf(slot);
+    const checksum = run.context.tracker.checksumOf(slot);
     return {
       record: buffer.view.record(i),
+      ...checksum !== noChecksum && { checksum },
       ...sourceRecord && { sourceRecord },
       ...failure.sentTo && { sentTo: failure.sentTo },
       lineage,

@@ -4,7 +4,7 @@ import { gapKeysPrefix } from "../../../../lib/hosting/stages/gap_checkpoints.ts
 import type { NameKind, Reach } from "../../../../lib/net/access/reach.ts";
 import { progressName } from "../../../../lib/records/flow/admission/progress_name.ts";
 import { shareKeysPrefix } from "../../../../lib/records/pull/stored_share.ts";
-import { turnKeysPrefix } from "../../../../lib/router/producers/stored_turns.ts";
+import { turnKeysPrefix } from "../../../../lib/router/handlers/checkpoint_handler.ts";
 import { reachOf } from "../../../fixtures/net/team_tokens.ts";
 
 function assertReaches(

@@ -160,13 +160,7 @@ Deno.test("Flow delivers two producers that draw the same fresh partition, and f
   for (const producerId of ["ann", "bob"]) {
     const source = world.source();
     source.session.producerId = producerId;
-    source.session.turns!.declare({
-      replays: false,
-      resumed: false,
-      rewinds: 0,
-      findsNumbers: true,
-      freshPartition: partition,
-    });
+    source.session.traits = { findsNumbers: true, freshPartition: partition };
     for (const _ of ["first", "again"]) {
       source.push([order(1, { partition })]);
       world.time.pass(2 * freshPartitionKeptMs);
@@ -190,13 +184,10 @@ function visit(
 ): readonly [string, WeakRef<object>] {
   const source = world.source();
   source.session.producerId = `script ${partition}`;
-  source.session.turns!.declare({
-    replays: false,
-    resumed: false,
-    rewinds: 0,
+  source.session.traits = {
     findsNumbers: true,
     freshPartition: partition >= freshPartitionMin ? partition : undefined,
-  });
+  };
   source.push([order(1, { partition })]);
   world.time.pass(2_000);
   source.session.close();

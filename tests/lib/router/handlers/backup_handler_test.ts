@@ -22,9 +22,6 @@ import { rejection } from "../../../fixtures/assertions/rejection.ts";
 import { until } from "../../../fixtures/consensus/metadata_cluster.ts";
 import { pipelineConfig } from "../../../fixtures/flow/pipelines.ts";
 import { Feed } from "../../../fixtures/net/feed.ts";
-import { doubts } from "../../../../lib/records/flow/admission/offers.ts";
-import { StoredTurns } from "../../../../lib/router/producers/stored_turns.ts";
-import { TurnStep } from "../../../../proto/messages/checkpoint.ts";
 import { bytesOf } from "../../../fixtures/state/machine.ts";
 import { ServiceWatch } from "../../../fixtures/state/registry_calls.ts";
 import { register } from "../../../fixtures/state/services.ts";
@@ -94,37 +91,6 @@ Deno.test("a backup of a loaded cluster restores into an empty one of another si
     to.ids.every((id) => to.node(id).replicated.state.services.size === 200)
   );
   for (const id of to.ids) assertEquals(snapshotOf(to.node(id)), expected);
-});
-
-Deno.test("a cluster that is founded again with its old id doubts the numbers of a backup", async () => {
-  await using lost = await StateCluster.start(1);
-  await using next = await StateCluster.start(1);
-  const note = (cluster: StateCluster, producer: string, step: TurnStep) =>
-    new StoredTurns(cluster.node(1).replicated, () => "same").note({
-      sourceId: "shop",
-      partition: 0,
-      step,
-      processId: producer,
-      turn: 1n,
-      producer,
-      first: 1n,
-      usedBelow: 0n,
-      isOffered: true,
-      isNew: false,
-      hasKeys: false,
-      mayBeOffered: false,
-      replays: false,
-    });
-  await note(lost, "ann", TurnStep.Begin);
-  await note(lost, "ann", TurnStep.End);
-  const from = new BackupClient(lost.node(1).calls);
-  const to = new BackupClient(next.node(1).calls);
-  await from.create("monday");
-  await from.restore("monday");
-  assertEquals((await note(lost, "bob", TurnStep.Begin))?.doubt, "");
-  await to.restore(await to.upload(from.download("monday")));
-  const answer = await note(next, "cy", TurnStep.Begin);
-  assertEquals(answer?.doubt, doubts.restored(0));
 });
 
 Deno.test("a restored cluster works: watchers start again, leases expire, groups get new generations", async () => {

@@ -1,5 +1,7 @@
 /** Goal: the stored form of totals and their ledger never changes. Never regenerate the fixture. */
 import { assert, assertEquals } from "@std/assert";
+import { identityKey } from "../../../../lib/records/flow/calls/idempotency_key.ts";
+import { viewOf } from "../../../fixtures/flow/record_buffers.ts";
 import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
 import { PageFinder } from "../../../../lib/sql/aggregate/pages.ts";
 import { openTotals } from "../../../connectors/aggregate/totals_sink.ts";
@@ -63,6 +65,22 @@ Deno.test("a stored ledger knows its events, and its totals go on", async () => 
   }
   assertEquals(await db.rows("select _conveyor_state from ids"), [
     '[[40,"41213"],[40],[40,"4120.7"],"23466067"]',
+  ]);
+});
+
+Deno.test("the keys with a checksum share a page, and differ in their entries", () => {
+  const finder = new PageFinder("test");
+  const { ids } = viewOf(
+    [1, 2].map((sequenceNumber) => ({ id: { sourceId: "a", sequenceNumber } })),
+  );
+  const places = [[0, 7], [0, 8], [1, 7]].map(([i, checksum]) =>
+    finder.ofKey(identityKey(ids, i, 5, checksum))
+  );
+  assertEquals(new Set(places.map(({ page }) => page)).size, 1);
+  assertEquals(places.map(({ entry }) => entry), [
+    "1#00000007",
+    "1#00000008",
+    "2#00000007",
   ]);
 });
 

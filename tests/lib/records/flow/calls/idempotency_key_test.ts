@@ -10,8 +10,13 @@ import {
 import type { RecordView } from "../../../../../proto/record_view.ts";
 import { viewOf } from "../../../../fixtures/flow/record_buffers.ts";
 
-function keyOf(view: RecordView, i: number, lineage: number): string {
-  return identityKey(view.ids, i, lineage).written.toHex();
+function keyOf(
+  view: RecordView,
+  i: number,
+  lineage: number,
+  checksum = 0,
+): string {
+  return identityKey(view.ids, i, lineage, checksum).written.toHex();
 }
 
 const ids = [
@@ -30,6 +35,11 @@ Deno.test("identityKey() makes the keys that sinks have stored", () => {
   assertEquals(
     keyOf(viewOf([{ id: ids[1] }]), 0, 5),
     "6100" + "00000001" + "0000000100000001" + "0000000000000005",
+  );
+  assertEquals(
+    keyOf(viewOf([{ id: ids[1] }]), 0, 5, 0xf000_0001),
+    "6100" + "00000001" + "0000000100000001" + "236630303030303031" +
+      "0000000000000005",
   );
 });
 

@@ -31,7 +31,14 @@ const instance = {
 
 function planned(): { call: RelayCall; batch: LaneBatch } {
   const { batch, all } = batchOf(recordsOf(1, 2, 3));
-  const call = new RelayCall(stage, new Views(), batch, all, instance);
+  const call = new RelayCall(
+    stage,
+    new Views(),
+    { checksumOf: () => 0 },
+    batch,
+    all,
+    instance,
+  );
   return { call, batch };
 }
 

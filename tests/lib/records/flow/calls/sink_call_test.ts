@@ -28,7 +28,15 @@ const port = {
 function planned(exactlyOnce = false): { call: SinkCall; batch: LaneBatch } {
   const { batch, all } = batchOf(records);
   const instance = { id: "s", port, exactlyOnce };
-  const call = new SinkCall(settings, 7, new Views(), batch, all, instance);
+  const call = new SinkCall(
+    settings,
+    7,
+    new Views(),
+    { checksumOf: () => 0 },
+    batch,
+    all,
+    instance,
+  );
   return { call, batch };
 }
 

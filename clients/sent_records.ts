@@ -1,0 +1,69 @@
+/**
+ * Remembers what a producer without `replays` has sent. The router answers "duplicate" for each settled number. That is
+ * true only for a record that was sent before. Any other record would be lost.
+ *
+ * For example, a job numbers its rows from 1 in each run. The second run has not sent the rows of the first, so its
+ * push fails. A push that is repeated after a timeout finds its records here.
+ */
+import { contentChecksum } from "../lib/records/flow/content_checksum.ts";
+import { mixed } from "../lib/records/flow/lineage.ts";
+import type { MessageInit } from "../proto/codec.ts";
+import type { Record } from "../proto/messages/common.ts";
+import { settledRecordsKept } from "./limits.ts";
+
+type Sent = MessageInit<Record>;
+
+const none = new Uint8Array(0);
+/** With the 32 bits of a checksum, these fill the 53 bits of a number. */
+const idBits = 21;
+
+export const usedNumber =
+  "its sequence number was used before: push new records without numbers. " +
+  "If the producer reads a log, so that a number always means the same record, connect with replays: true";
+
+export class SentRecords {
+  readonly #freshPartition: number;
+  readonly #unanswered = new WeakSet<Sent>();
+  /** A ring with the fingerprints of the latest settled records. Only a duplicate searches it. */
+  readonly #settled: number[] = [];
+  #count = 0;
+
+  constructor(freshPartition: number) {
+    this.#freshPartition = freshPartition;
+  }
+
+  /** The stream has ended before the record's ack. */
+  noteUnanswered(record: Sent): void {
+    if (!this.#isFresh(record)) this.#unanswered.add(record);
+  }
+
+  noteSettled(record: Sent): void {
+    if (this.#isFresh(record)) return;
+    this.#settled[this.#count++ % settledRecordsKept] = fingerprintOf(record);
+  }
+
+  /** True if an earlier copy of the record can have settled its number. */
+  mayBeRepeat(record: Sent): boolean {
+    return this.#isFresh(record) || this.#unanswered.has(record) ||
+      this.#settled.includes(fingerprintOf(record));
+  }
+
+  #isFresh({ id }: Sent): boolean {
+    return id!.partition === this.#freshPartition;
+  }
+}
+
+function fingerprintOf({ id, recordType, key, payload }: Sent): number {
+  const { partition, sequenceNumber, idempotencyKey } = id!;
+  const low = Number(BigInt.asIntN(32, sequenceNumber!));
+  const high = Number(sequenceNumber! >> 32n);
+  const content = contentChecksum(
+    recordType ?? "",
+    key ?? none,
+    payload ?? none,
+  );
+  const own = idempotencyKey ? contentChecksum("", none, idempotencyKey) : 0;
+  const rest = mixed(mixed(mixed(low) ^ high) ^ (partition ?? 0)) ^ own;
+  return ((mixed(content) ^ low) >>> 0) * 2 ** idBits +
+    (mixed(rest) >>> 32 - idBits);
+}
