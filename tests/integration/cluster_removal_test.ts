@@ -12,7 +12,7 @@ import {
   RouterCluster,
   type RouterNode,
 } from "../fixtures/routers/router_cluster.ts";
-import { line } from "../fixtures/routers/router_setup.ts";
+import { lineAs } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
 
 function test(name: string, fn: () => Promise<void>): void {
@@ -114,5 +114,5 @@ async function untilMissed(
 async function assertDecides({ url }: RouterNode): Promise<void> {
   await using admin = await AdminClient.connect(url);
   const { length } = await admin.listPipelines();
-  await admin.createPipeline({ ...line("store"), id: `line-${length}` });
+  await admin.createPipeline(lineAs(`line-${length}`, "store"));
 }

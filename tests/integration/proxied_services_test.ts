@@ -29,7 +29,7 @@ import { Nginx, nginxMissing } from "../fixtures/net/nginx.ts";
 import { freePort, freePorts } from "../fixtures/process/free_ports.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
-import { line } from "../fixtures/routers/router_setup.ts";
+import { lineAs } from "../fixtures/routers/router_setup.ts";
 import { registered } from "../fixtures/services/registered.ts";
 import { recordOf } from "../fixtures/services/transform_server.ts";
 import { until } from "../fixtures/time/until.ts";
@@ -128,7 +128,7 @@ test("a watch of assignments goes on with what has changed during a reset", asyn
     })),
   });
   await using admin = await AdminClient.connect(router.url);
-  const named = (id: string) => ({ ...line("store"), id });
+  const named = (id: string) => lineAs(id, "store");
   for (const id of ["a", "b", "c"]) await admin.createPipeline(named(id));
   const assigned = async () =>
     (await direct.heartbeat({ sidecarId: "s" })).versions;

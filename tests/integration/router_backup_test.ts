@@ -15,7 +15,7 @@ import { SnapshotReader } from "../../lib/metadata/state/snapshot_reader.ts";
 import type { SnapshotEntry } from "../../proto/messages/state.ts";
 import { ServerProcess } from "../fixtures/process/server_process.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
-import { line } from "../fixtures/routers/router_setup.ts";
+import { lineAs } from "../fixtures/routers/router_setup.ts";
 import { allOf } from "../fixtures/store/backups.ts";
 
 const hour = { seconds: 3_600n, nanos: 0 };
@@ -25,7 +25,7 @@ async function load(urls: readonly string[]): Promise<void> {
   await using registry = await RegistryClient.connect(urls);
   await using checkpoints = await CheckpointClient.connect(urls);
   for (let n = 0; n < 20; n++) {
-    await admin.createPipeline({ ...line("store"), id: `pipeline-${n}` });
+    await admin.createPipeline(lineAs(`pipeline-${n}`, "store"));
     await registry.register({
       identity: { serviceId: `store-${n}`, name: "store" },
       endpoint: { host: "127.0.0.1", port: 1_000 + n },

@@ -7,6 +7,7 @@ import { Sidecar, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import {
   line,
+  lineAs,
   numbers,
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
@@ -16,7 +17,7 @@ Deno.test("a sidecar reports why records wait or are refused, to the source and 
   await using setup = await RouterSetup.start();
   const admin = await setup.admin();
   await admin.createPipeline(line("nowhere", "store"));
-  await admin.createPipeline({ ...line("store"), id: "whole" });
+  await admin.createPipeline(lineAs("whole", "store"));
   await using store = await serveSink(() => {}, {
     address: "127.0.0.1:0",
     signals: false,
@@ -89,7 +90,7 @@ Deno.test("a sidecar reports why records wait or are refused, to the source and 
   });
   const pushed = early.push(numbers(1)).catch(() => {});
   await until(() => early.refusal?.startsWith("there is no enabled") === true);
-  await admin.createPipeline({ ...line("nowhere"), id: "late" });
+  await admin.createPipeline(lineAs("late", "nowhere"));
   await until(() => early.refusal?.startsWith("records wait") === true);
   await until(async () => await troubleOf("late", "numbers") === "");
   await early.close();

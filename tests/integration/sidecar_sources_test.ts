@@ -22,6 +22,7 @@ import { rejection } from "../fixtures/assertions/rejection.ts";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
 import {
   line,
+  lineAs,
   numberOf,
   numbers,
   RouterSetup,
@@ -375,6 +376,6 @@ Deno.test("a planned stop finishes records that another stage has got, also afte
   };
   await Promise.all([
     stopWith([lineOf(true)]),
-    stopWith([lineOf(), { ...line("store"), id: "fast" }]),
+    stopWith([lineOf(), lineAs("fast", "store")]),
   ]);
 });

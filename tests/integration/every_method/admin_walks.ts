@@ -8,7 +8,7 @@ import {
   jointService,
   sourceAdminService,
 } from "../../../proto/services.ts";
-import { line } from "../../fixtures/routers/router_setup.ts";
+import { lineAs } from "../../fixtures/routers/router_setup.ts";
 import type { Walk } from "./walk.ts";
 
 const admin = adminService.methods;
@@ -22,7 +22,7 @@ export const adminWalks: readonly Walk[] = [
     title: "a pipeline is created, changed and deleted",
     run: async (here, there, id) => {
       const of = { pipelineId: id };
-      const config = { ...line("nobody"), id };
+      const config = lineAs(id, "nobody");
       const update = { ...of, config: { ...config, description: "new" } };
       const listed = async (includeDisabled: boolean): Promise<boolean> => {
         const { pipelines } = await there.answers(admin.listPipelines, {

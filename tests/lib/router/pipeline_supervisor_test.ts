@@ -166,7 +166,7 @@ async function oneATurn(cluster: StateCluster, count: number) {
   const { replicated, calls } = cluster.node(1);
   for (let n = 0; n < count; n++) {
     await calls.unary(adminService.methods.createPipeline, {
-      config: { ...pipelineConfig(), id: `p${n}` },
+      config: pipelineConfig({ id: `p${n}` }),
     });
   }
   const { port, told } = recorded();
@@ -210,7 +210,7 @@ Deno.test("PipelineSupervisor applies changes that were made during its start", 
   await calls.unary(methods.deletePipeline, { pipelineId: "p9", force: true });
   await calls.unary(methods.disablePipeline, { pipelineId: "p8" });
   await calls.unary(methods.createPipeline, {
-    config: { ...pipelineConfig(), id: "later" },
+    config: pipelineConfig({ id: "later" }),
   });
   await starting;
   await supervisor.caughtUp();
