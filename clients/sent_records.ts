@@ -5,8 +5,7 @@
  * For example, a job numbers its rows from 1 in each run. The second run has not sent the rows of the first, so its
  * push fails. A push that is repeated after a timeout finds its records here.
  */
-import { contentChecksum } from "../lib/records/flow/content_checksum.ts";
-import { mixed } from "../lib/records/flow/lineage.ts";
+import { contentChecksum } from "../lib/base/content_checksum.ts";
 import type { MessageInit } from "../proto/codec.ts";
 import type { Record } from "../proto/messages/common.ts";
 import { settledRecordsKept } from "./limits.ts";
@@ -16,6 +15,8 @@ type Sent = MessageInit<Record>;
 const none = new Uint8Array(0);
 /** With the 32 bits of a checksum, these fill the 53 bits of a number. */
 const idBits = 21;
+/** The multiplier of Fibonacci hashing. Its shifts by 8 and 16 bits are odd too. */
+const spread = 0x9e37_79b9;
 
 export const usedNumber =
   "its sequence number was used before: push new records without numbers. " +
@@ -63,7 +64,7 @@ function fingerprintOf({ id, recordType, key, payload }: Sent): number {
     payload ?? none,
   );
   const own = idempotencyKey ? contentChecksum("", none, idempotencyKey) : 0;
-  const rest = mixed(mixed(mixed(low) ^ high) ^ (partition ?? 0)) ^ own;
-  return ((mixed(content) ^ low) >>> 0) * 2 ** idBits +
-    (mixed(rest) >>> 32 - idBits);
+  const rest = Math.imul(low, spread) + Math.imul(high, spread >>> 8) + own +
+    Math.imul(partition ?? 0, spread >>> 16);
+  return ((content ^ low) >>> 0) * 2 ** idBits + (rest & 2 ** idBits - 1);
 }

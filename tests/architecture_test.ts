@@ -333,7 +333,7 @@ Deno.test("architecture at their start, the clients and the kit load no library 
     /^lib\/(apply\/admin_client|connector\/connector|pack\/client\/mod)\.ts$/,
     // Rules that a client shares with the router.
     /^lib\/metadata\/\w+\/(pull_shares|rendezvous|rules)\.ts$/,
-    /^lib\/records\/.*(credits|large_record|offers|rejection)\.ts$/,
+    /^lib\/records\/.*(credits|large_record|rejection)\.ts$/,
   ];
   assert(loaded.has("@grpc/grpc-js"));
   assertEquals(

@@ -10,7 +10,11 @@ import {
 } from "../../fixtures/releases/released_source.ts";
 import { said } from "../../fixtures/releases/watching.ts";
 import { RouterCluster } from "../../fixtures/routers/router_cluster.ts";
-import { line, RouterSetup } from "../../fixtures/routers/router_setup.ts";
+import {
+  line,
+  lineAs,
+  RouterSetup,
+} from "../../fixtures/routers/router_setup.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { deno } from "../rolling_update.ts";
 
@@ -130,17 +134,13 @@ Deno.test(
   },
 );
 
-Deno.test("a file with the own_keys that get shows is accepted beside its rival", async () => {
+Deno.test("a file that states own_keys is accepted beside its rival", async () => {
   await using setup = await RouterSetup.start();
   const admin = await setup.admin(), stored = await setup.store();
-  await admin.apply(line("store"));
+  await admin.createPipeline(line("store"));
   const second = { ...line("store"), id: "second" };
-  await assertRejects(() => admin.apply(second), Error, "own_keys");
-  const [source, sink] = second.stages;
-  await admin.apply({
-    ...second,
-    stages: [source, { ...sink, ownKeys: true }],
-  });
+  await assertRejects(() => admin.createPipeline(second), Error, "own_keys");
+  await admin.createPipeline(lineAs("second", "store"));
   await (await setup.source()).push({ json: 1 });
   assertEquals(stored, [1, 1]);
 });

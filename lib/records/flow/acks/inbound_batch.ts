@@ -11,7 +11,7 @@ import type { RecordView } from "../../../../proto/record_view.ts";
 import type { Histogram } from "../../../monitor/histogram.ts";
 import type { Budget, SourceAccount } from "./budget.ts";
 import type { Fence } from "./fence.ts";
-import { contentChecksum, noChecksum } from "../content_checksum.ts";
+import { contentChecksum, noChecksum } from "../../../base/content_checksum.ts";
 import { sourceLineage } from "../lineage.ts";
 import { RecordBuffer } from "../record_buffer.ts";
 import { Rejection } from "./rejection.ts";

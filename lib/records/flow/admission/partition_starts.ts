@@ -29,3 +29,11 @@ export function partitionStarts(
   }
   return places;
 }
+
+/** True if a record is in another partition. */
+export function leavesPartition(
+  { partitions, count }: RecordIds,
+  partition: number | undefined,
+): boolean {
+  return partitions.subarray(0, count).some((each) => each !== partition);
+}

@@ -14,7 +14,7 @@ import { Outcome } from "../acks/inbound_batch.ts";
 import { type Failure, stopping } from "../failure.ts";
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
 import { WireError } from "../../../../proto/wire.ts";
-import { noChecksum } from "../content_checksum.ts";
+import { noChecksum } from "../../../base/content_checksum.ts";
 import type { FlowContext, ReplayHistory } from "../flow_context.ts";
 import type { PipelineRun } from "../pipelines/pipeline_run.ts";
 import type { Pipelines } from "../pipelines/pipelines.ts";

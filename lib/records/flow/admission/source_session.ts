@@ -40,6 +40,7 @@ import {
   WaitingBatches,
 } from "./waiting_batches.ts";
 import type { Crowding } from "./crowding.ts";
+import { leavesPartition } from "./partition_starts.ts";
 import { NextBatch } from "./next_batch.ts";
 import type { SourceHolds } from "./source_holds.ts";
 import { SessionLink } from "./session_link.ts";
@@ -313,10 +314,7 @@ export class SourceSession implements BatchSender {
     const { replays, freshPartition, findsNumbers = false } = this.traits;
     const batch = new InboundBatch(this, view, context);
     if (isPushed && !replays) batch.checksums = "computed";
-    this.#hasOffsets ||= isPushed &&
-      view.ids.partitions.subarray(0, view.count).some((it) =>
-        it !== freshPartition
-      );
+    this.#hasOffsets ||= isPushed && leavesPartition(view.ids, freshPartition);
     tracker.register(batch);
     if (this.fence) this.fence.records += batch.count;
     const slots = new Uint32Array(batch.count);

@@ -7,7 +7,7 @@
  */
 import type { RecordIds } from "../../../../proto/record_ids.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
-import { noChecksum } from "../content_checksum.ts";
+import { noChecksum } from "../../../base/content_checksum.ts";
 
 /** Follows the source id: a zero byte, partition and sequence number. */
 const numberBytes = 1 + 4 + 8;

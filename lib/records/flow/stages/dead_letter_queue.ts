@@ -11,7 +11,7 @@
  */
 import type { SourceAccount } from "../acks/budget.ts";
 import { type Failure, failureOf } from "../failure.ts";
-import { noChecksum } from "../content_checksum.ts";
+import { noChecksum } from "../../../base/content_checksum.ts";
 import { sourceLineage } from "../lineage.ts";
 import type { RecordBuffer } from "../record_buffer.ts";
 import type { FailedRecord } from "../ports.ts";

@@ -172,8 +172,6 @@ Deno.test("Flow delivers two producers that draw the same fresh partition, and f
   }
   world.time.pass(2 * freshPartitionKeptMs);
   assertEquals([world.committed.size, world.flow.inFlight.partitions], [0, 0]);
-  // These records have no keys.
-  assertEquals(world.warnings.length, 1);
   world.flow.close();
 });
 

@@ -6,7 +6,6 @@
  * Metadata and times do not count, because they can differ when a record is sent again.
  */
 import { crc32 } from "node:zlib";
-import { hashOfNames } from "./lineage.ts";
 
 /** Stands for a record whose number always means the same content. No content has this checksum. */
 export const noChecksum = 0;
@@ -16,6 +15,9 @@ export function contentChecksum(
   key: Uint8Array,
   payload: Uint8Array,
 ): number {
-  const start = hashOfNames(recordType) + key.length >>> 0;
-  return crc32(payload, key.length > 0 ? crc32(key, start) : start) || 1;
+  const typeSum = recordType === "" ? 0 : crc32(recordType);
+  // The length of the key marks its borders.
+  const start = typeSum + key.length + 1 >>> 0;
+  const keySum = key.length > 0 ? crc32(key, start) : start;
+  return (payload.length > 0 ? crc32(payload, keySum) : keySum) || 1;
 }
