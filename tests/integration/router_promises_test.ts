@@ -50,7 +50,7 @@ Deno.test("sequence numbers up to 2^64-1 are delivered exactly, and nothing is a
 Deno.test("a record below an offset that another client committed is a duplicate, also in a known partition", async () => {
   const { setup, records } = await stored();
   await using _ = setup;
-  const source = await setup.source();
+  const source = await setup.source("numbers", { replays: true });
   assertEquals(statuses(await source.push(numbers(1))), { Accepted: 1 });
   const checkpoints = await setup.checkpoints();
   await checkpoints.commitOffset("numbers", 0, 100n);

@@ -33,7 +33,7 @@ Deno.test({
     await setup.boot();
     const admin = await setup.admin();
     assertEquals((await admin.listPipelines()).map(({ id }) => id), ["line"]);
-    const source = await setup.source();
+    const source = await setup.source("numbers", { replays: true });
     assertEquals(await source.resumePositions(), new Map([[0, 101n]]));
     const outcomes = await source.push(numbers(100));
     assert(outcomes.every(({ status }) => status === AckStatus.Duplicate));

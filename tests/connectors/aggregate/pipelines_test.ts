@@ -141,7 +141,9 @@ testOrSkip(
     const jetstream = { servers: [nats.address], stream: "sales" };
     await router.apply(chain("sales", stages, { buffer: { jetstream } }));
     const push = async () => {
-      await using source = await SourceClient.connect(router.url, "shop");
+      await using source = await SourceClient.connect(router.url, "shop", {
+        replays: true,
+      });
       await source.push(Array.from({ length: 500 }, (_, n) => ({
         ...order(2),
         id: { sequenceNumber: BigInt(n + 1) },
