@@ -293,7 +293,7 @@ export type PipelineConnector = {
   clickhouse?: {
     /** The URL of the HTTP port. */
     url: string;
-    /** Further headers of each request. */
+    /** Further headers of each request. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     headers?: { [name: string]: string } | undefined;
     /** Certificates for a URL with `https://`. */
     tls?: {
@@ -333,7 +333,7 @@ export type PipelineConnector = {
   elasticsearch?: {
     /** The URL of a node or a load balancer. */
     url: string;
-    /** Such as `{ Authorization: "ApiKey ${env:ES_KEY}" }`. */
+    /** Such as `{ Authorization: "ApiKey ${env:ES_KEY}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     headers?: { [name: string]: string } | undefined;
     /** Certificates for a URL with `https://`. */
     tls?: {
@@ -373,7 +373,7 @@ export type PipelineConnector = {
   opensearch?: {
     /** The URL of a node or a load balancer. */
     url: string;
-    /** Such as `{ Authorization: "ApiKey ${env:ES_KEY}" }`. */
+    /** Such as `{ Authorization: "ApiKey ${env:ES_KEY}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     headers?: { [name: string]: string } | undefined;
     /** Certificates for a URL with `https://`. */
     tls?: {
@@ -439,7 +439,7 @@ export type PipelineConnector = {
       /** The file must not have changed for this time. @default "5s" */
       after?: string | undefined;
     } | undefined;
-    /** For a URL: headers such as `Authorization`. No other origin gets them. */
+    /** For a URL: headers such as `Authorization`. No other origin gets them. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     headers?: { [name: string]: string } | undefined;
     /** For a URL: `all` also reads its next pages. Default: `all`, unless the URL chooses a page. */
     pages?: "all" | "first" | undefined;
@@ -535,7 +535,7 @@ export type PipelineConnector = {
       registry?: {
         /** The URL of a registry with Confluent's interface. */
         url: string;
-        /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+        /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
         headers?: { [name: string]: string } | undefined;
         /** Certificates for a URL with `https://`. */
         tls?: {
@@ -688,7 +688,7 @@ export type PipelineConnector = {
     registry?: {
       /** The URL of a registry with Confluent's interface. */
       url: string;
-      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       headers?: { [name: string]: string } | undefined;
       /** Certificates for a URL with `https://`. */
       tls?: {
@@ -730,7 +730,7 @@ export type PipelineConnector = {
   } | {
     /** The URL that gets the requests. */
     url: string;
-    /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. `raw` is sent as `application/json` unless `Content-Type` is set. */
+    /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. `raw` is sent as `application/json` unless `Content-Type` is set. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     headers?: { [name: string]: string } | undefined;
     /** Certificates for a URL with `https://`. */
     tls?: {
@@ -757,7 +757,7 @@ export type PipelineConnector = {
       client_secret: string;
       /** The scopes to ask for, with spaces between them. */
       scope?: string | undefined;
-      /** Further fields of the request for a token, such as `audience`. */
+      /** Further fields of the request for a token, such as `audience`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       parameters?: { [name: string]: string } | undefined;
       /** Where the request for a token has the id and the secret. @default "header" */
       credentials_in?: "header" | "body" | undefined;
@@ -806,7 +806,7 @@ export type PipelineConnector = {
     registry?: {
       /** The URL of a registry with Confluent's interface. */
       url: string;
-      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       headers?: { [name: string]: string } | undefined;
       /** Certificates for a URL with `https://`. */
       tls?: {
@@ -880,7 +880,7 @@ export type PipelineConnector = {
       client_secret: string;
       /** The scopes to ask for, with spaces between them. */
       scope?: string | undefined;
-      /** Further fields of the request for a token, such as `audience`. */
+      /** Further fields of the request for a token, such as `audience`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       parameters?: { [name: string]: string } | undefined;
       /** Where the request for a token has the id and the secret. @default "header" */
       credentials_in?: "header" | "body" | undefined;
@@ -945,7 +945,7 @@ export type PipelineConnector = {
     registry?: {
       /** The URL of a registry with Confluent's interface. */
       url: string;
-      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       headers?: { [name: string]: string } | undefined;
       /** Certificates for a URL with `https://`. */
       tls?: {
@@ -1040,7 +1040,7 @@ export type PipelineConnector = {
       client_secret: string;
       /** The scopes to ask for, with spaces between them. */
       scope?: string | undefined;
-      /** Further fields of the request for a token, such as `audience`. */
+      /** Further fields of the request for a token, such as `audience`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       parameters?: { [name: string]: string } | undefined;
       /** Where the request for a token has the id and the secret. @default "header" */
       credentials_in?: "header" | "body" | undefined;
@@ -1113,7 +1113,7 @@ export type PipelineConnector = {
     registry?: {
       /** The URL of a registry with Confluent's interface. */
       url: string;
-      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       headers?: { [name: string]: string } | undefined;
       /** Certificates for a URL with `https://`. */
       tls?: {
@@ -1363,7 +1363,7 @@ export type PipelineConnector = {
     registry?: {
       /** The URL of a registry with Confluent's interface. */
       url: string;
-      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       headers?: { [name: string]: string } | undefined;
       /** Certificates for a URL with `https://`. */
       tls?: {
@@ -1432,7 +1432,7 @@ export type PipelineConnector = {
     registry?: {
       /** The URL of a registry with Confluent's interface. */
       url: string;
-      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       headers?: { [name: string]: string } | undefined;
       /** Certificates for a URL with `https://`. */
       tls?: {
@@ -1500,7 +1500,7 @@ export type PipelineConnector = {
     protocol?: "grpc" | "http/protobuf" | "http/json" | undefined;
     /** Compresses each request. */
     compression?: "gzip" | "zstd" | undefined;
-    /** Headers of each request, such as `authorization`. */
+    /** Headers of each request, such as `authorization`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     headers?: { [name: string]: string } | undefined;
     /** Certificates for a URL with `https://`. */
     tls?: {
@@ -1737,7 +1737,7 @@ export type PipelineConnector = {
     registry?: {
       /** The URL of a registry with Confluent's interface. */
       url: string;
-      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       headers?: { [name: string]: string } | undefined;
       /** Certificates for a URL with `https://`. */
       tls?: {
@@ -1821,7 +1821,7 @@ export type PipelineConnector = {
     registry?: {
       /** The URL of a registry with Confluent's interface. */
       url: string;
-      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+      /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
       headers?: { [name: string]: string } | undefined;
       /** Certificates for a URL with `https://`. */
       tls?: {
@@ -2059,7 +2059,7 @@ export type PipelineConnector = {
       registry?: {
         /** The URL of a registry with Confluent's interface. */
         url: string;
-        /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. */
+        /** Such as `{ Authorization: "Bearer ${env:TOKEN}" }`. Write this secret as `${env:NAME}` or `${file:PATH}`. */
         headers?: { [name: string]: string } | undefined;
         /** Certificates for a URL with `https://`. */
         tls?: {

@@ -3,7 +3,7 @@
  */
 import { Buffer } from "node:buffer";
 import { readFileSync, statSync } from "node:fs";
-import { appendFile, open, rename, unlink } from "node:fs/promises";
+import { appendFile, open, rename, rm, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { Code, ConveyorError } from "../base/errors.ts";
 import { standardInput, systemReasonOf } from "../base/platform.ts";
@@ -90,14 +90,16 @@ export async function openSeekable(
   };
 }
 
-/** Writes a file at once: until it is complete, the old file stays. */
+/** Writes a file that only its owner can read. Until it is complete, the old file stays. */
 export async function writeBytes(
   path: string,
   bytes: AsyncIterable<Uint8Array>,
 ): Promise<void> {
   const part = `${path}.part`;
   requirePermissions({ read: [part, path], write: [part, path] });
-  const file = await named("write", path, () => open(part, "w"));
+  // A leftover of an earlier run would keep its own mode.
+  await named("write", path, () => rm(part, { force: true }));
+  const file = await named("write", path, () => open(part, "wx", 0o600));
   try {
     try {
       for await (const piece of bytes) {

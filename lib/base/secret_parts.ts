@@ -72,7 +72,7 @@ function secretFields(secret: string): string[] {
 }
 
 /** True for a key among other text, such as a line of a PEM file. */
-function looksRandom(word: string): boolean {
+export function looksRandom(word: string): boolean {
   return word.length >= 20 ||
     word.length >= 8 && /\d/.test(word) && /[a-z]/i.test(word);
 }

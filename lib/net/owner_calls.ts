@@ -48,12 +48,22 @@ export class OwnerCalls implements PlainCalls {
     request: MessageInit<I>,
     options: CallOptions = {},
   ): Promise<Answer<O>> {
-    const call = (way: Way) =>
-      way.calls.unary(method, request, withToken(options, way));
+    const call = (way: Way, given = options) =>
+      way.calls.unary(method, request, withToken(given, way));
+    const mayHide = ownerNeeds.get(method.path) === "for secrets";
+    const metadata = { ...options.metadata, [ownerKey]: "wanted" };
     try {
-      return await call(this.#first);
+      return await call(
+        this.#first,
+        mayHide ? { ...options, metadata } : options,
+      );
     } catch (error) {
-      return await call(await this.#wayAfter(error));
+      const way = this.#wayAfter(error);
+      // A caller that cannot read the token gets the answer without its secrets.
+      const isOptional = mayHide && trailerOf(error) !== undefined;
+      return await call(
+        await (isOptional ? way.catch(() => this.#first) : way),
+      );
     }
   }
 

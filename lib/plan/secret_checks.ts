@@ -1,12 +1,34 @@
 /** Finds the secrets of a pipeline that have no reference, and the references that are never resolved. */
+import type { Stage } from "../../proto/messages/router.ts";
 import { type FieldViolation, quote } from "../base/errors.ts";
+import { hiddenMark } from "../connector/references/hidden_texts.ts";
 import { hasReference } from "../connector/references/secret_references.ts";
 import { variableHint } from "../connector/references/shell_variable.ts";
+import { hasHiddenSecret } from "./hidden_secrets.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
 
+export function secretFaults(plan: Plan): FieldViolation[] {
+  return [...functionFaults(plan), ...markFaults(plan)];
+}
+
+/** A pipeline as a viewer gets it would replace each secret by its mark. */
+function markFaults({ config }: Plan): FieldViolation[] {
+  const { stages, buffer, deadLetter } = config;
+  const parts: [string, Partial<Stage>][] = [
+    ...stages.map((stage, at): [string, Stage] => [`stages[${at}]`, stage]),
+    ["buffer", { connector: buffer }],
+    ["dead_letter", { connector: deadLetter?.connector }],
+  ];
+  return parts.filter(([, part]) => hasHiddenSecret(part)).map(([field]) => ({
+    field,
+    description:
+      `must have each secret or its reference, found "${hiddenMark}", which a viewer gets in its place`,
+  }));
+}
+
 /** A secret without a reference would be stored. The fault does not show it. */
-export function secretFaults({ stages }: Plan): FieldViolation[] {
+function functionFaults({ stages }: Plan): FieldViolation[] {
   return stages.flatMap(({ config, index }) =>
     Object.entries(config.function?.secrets ?? {})
       .filter(([, text]) => !hasReference(text)).map(([name]) => ({
@@ -21,11 +43,6 @@ export function secretWarnings({ stages, parts }: Plan): string[] {
   return [
     ...stages.filter(({ spec }) => !spec).flatMap(configWarnings),
     ...parts.flatMap(variableWarnings),
-    ...parts.filter(hasPassword).map(({ id }) =>
-      `Stage ${
-        quote(id)
-      } has a password in a URL, which "conveyor get" and backups show: write \${env:NAME} or \${file:PATH} in its place`
-    ),
   ];
 }
 
@@ -46,10 +63,4 @@ function configWarnings({ id, config: stage }: PlannedStage): string[] {
 function variableWarnings({ id, config }: PlannedStage): string[] {
   const hint = variableHint(config.connector?.options ?? "");
   return hint ? [`Stage ${quote(id)} ${hint}`] : [];
-}
-
-function hasPassword({ config: { connector } }: PlannedStage): boolean {
-  // A reference becomes a slash, which no password of a URL has.
-  const options = connector?.options.replace(/\$\{[^}]*\}/g, "/") ?? "";
-  return /:\/\/([^:@"]*:[^/@"\s]+@|[^"\s]*[?&]password=[^/&"])/.test(options);
 }

@@ -38,6 +38,7 @@ import { replicaMutants } from "./replicas.ts";
 import { groupMutants } from "./groups.ts";
 import { answerMutants } from "./answers.ts";
 import { blameMutants } from "./blame.ts";
+import { secretMutants } from "./secrets.ts";
 import { schedulingMutants } from "./scheduling.ts";
 import { movedBranchMutants } from "./moved_branches.ts";
 import { serviceNameMutants } from "./service_names.ts";
@@ -52,6 +53,7 @@ export const mutants: readonly Mutant[] = [
   ...recoveryMutants,
   ...diskMutants,
   ...answerMutants,
+  ...secretMutants,
   ...ownerMutants,
   ...recordMutants,
   ...blameMutants,

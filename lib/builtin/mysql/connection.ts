@@ -8,6 +8,10 @@ import {
   type Receiver,
 } from "../../connector/connection/paced_socket.ts";
 import type { Pulse } from "../../connector/connection/pulse.ts";
+import {
+  isPublicAddress,
+  tlsAdvice,
+} from "../../connector/login/public_address.ts";
 import { answerOf } from "../../connector/connection/session_writer.ts";
 import { misfit, serverFault, serverOf } from "./faults.ts";
 import { mysqlKeepAliveMs, mysqlSetupTimeoutMs } from "./limits.ts";
@@ -124,13 +128,17 @@ export class Connection {
   }
 
   async #logIn(plan: LoginPlan): Promise<void> {
-    const { host, user, password, mode } = plan;
+    const { host, user, password } = plan;
     const database = this.#options.usesDatabase !== false && plan.database;
-    const ssl = mode !== "disabled" && await tlsOf(plan, this.#options);
     const keepAlive = { keepAliveMs: mysqlKeepAliveMs };
     const { signal } = this.#closed;
     signal.throwIfAborted();
     const plain = await this.socket.open(plan, keepAlive, signal);
+    const isPublic = isPublicAddress(plain.remoteAddress);
+    const mode = isPublic ? plan.publicMode : plan.mode;
+    const ssl = mode !== "disabled" &&
+      await tlsOf({ ...plan, mode }, this.#options);
+    signal.throwIfAborted();
     const client = this.#client = mysql.createConnection({
       // TLS takes an IP address to verify only from here.
       stream: Object.assign(plain, { _host: host }),
@@ -157,7 +165,14 @@ export class Connection {
         get: () => client.serverCapabilityFlags & offersTls ? ssl : false,
       });
     }
-    await this.call((done) => client.connect(done));
+    await this.call((done) => client.connect(done)).catch((error) => {
+      if (mode !== plan.mode && /^HANDSHAKE_(NO_)?SSL/.test(error.code)) {
+        error.message += `. ${
+          tlsAdvice("ssl-ca", "ssl-mode=REQUIRED", "ssl-mode=DISABLED")
+        }`;
+      }
+      throw error;
+    });
     if (client.stream !== plain) this.socket.secured(client.stream);
     await this.#setUp();
     const [row] = await this.lists<[string, string, string]>(

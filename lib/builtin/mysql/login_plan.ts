@@ -16,6 +16,8 @@ export interface LoginPlan {
   readonly password: string;
   readonly database: string | undefined;
   readonly mode: Mode;
+  /** The mode if the host has a public address. It differs only if nothing states a mode. */
+  readonly publicMode: Mode;
   /** The files of the URL. */
   readonly files: Pick<Parameters, "ca" | "cert" | "key">;
   /** Without TLS, the first login of a user needs the server's public key. */
@@ -71,6 +73,7 @@ export function loginPlanOf(url: string, tls?: object): LoginPlan {
     password: given.password ?? decoded(password),
     database: decoded(database ?? "") || undefined,
     mode: mode === "preferred" && given.path ? "disabled" : mode,
+    publicMode: mode === "preferred" && !given.mode ? "verify_identity" : mode,
     files: { ...ca && { ca }, ...cert && key && { cert, key } },
     asksForKey: given.asksForKey ?? true,
     timeoutMs: given.timeoutMs || mysqlConnectTimeoutMs,

@@ -13,6 +13,9 @@ export interface Address {
   readonly path: string | undefined;
 }
 
+/** `remoteAddress` is the IP address that the name has led to. A Unix socket has none. */
+export type Dialled = Duplex & { readonly remoteAddress?: string | undefined };
+
 export interface Receiver {
   /** The bytes are valid only during the call. */
   data(bytes: Uint8Array): void;
@@ -35,7 +38,7 @@ export class PacedSocket {
     { host, port, path }: Address,
     { keepAliveMs }: { readonly keepAliveMs: number },
     signal: AbortSignal,
-  ): Promise<Duplex> {
+  ): Promise<Dialled> {
     this.close();
     const { signal: closed } = this.#dialing = new AbortController();
     const connection = path
@@ -51,7 +54,8 @@ export class PacedSocket {
       connection.setKeepAlive(keepAliveMs > 0);
     }
     this.#read(connection, plain).catch((error) => plain.destroy(error));
-    return plain;
+    const { hostname } = connection.remoteAddr as Partial<Deno.NetAddr>;
+    return Object.assign(plain, { remoteAddress: hostname });
   }
 
   secured(stream: Duplex): void {

@@ -1,5 +1,6 @@
 /** Runs the `pg_dump` of the router's PATH, and reads the schema that it writes. */
 import { Buffer } from "node:buffer";
+import { lookup } from "node:dns/promises";
 import { getCACertificates } from "node:tls";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
 import { permittedVariable, processPermits } from "../../base/permissions.ts";
@@ -11,8 +12,10 @@ import { cutoverDumpBytesMax, cutoverLockTimeoutMs } from "./limits.ts";
 import {
   type LoginPlan,
   loginPlanOf,
+  planAtPublicAddress,
 } from "../../builtin/postgres/login/login_plan.ts";
 import { tlsSettings } from "../../builtin/postgres/login/tls_settings.ts";
+import { isPublicAddress } from "../../connector/login/public_address.ts";
 import type { Catalog } from "./catalog.ts";
 import { dumpEnvironment, type TlsFiles } from "./dump_login.ts";
 import { type ArchiveEntry, readArchive } from "./schema/archive.ts";
@@ -49,7 +52,7 @@ export async function dumpSchema(
   const skipped = unreadable.map(({ schema, name }) =>
     `--exclude-table=${quotedName(schema)}.${quotedName(name)}`
   );
-  const plan = loginPlanOf(options.url, options.tls);
+  const plan = await dumpPlanOf(options);
   await using stack = new AsyncDisposableStack();
   const files = await tlsFiles(plan, options, stack);
   const attempt = (login: LoginPlan) =>
@@ -71,6 +74,21 @@ export async function dumpSchema(
     `Cannot read the schema of ${serverOf(options)}: its texts have escapes. ` +
       "Add this to its URL: options=-c%20standard_conforming_strings%3Don",
   );
+}
+
+/** libpq has one mode for all hosts, so one address that may be public decides. */
+async function dumpPlanOf({ url, tls }: ServerOptions): Promise<LoginPlan> {
+  const plan = loginPlanOf(url, tls);
+  if (!plan.isModeOpen) return plan;
+  for (const { host, path } of plan.servers) {
+    if (path) continue;
+    const mayBePublic = await lookup(host, { all: true }).then(
+      (found) => found.some(({ address }) => isPublicAddress(address)),
+      () => true,
+    );
+    if (mayBePublic) return planAtPublicAddress(plan);
+  }
+  return plan;
 }
 
 /** libpq takes only files. So certificates of the option `tls`, and the runtime's own, go into a private folder. */

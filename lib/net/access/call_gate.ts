@@ -69,7 +69,8 @@ export class CallGate {
           }
           if (typeof caller !== "string") {
             const limits = caller.only && this.#limitsOf(path, call, caller);
-            gatedCalls.set(metadata, { caller: caller.name, limits });
+            const { name, role } = caller;
+            gatedCalls.set(metadata, { caller: name, role, limits });
           }
           if (number !== undefined) {
             this.#streams.set(number, () => {

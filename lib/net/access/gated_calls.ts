@@ -1,10 +1,12 @@
 /** Passes what the check of a call's token has found to the code that runs the call. */
 import type { grpc } from "../runtime/grpc.ts";
 import type { Reach } from "./reach.ts";
+import type { Role } from "./roles.ts";
 
 export interface GatedCall {
   /** The name of the caller's token or certificate. */
   readonly caller: string;
+  readonly role: Role;
   /** Undefined if the token has no limits. */
   readonly limits: CallLimits | undefined;
 }

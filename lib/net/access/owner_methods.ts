@@ -5,9 +5,14 @@
  * When a method needs the token.
  * - `always`: it shows records, or reads or replaces the router's files.
  * - `for default grants`: its request has pipelines, whose stages may use what only the owner has.
+ * - `for secrets`: its answer has pipelines. Without the token, their secrets are hidden.
  * - `while alone`: it serves other routers, and can store or run any connector.
  */
-export type OwnerNeed = "always" | "for default grants" | "while alone";
+export type OwnerNeed =
+  | "always"
+  | "for default grants"
+  | "for secrets"
+  | "while alone";
 
 const methods: Record<OwnerNeed, Record<string, readonly string[]>> = {
   "always": {
@@ -35,6 +40,10 @@ const methods: Record<OwnerNeed, Record<string, readonly string[]>> = {
     "conveyor.router.RouterAdmin": ["CreatePipeline", "UpdatePipeline"],
     "conveyor.router.JointChanges": ["ChangePipelines"],
     "conveyor.history.PipelineHistory": ["PreviewEdit"],
+  },
+  "for secrets": {
+    "conveyor.router.RouterAdmin": ["GetPipeline", "ListPipelines"],
+    "conveyor.history.PipelineHistory": ["GetVersion"],
   },
   "while alone": {
     "conveyor.cluster.ClusterService": ["Propose", "AddNode"],

@@ -270,6 +270,10 @@ class ServerCallContext implements CallContext {
     return this.#gated?.caller;
   }
 
+  get role(): CallContext["role"] {
+    return this.#gated?.role;
+  }
+
   get reach(): CallContext["reach"] {
     return this.limits?.reach;
   }

@@ -5,6 +5,7 @@
  */
 import type { CallMetadata } from "../../base/errors.ts";
 import type { Reach } from "../access/reach.ts";
+import type { Role } from "../access/roles.ts";
 import type { MessageInit } from "../../../proto/codec.ts";
 import type {
   MethodKind,
@@ -22,6 +23,8 @@ export interface CallContext {
   readonly peer: string;
   /** Name of the caller's token or certificate. */
   readonly caller?: string | undefined;
+  /** The role of that token or certificate. */
+  readonly role?: Role | undefined;
   /** The names that the caller may see. Absent if its token has no limits. */
   readonly reach?: Reach | undefined;
   /**

@@ -49,6 +49,7 @@ import { shownConfig, shownIds } from "../../plan/shown_ids.ts";
 import { PipelineEdits } from "../edits/pipeline_edits.ts";
 import { JointHandler } from "./joint_handler.ts";
 import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
+import { configFor } from "./shown_secrets.ts";
 
 /** The pipelines that run on this node. */
 export interface PipelineActivity {
@@ -220,8 +221,9 @@ export class AdminHandler implements AdminHandlers {
 
   getPipeline: AdminHandlers["getPipeline"] = async (
     { pipelineId, includeSidecars, includeLag },
-    { signal },
+    context,
   ) => {
+    const { signal } = context;
     requiredString("pipeline_id", pipelineId);
     const state = await this.#replicated.upToDate(signal);
     const pipeline = state.pipelines.shownAs(pipelineId);
@@ -236,28 +238,31 @@ export class AdminHandler implements AdminHandlers {
     return {
       found: true,
       ...known,
-      config: fileOf(pipeline),
+      config: configFor(context, fileOf(pipeline)),
       status: await this.#statusOf(pipeline, includeSidecars, lags),
     };
   };
 
   listPipelines: AdminHandlers["listPipelines"] = async (
     { includeDisabled, includeStatus, includeSidecars, includeLag, pageToken },
-    { signal, reach },
+    context,
   ) => {
+    const { signal, reach } = context;
+    const shown = (pipeline: Readonly<Pipeline>): PipelineConfig =>
+      configFor(context, fileOf(pipeline));
     const state = await this.#replicated.upToDate(signal);
     const wanted = Iterator.from(state.pipelines.from(pageToken))
       .filter(({ enabled }) => enabled || includeDisabled)
       .filter(({ pipelineId }) =>
         reach?.has(pipelineId, "storedPipeline") ?? true
       );
-    if (!includeStatus) return { pipelines: Array.from(wanted, fileOf) };
+    if (!includeStatus) return { pipelines: Array.from(wanted, shown) };
     const { page, nextPageToken } = firstPage(wanted);
     const lags = includeLag ? await this.#activity.lags(signal) : undefined;
     const statuses = await Promise.all(
       page.map((pipeline) => this.#statusOf(pipeline, includeSidecars, lags)),
     );
-    return { pipelines: page.map(fileOf), statuses, nextPageToken };
+    return { pipelines: page.map(shown), statuses, nextPageToken };
   };
 
   enablePipeline: AdminHandlers["enablePipeline"] = async (

@@ -11,6 +11,7 @@ import { noPipeline } from "../../hosting/stages/replicated_gaps.ts";
 import { knownId } from "../../plan/edits/edit.ts";
 import { shownConfig } from "../../plan/shown_ids.ts";
 import type { PipelineEdits } from "../edits/pipeline_edits.ts";
+import { configFor } from "./shown_secrets.ts";
 
 type HistoryHandlers = Required<Handlers<PipelineHistoryMethods>>;
 
@@ -42,16 +43,19 @@ export class HistoryHandler implements HistoryHandlers {
 
   getVersion: HistoryHandlers["getVersion"] = async (
     { pipelineId, version },
-    { signal },
+    context,
   ) => {
-    const storedId = await this.#storedId(pipelineId, signal);
+    const storedId = await this.#storedId(pipelineId, context.signal);
     const { state } = this.#replicated;
     const earlier = earlierVersions(state.history, storedId);
     const found = version === 0n
       ? earlier[0]
       : versionAt(state, storedId, Number(version));
     if (found !== undefined) {
-      const config = shownConfig(storedConfig(found.config)!);
+      const config = configFor(
+        context,
+        shownConfig(storedConfig(found.config)!),
+      );
       // A rollback must not stop a pipeline that was created first and enabled later.
       const enabled = config.enabled || found.enabled;
       return { version: BigInt(found.version), config: { ...config, enabled } };

@@ -2,8 +2,10 @@
  * Keeps other users of the machine from the records, files and default grants of a router without tokens.
  * It wraps only the handlers of owner_methods.ts, so pushes take the same path as without it.
  */
+import { isDeepStrictEqual } from "node:util";
 import type { PipelineConfig } from "../../../proto/messages/router.ts";
 import type { Method, MethodTypes, Service } from "../../../proto/service.ts";
+import { ownerKey } from "../../base/metadata_keys.ts";
 import { defaultGrantIn } from "../../hosting/stages/default_grants.ts";
 import type { ConnectorHost } from "../../hosting/stages/remote_driver.ts";
 import {
@@ -17,6 +19,7 @@ import type {
   Handlers,
   ServiceHost,
 } from "../../net/rpc/handler.ts";
+import { withoutSecrets } from "../../plan/hidden_secrets.ts";
 import { checkedPlan } from "../handlers/pipeline_checks.ts";
 import type { OwnerToken } from "./owner_token.ts";
 
@@ -28,10 +31,11 @@ export interface OwnerGateParts {
 
 type AnyHandler = (request: unknown, call: CallContext) => unknown;
 
-/** The fields in which requests have pipelines. */
+/** The fields in which requests and answers have pipelines. */
 interface WithPipelines {
   readonly config?: PipelineConfig | undefined;
   readonly apply?: readonly PipelineConfig[];
+  readonly pipelines?: readonly PipelineConfig[];
 }
 
 export class OwnerGate implements ServiceHost {
@@ -67,6 +71,12 @@ export class OwnerGate implements ServiceHost {
         return handler(request, call);
       };
     }
+    if (need === "for secrets") {
+      return async (request, call) => {
+        const answer = await handler(request, call) as WithPipelines;
+        return this.#isOwner(call) ? answer : this.#hidden(answer, call);
+      };
+    }
     return (request, call) => {
       const isRouter = this.#hasOtherRouters && (need === "while alone" ||
         isRouterProof(this.#parts.place, bearerOf(call.metadata)));
@@ -84,6 +94,18 @@ export class OwnerGate implements ServiceHost {
 
   #isOwner({ metadata }: CallContext): boolean {
     return this.#parts.token.matches(bearerOf(metadata));
+  }
+
+  /** A caller that sends the header `ownerKey` would rather fetch the token. */
+  #hidden(answer: WithPipelines, { metadata }: CallContext): WithPipelines {
+    const { config, pipelines } = answer;
+    const hidden = {
+      ...answer,
+      ...config && { config: withoutSecrets(config) },
+      ...pipelines && { pipelines: pipelines.map(withoutSecrets) },
+    };
+    if (!metadata[ownerKey] || isDeepStrictEqual(hidden, answer)) return hidden;
+    throw this.#parts.token.refusal("read the secrets of a pipeline");
   }
 
   async #refuseDefaultGrants(

@@ -8,7 +8,6 @@ import {
 import { pause } from "../../../lib/base/pause.ts";
 import { serveSink } from "../../../lib/kit/serve_sink.ts";
 import { serveSource } from "../../../lib/kit/serve_source.ts";
-import { ctl } from "../../fixtures/process/ctl.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { pageExample } from "../recipes/page_example.ts";
@@ -181,18 +180,6 @@ Deno.test("an update of a hosted source does not repeat the records in flight", 
   delayMs = 0;
   await until(() => written.includes("201"));
   assertEquals(written, upTo(201));
-});
-
-Deno.test("apply --dry-run warns of a password in a URL", async () => {
-  const path = await Deno.makeTempFile({ suffix: ".yaml" });
-  await Deno.writeTextFile(
-    path,
-    `{ id: a, edges: [in -> out], stages: [{ id: in, connector: generate },
-      { id: out, connector: { redis: { url: "redis://:lovelace@127.0.0.1:1", stream: a } } }] }`,
-  );
-  const { stderr } = await ctl(["apply", "--dry-run", "-f", path]);
-  await Deno.remove(path);
-  assertStringIncludes(stderr, "has a password in a URL");
 });
 
 Deno.test("a reset is refused for a source that cannot go back", async () => {

@@ -10,15 +10,24 @@ import { connect as connectTls } from "node:tls";
 import postgres from "postgres";
 import { abortable } from "../../../base/abortable.ts";
 import { ConveyorError } from "../../../base/errors.ts";
+import type { Dialled } from "../../../connector/connection/paced_socket.ts";
 import type { Pulse } from "../../../connector/connection/pulse.ts";
+import {
+  isPublicAddress,
+  tlsAdvice,
+} from "../../../connector/login/public_address.ts";
 import type { ServerOptions } from "../definition.ts";
 import { postgresGreetingBytesMax } from "../limits.ts";
 import { errorOf } from "../wire/frames.ts";
-import type { LoginPlan, Server } from "./login_plan.ts";
+import {
+  type LoginPlan,
+  planAtPublicAddress,
+  type Server,
+} from "./login_plan.ts";
 import { tlsSettings } from "./tls_settings.ts";
 
 export interface Transport {
-  open(server: Server, plan: LoginPlan, signal: AbortSignal): Promise<Duplex>;
+  open(server: Server, plan: LoginPlan, signal: AbortSignal): Promise<Dialled>;
   /** TLS has started on the stream that `open` has returned last. */
   secured?(stream: Duplex): void;
 }
@@ -72,7 +81,10 @@ export async function greet(
     const mayDiffer = error instanceof postgres.PostgresError
       ? error.code === notAdmitted
       : attempt.hasTls && !(error instanceof ConveyorError);
-    if (!mayDiffer || (second ?? attempt.hasTls) === attempt.hasTls) {
+    if (
+      attempt.isStrict || !mayDiffer ||
+      (second ?? attempt.hasTls) === attempt.hasTls
+    ) {
       throw error;
     }
     return await new Attempt(login, server, signal).run(second!, false)
@@ -82,6 +94,8 @@ export async function greet(
 
 class Attempt {
   hasTls = false;
+  /** True if the address needs verified TLS, although the URL does not ask for it. */
+  isStrict = false;
   #plain: Duplex | undefined;
   #stream: Duplex | undefined;
 
@@ -95,9 +109,17 @@ class Attempt {
     const { plan, transport } = this.login, { server, signal } = this;
     try {
       signal.throwIfAborted();
-      this.#stream = this.#plain = await transport.open(server, plan, signal);
+      const plain = await transport.open(server, plan, signal);
+      this.#stream = this.#plain = plain;
       this.login.pulse?.note();
-      if (wantsTls) await this.#startTls(mayLackTls);
+      this.isStrict = plan.isModeOpen && isPublicAddress(plain.remoteAddress);
+      if (this.isStrict) {
+        await this.#startTls(planAtPublicAddress(plan), false).catch(
+          (error) => {
+            throw withModes(error);
+          },
+        );
+      } else if (wantsTls) await this.#startTls(plan, mayLackTls);
       return await this.#startUp();
     } catch (error) {
       this.#stream?.destroy();
@@ -106,8 +128,8 @@ class Attempt {
     }
   }
 
-  async #startTls(isOptional: boolean): Promise<void> {
-    const { plan, tls, transport } = this.login, plain = this.#plain!;
+  async #startTls(plan: LoginPlan, isOptional: boolean): Promise<void> {
+    const { tls, transport } = this.login, plain = this.#plain!;
     const settings = await tlsSettings(plan, tls, this.server);
     if (plan.known.sslnegotiation !== "direct") {
       const answer = `${await this.#ask(tlsRequest, () => true)}`;
@@ -194,6 +216,13 @@ function replaying(
       return true;
     },
   });
+}
+
+/** Other errors, such as a cut connection, need no other mode. */
+function withModes(error: Error & { code?: string }): Error {
+  if (!/CERT|SIGNATURE|^SSL_/.test(error.code ?? "")) return error;
+  const advice = tlsAdvice("sslrootcert", "sslmode=require", "sslmode=disable");
+  return coded(error.code!, `${error.message}. ${advice}`);
 }
 
 function foreignAnswer(): Error {

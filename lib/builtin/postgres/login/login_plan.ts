@@ -22,6 +22,8 @@ export interface LoginPlan {
   readonly attempts: readonly boolean[];
   /** What the client checks in the certificate of the server. */
   readonly verifies: "nothing" | "authority" | "name";
+  /** True if nothing states a mode of TLS. See `planAtPublicAddress`. */
+  readonly isModeOpen: boolean;
   /** The files that the URL names. */
   readonly files: readonly string[];
   /** For one server. */
@@ -74,6 +76,8 @@ export function loginPlanOf(
     servers: serversOf(known, system),
     settings: settingsOf(parameters),
     ...securityOf(known, tls !== undefined, Boolean(root ?? tls?.ca)),
+    isModeOpen: !tls && !known.sslmode && !known.sslaccept &&
+      sslrootcert !== "system",
     files: [root, sslcert, sslkey, passfile].filter((each) =>
       each !== undefined
     ),
@@ -86,6 +90,13 @@ export function loginPlanOf(
       : Math.max(0, Number(known.keepalives_idle)) * 1_000 ||
         postgresKeepAliveMs,
   };
+}
+
+/** Without a stated mode, a public address needs TLS, and a certificate from the named authority or for its name. */
+export function planAtPublicAddress(plan: LoginPlan): LoginPlan {
+  if (!plan.isModeOpen) return plan;
+  const verifies = plan.verifies === "nothing" ? "name" : plan.verifies;
+  return { ...plan, attempts: [true], verifies, isModeOpen: false };
 }
 
 /** `host:port`, or the path of the socket. */

@@ -1,0 +1,85 @@
+/** Goal: a secret that is written into a pipeline reaches only those who may apply one, also after its removal. */
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { AdminClient } from "@conveyor/grpc";
+import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
+import { ctl } from "../fixtures/process/ctl.ts";
+import { inFolder } from "../fixtures/process/in_folder.ts";
+import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
+import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+
+function shop(secret: string): string {
+  const http = {
+    url: `http://127.0.0.1:1/orders?key=${secret}`,
+    headers: { Authorization: secret },
+  };
+  return JSON.stringify({
+    id: "shop",
+    stages: [{ id: "in", source: "shop" }, { id: "out", connector: { http } }],
+    edges: ["in -> out"],
+    dead_letter: { connector: { http } },
+  });
+}
+
+Deno.test("a viewer gets no secret from a pipeline, its history or a backup's file", () =>
+  inFolder(async (folder) => {
+    const write = (name: string, text: string) =>
+      Deno.writeTextFileSync(`${folder}/${name}`, text, { mode: 0o600 });
+    write("tokens", tokensFor());
+    write("node", tokenOf("node"));
+    await using cluster = await RouterCluster.start(1, {}, [
+      ...["--tokens-file", `${folder}/tokens`],
+      ...["--node-token-file", `${folder}/node`],
+    ]);
+    const run = (role: string, line: string) =>
+      ctl([
+        ...line.split(" "),
+        ...["--router", cluster.urls[0], "--bearer-token", tokenOf(role)],
+      ], { cwd: folder });
+    const output = async (role: string, line: string): Promise<string> => {
+      const { code, stdout, stderr } = await run(role, line);
+      assertEquals(code, 0, stderr);
+      return stdout;
+    };
+    for (const secret of ["marked1", "marked2"]) {
+      write("shop.json", shop(secret));
+      await output("operator", "apply -f shop.json");
+    }
+    for (const line of ["get shop", "history shop 1"]) {
+      assertStringIncludes(await output("operator", line), "marked");
+      const shown = await output("viewer", line);
+      assert(!shown.includes("marked") && shown.includes("orders?***"), shown);
+    }
+
+    write("seen.yaml", await output("viewer", "get shop"));
+    const { stderr } = await run("operator", "apply -f seen.yaml");
+    assertStringIncludes(stderr, "which a viewer gets in its place");
+    write("whole.yaml", await output("operator", "get shop"));
+    await output("operator", "apply -f whole.yaml");
+
+    await output("operator", "backup create monday");
+    await output("operator", "backup download monday saved");
+    assertStringIncludes(Deno.readTextFileSync(`${folder}/saved`), "marked2");
+    assertEquals(Deno.statSync(`${folder}/saved`).mode & 0o077, 0);
+  }));
+
+Deno.test("a router without tokens shows secrets only to its owner", async () => {
+  await using router = await EmbeddedRouter.start();
+  await router.apply(shop("marked"));
+  const seen = async (options = {}): Promise<boolean[]> => {
+    await using admin = await AdminClient.connect(router.url);
+    const answers = [
+      await admin.getPipeline("shop", options),
+      await admin.listPipelines(true, options),
+    ];
+    return answers.map((each) =>
+      Deno.inspect(each, { depth: 9, strAbbreviateSize: 999 })
+    ).map((text) => text.includes("orders") && text.includes("marked"));
+  };
+  assertEquals(await seen(), [true, true]);
+  assertEquals(await seen({ metadata: { authorization: "None" } }), [
+    false,
+    false,
+  ]);
+  Deno.removeSync(`${router.folder}/data/owner.token`);
+  assertEquals(await seen(), [false, false]);
+});

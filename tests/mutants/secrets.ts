@@ -1,0 +1,43 @@
+/** Bugs that show a secret to the wrong caller, or send it in plain text. */
+import type { Mutant } from "./mutant.ts";
+
+const job = "integration/hidden_secrets";
+const logins = "connectors/sql/public_logins";
+
+export const secretMutants: readonly Mutant[] = [{
+  name: "secrets: a viewer reads a password",
+  job,
+  edits: [{
+    file: "lib/router/handlers/shown_secrets.ts",
+    from: 'role === "viewer" || reach',
+    to: "reach",
+  }],
+}, {
+  name: "secrets: another user of the machine reads a password",
+  job,
+  edits: [{
+    file: "lib/router/owner/owner_gate.ts",
+    from: "this.#isOwner(call) ? answer : this.#hidden(answer, call)",
+    to: "answer",
+  }],
+}, {
+  name: "secrets: all users may read a backup",
+  job,
+  edits: [{ file: "lib/apply/files.ts", from: "0o600", to: "0o644" }],
+}, {
+  name: "secrets: PostgreSQL at a public address is not verified",
+  job: logins,
+  edits: [{
+    file: "lib/builtin/postgres/login/greeting.ts",
+    from: "plan.isModeOpen &&",
+    to: "false &&",
+  }],
+}, {
+  name: "secrets: MySQL at a public address is not verified",
+  job: logins,
+  edits: [{
+    file: "lib/builtin/mysql/connection.ts",
+    from: "isPublic ? plan.publicMode : plan.mode",
+    to: "plan.mode",
+  }],
+}];
