@@ -20,7 +20,7 @@ export const dedupeMutants: readonly Mutant[] = [
   },
   {
     name: "dedupe in a cluster waits for a router of the last release",
-    job: "update/steps/dedupe",
+    job: "lib/hosting/placement/other_keys",
     edits: [{
       file: "lib/hosting/placement/other_keys.ts",
       from: "if (hasCode(error, Code.Unimplemented)) return false;",

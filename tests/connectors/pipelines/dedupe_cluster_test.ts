@@ -48,7 +48,7 @@ Deno.test("each key passes a dedupe stage of three routers once", async (t) => {
       { id: new, dedupe: { key: json.id, within: 1h } },
       { id: out, connector: { file: { path: ${folder}/out.jsonl } } }] }`);
 
-  await t.step("through a rolling restart", async () => {
+  const isOnce = await t.step("through a rolling restart", async () => {
     let serving = nodes, count = 0, isOver = false, round = Promise.resolve();
     // A round has new keys for all routers, one for each router alone, and some of all earlier rounds.
     const send = async () => {
@@ -91,6 +91,8 @@ Deno.test("each key passes a dedupe stage of three routers once", async (t) => {
     for (const { url } of nodes) await push(url, "shop", range(0, count));
     assertEquals(idsIn("out.jsonl"), range(0, count));
   });
+  // The next steps would wait for ever for their pushes.
+  if (!isOnce) return;
 
   await t.step("and a copy replaces a record that is killed", async () => {
     const pipeline = (sink: string) => `
