@@ -85,6 +85,9 @@ testOrSkip(
         },
       );
 
-      assertMatch(await said(updated, "nodes"), /Going back .* is possible/);
+      assertMatch(
+        (await updated.ctl("nodes")).stderr,
+        /Going back .* is possible/,
+      );
     }),
 );
