@@ -4,6 +4,7 @@
  */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { routerParts } from "../../lib/router/router_parts.ts";
+import { ownerHeaders } from "../fixtures/routers/dashboard_login.ts";
 import { reader, readers } from "../fixtures/routers/shared_load.ts";
 import {
   abc,
@@ -40,8 +41,9 @@ function byFile(pipeline: ReturnType<typeof reader>): Ways {
   };
 }
 
-const button = (name: string) => async ({ dashboard: origin }: Site) => {
-  const post = { method: "POST", headers: { origin } };
+const button = (name: string) => async (site: Site) => {
+  const origin = site.dashboard, login = await ownerHeaders(site.router.url);
+  const post = { method: "POST", headers: { origin, ...login } };
   const answer = await fetch(`${origin}/api/${name}?pipeline=a`, post);
   return (await answer.text()).replaceAll("\\", "");
 };
