@@ -13,10 +13,6 @@ export interface Advice {
   readonly phrases?: readonly RegExp[];
 }
 
-/** Follows the advice of an edit that starts the waiting records again at their source. */
-export const editRepeats =
-  "After such an edit, other branches can get the waiting records twice";
-
 export const advice = {
   refused: {
     text:
@@ -74,7 +70,7 @@ export const advice = {
   },
   singleRecords: {
     text:
-      `Calls have one record until the first one passes. If the service needs several, set "batch.max_records" of the stage. ${editRepeats}`,
+      'Calls have one record until the first one passes. If the service needs several, set "batch.max_records" of the stage',
   },
   largeRequest: {
     text:

@@ -2,8 +2,7 @@
  * Goal: advice ends the trouble, and harms no other branch or reader. Method: each row of the table provokes its
  * advice on a real router, follows it, and sends more orders. Then the test reads all sinks.
  */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { editRepeats } from "../../lib/base/advice.ts";
+import { assertEquals } from "@std/assert";
 import { SharedOrders } from "../fixtures/advice/shared_orders.ts";
 import {
   adviceTexts,
@@ -36,18 +35,6 @@ function sorted(numbers: Iterable<number>): number[] {
   return [...numbers].sort((a, b) => a - b);
 }
 
-async function assertCounted(
-  { router, got, sent }: SharedOrders,
-): Promise<void> {
-  assertEquals(sorted(new Set(got.mail)), sent);
-  const repeats = got.mail.length - sent.length;
-  const { recordsRepeated } = (await router.stage("shop", "mail"))!;
-  assert(
-    recordsRepeated >= repeats,
-    `${recordsRepeated} of ${repeats} repeats are counted`,
-  );
-}
-
 for (const trial of trials) {
   Deno.test(`the advice "${trial.words}" of ${trial.of} ends the trouble, and does no harm`, async () => {
     await using orders = await SharedOrders.start();
@@ -66,10 +53,7 @@ for (const trial of trials) {
 
     assertEquals(sorted(got.ledger), sent.filter((n) => !trial.lacks?.(n)));
     assertEquals(sorted(got.audit), sent);
-    if (trial.repeats) {
-      assertStringIncludes(advice, editRepeats);
-      await assertCounted(orders);
-    } else assertEquals(sorted(got.mail), sent);
+    assertEquals(sorted(got.mail), sent);
     await until(async () => (await nextSteps(orders)).length === 0);
   });
 }

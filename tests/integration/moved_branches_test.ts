@@ -6,6 +6,8 @@ import { assertEquals } from "@std/assert";
 import { type Record, Sidecar, SourceClient } from "@conveyor/grpc";
 import { serveSink } from "@conveyor/grpc/connector";
 import { Code, ConveyorError } from "../../lib/base/errors.ts";
+import { Channel } from "../../lib/net/channel.ts";
+import { sidecarDataService } from "../../proto/services.ts";
 import {
   numberOf,
   numbers,
@@ -28,35 +30,47 @@ function reader(id: string, sinks: { [stageId: string]: unknown }) {
 }
 
 class Shop {
-  readonly billed: Set<number> = new Set();
+  readonly billed: number[] = [];
   readonly indexed: number[] = [];
   refusals = 0;
   isDown = true;
-  readonly bill = (record: Record) => void this.billed.add(numberOf(record));
+  readonly bill = (record: Record) => void this.billed.push(numberOf(record));
   readonly index = (record: Record): void => {
     if (!this.isDown) return void this.indexed.push(numberOf(record));
     this.refusals++;
     throw new ConveyorError(Code.Unavailable, "down");
   };
 
-  /** `index` names the sink in the new pipeline. */
+  /** `index` names the sink in the new pipeline. The records wait at `url`. */
   async move(
     setup: RouterSetup,
     source: SourceClient,
+    url = setup.url,
     index: unknown = "index",
+    leavesProcess = false,
   ): Promise<void> {
     const pushed = source.push(numbers(count));
-    await until(() => this.billed.size === count && this.refusals > 0);
-    this.billed.clear();
+    await until(() => this.billed.length === count && this.refusals > 0);
     await (await setup.admin()).applyAll(
       [reader("shop", { bill: "bill" }), reader("search", { index })]
         .map((it) => JSON.stringify(it)),
     );
-    // The second bills show that the records have started again.
-    await until(() => this.billed.size === count);
+    // Only the process that held the records knows what bill has confirmed.
+    const bills = leavesProcess ? 2 * count : count;
+    const channel = await Channel.connect(url);
+    await until(async () => {
+      if (leavesProcess) return this.billed.length === bills;
+      const { message } = await channel.unary(
+        sidecarDataService.methods.getPendingRecords,
+        { pipelineId: "search" },
+      );
+      return message.records === BigInt(count);
+    });
+    await channel.close();
     this.isDown = false;
     await pushed;
     assertEquals(this.indexed.toSorted((a, b) => a - b), all);
+    assertEquals(this.billed.length, bills);
   }
 }
 
@@ -101,6 +115,12 @@ for (const place of places) {
       "numbers",
     );
     const target = place === "a router" ? { url: index.url } : "index";
-    await shop.move(setup, client, target);
+    await shop.move(
+      setup,
+      client,
+      `http://${grpc}`,
+      target,
+      place !== "this sidecar",
+    );
   });
 }

@@ -115,12 +115,12 @@ export const cornerMutants: readonly Mutant[] = [{
     to: "text",
   }],
 }, {
-  name: "drawn graphs: an edit of on_error repeats the healthy branches",
+  name: "drawn graphs: an edit repeats the healthy branches",
   job: "lib/records/flow/drawn_graphs",
   edits: [{
-    file: "lib/records/flow/pipelines/pipeline_versions.ts",
-    from: "changesOnlyPolicies(this.#active.pipeline, pipeline)",
-    to: "false",
+    file: "lib/records/flow/stages/batch_outcomes.ts",
+    from: "run.context.tracker.confirm(giver, batch, done);",
+    to: "",
   }],
 }, {
   name: "drawn graphs: a replay waits behind full dead letters",
@@ -167,8 +167,8 @@ export const cornerMutants: readonly Mutant[] = [{
   job: "lib/records/flow/drawn_graphs",
   edits: [{
     file: "lib/records/flow/pipelines/pipeline_versions.ts",
-    from: "this.#runs.length === 1",
-    to: "true",
+    from: "this.#runs.push(this.#active);",
+    to: "this.#runs.push(this.#active); this.#active.open();",
   }],
 }, {
   name: "drawn graphs: a batch enters in the middle of a command",

@@ -23,22 +23,10 @@ function inFlow(
 
 export const editMutants: readonly Mutant[] = [
   inFlow(
-    "freeing a record repeats the healthy branches",
-    "pipelines/pipeline_versions",
-    "this.#active.takePolicies(pipeline)",
-    "this.#take(pipeline)",
-  ),
-  inFlow(
     "freeing a record keeps the old rule for its batch",
     "stages/batch_run",
     "if (this.#areRetriesOld) this.#renewRetries();",
     "",
-  ),
-  inFlow(
-    "freeing a record by a restart counts no repeat",
-    "pipelines/pipeline_run",
-    "!this.repeats.isEmpty",
-    "false",
   ),
   inFlow(
     "freeing a record lets dedupe drop the copy of a dead letter",

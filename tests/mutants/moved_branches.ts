@@ -8,64 +8,134 @@ function inFlow(name: string, file: string, from: string, to: string): Mutant {
   return { name: `moved branches: ${name}`, job, edits: [{ file, from, to }] };
 }
 
+/** For the situations of tests/lib/records/flow/waiting_records_test.ts. */
+function inEdit(name: string, file: string, from: string, to: string): Mutant {
+  const edits = [{ file: `lib/records/${file}.ts`, from, to }];
+  const job = "lib/records/flow/waiting_records";
+  return { name: `waiting records: ${name}`, job, edits };
+}
+
 export const movedBranchMutants: readonly Mutant[] = [
+  inEdit(
+    "each edit starts them again",
+    "pipeline/joint_edit",
+    "if (this.#isAltered(waiting)) return true;",
+    "if (waiting) return true;",
+  ),
+  inEdit(
+    "a new mask does not see them",
+    "pipeline/joint_edit",
+    "if (this.#isAltered(waiting)) return true;",
+    "if (this.presentOf(waiting)) return false;",
+  ),
+  inEdit(
+    "an added sink misses them",
+    "pipeline/joint_edit",
+    "return isOpened &&",
+    "return false &&",
+  ),
+  inEdit(
+    "a later one overtakes one that starts again",
+    "flow/pipelines/record_restart",
+    "this.#passed.add(station)",
+    "void station",
+  ),
+  inEdit(
+    "confirmed parts come again",
+    "flow/stages/batch_outcomes",
+    "if (hasParts)",
+    "if (!hasParts)",
+  ),
+  inEdit(
+    "a part is known by its place alone",
+    "flow/stages/batch_outcomes",
+    "hash + count",
+    "hash",
+  ),
+  inEdit(
+    "one path of a diamond counts for both",
+    "flow/pipelines/skips",
+    'isJoin ? "lineage" : "part"',
+    '"part"',
+  ),
+  inEdit(
+    "a dead letter is tried again",
+    "flow/stages/dead_letter_queue",
+    "write(place, part, deadLetter.lineage);",
+    "",
+  ),
+  inEdit(
+    "dedupe forgets them",
+    "flow/stages/dedupe_run",
+    "heir.#inFlight.add(first);",
+    "first.owner = this.#owner;",
+  ),
+  inEdit(
+    "a second edit opens the edges of the first",
+    "flow/pipelines/record_restart",
+    "closed: before?.closed",
+    "closed: undefined",
+  ),
+  inEdit(
+    "newer ones overtake a moved branch",
+    "flow/pipelines/record_moves",
+    "heirId === pipelineId",
+    "heirId === undefined",
+  ),
+  {
+    name:
+      "waiting records: a router keeps those of a call that a sidecar has given up",
+    job: "integration/edited_pipelines",
+    filter: "consumers pull",
+    edits: [{
+      file: "lib/records/flow/admission/receiver.ts",
+      from: "fence.close();",
+      to: "",
+    }],
+  },
   {
     ...inFlow(
       "records start again in their own pipeline alone",
       `${flow}/record_restart.ts`,
-      "if (heirs) bequeath(",
-      "if (heirs && false) bequeath(",
+      "if (batch.order < next.firstOrder)",
+      "if (false)",
+    ),
+    job: "lib/records/flow/drawn_graphs",
+    filter: "move routes",
+  },
+  {
+    ...inFlow(
+      "a record enters a version that has it from the source",
+      `${flow}/record_restart.ts`,
+      "if (batch.order < next.firstOrder)",
+      "if (true)",
     ),
     job: "lib/records/flow/drawn_graphs",
     filter: "move routes",
   },
   inFlow(
     "records start again before the command has ended",
-    `${flow}/pipelines.ts`,
-    "this.#openCommands + this.#restartHolds > 0",
-    "this.#restartHolds > 0",
+    `${flow}/record_moves.ts`,
+    "this.openCommands + this.holds > 0",
+    "this.holds > 0",
   ),
   inFlow(
-    "a record that waits in two readers enters twice",
-    `${flow}/record_restart.ts`,
-    "!heir.repeats.knows(slot)",
-    "slot > 0",
-  ),
-  inFlow(
-    "an inherited record enters twice if it waits here too",
-    `${flow}/pipeline_run.ts`,
-    "this.#takeHeld(eachBranch(each), this.#inherited);",
-    "",
-  ),
-  inFlow(
-    "the repeats of another reader are not counted",
-    `${flow}/restart_repeats.ts`,
-    "got.has(targetName(stage))",
-    "false",
-  ),
-  inFlow(
-    "a swap of targets is no change of routes",
-    "lib/records/pipeline/route_changes.ts",
-    "calledAfter.has(from) || calledBefore.has(to)",
-    "false",
-  ),
-  inFlow(
-    "a new target is a change of routes",
-    "lib/records/pipeline/route_changes.ts",
-    "calledAfter.has(from) || calledBefore.has(to)",
-    "true",
+    "a swap of targets counts as two new addresses",
+    "lib/records/pipeline/joint_edit.ts",
+    "sinks.filter(this.#isSwitched, this)",
+    "sinks.slice(0, 0)",
   ),
   inFlow(
     "a branch that moves on loses its backlog",
     `${flow}/successions.ts`,
-    "earlier?.heirIds.isDisjointFrom(own.heirIds) === false",
-    "false",
+    "[id, ...earlier?.keys() ?? []]",
+    "[id]",
   ),
   inFlow(
     "a record for one pipeline enters another",
     `${flow}/record_restart.ts`,
-    "isForAllReaders(context, slot));",
-    "slot > 0);",
+    "if (isForAll && ",
+    "if (",
   ),
   {
     name: "moved branches: a sidecar acks records for a pipeline that it lacks",

@@ -1,5 +1,4 @@
 /** All kinds of problems. A new row reaches `status`, the banner, the log and the metric. */
-import { editRepeats } from "../../base/advice.ts";
 
 /** Critical: data stands still or is missing, or the cluster is at risk. */
 export type Severity = "critical" | "warning";
@@ -96,7 +95,7 @@ const kinds = {
     opensAfterMs: secondLookMs,
     explains: [...backlog, "stage_hanging", "source_starved"],
     advice:
-      `Start or repair its service or server, or apply a corrected pipeline. ${editRepeats}`,
+      "Start or repair its service or server, or apply a corrected pipeline",
   },
   record_blocked: {
     severity: "critical",
@@ -200,7 +199,7 @@ const kinds = {
     endsAfterMs: 10_000,
     explains: ["source_behind", "records_old"],
     advice:
-      `Run "conveyor status PIPELINE" to see which option would speed it up. ${editRepeats}`,
+      'Run "conveyor status PIPELINE" to see which option would speed it up',
   },
   records_old: {
     severity: "warning",
@@ -214,7 +213,7 @@ const kinds = {
     opensAfterMs: 30_000,
     explains: ["source_stalled"],
     advice:
-      `Run "conveyor status PIPELINE" to see which stage limits it, and which option would help. ${editRepeats}`,
+      'Run "conveyor status PIPELINE" to see which stage limits it, and which option would help',
   },
   source_stalled: {
     severity: "warning",

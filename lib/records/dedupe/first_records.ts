@@ -18,6 +18,12 @@ export class FirstRecords<T extends Link<T>> {
     return first;
   }
 
+  *[Symbol.iterator](): Iterator<T> {
+    for (const head of this.#buckets) {
+      for (let first = head; first; first = first.next) yield first;
+    }
+  }
+
   add(first: T): void {
     const bucket = bucketOf(first.digest);
     first.next = this.#buckets[bucket];

@@ -98,6 +98,8 @@ export interface FlowPorts {
 export interface ReplayHistory {
   /** Set if a failed part has found no room. The replay then ends with this error, and the original stays. */
   refusal?: Error;
+  /** The version that counts it among its replays. */
+  run: { replays: number };
   readonly letterId: string;
   readonly attempts: number;
   /** In ms since the epoch. */

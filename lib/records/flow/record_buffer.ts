@@ -23,6 +23,11 @@ export class RecordBuffer {
   readonly slots: Uint32Array;
   /** The lineage of each record, or one number if all have the same. */
   readonly lineage: number | Float64Array;
+  /**
+   * Which part of its source record each record is, or 0 if none is a part. Unlike a lineage, it depends only on the
+   * stages that split, so it stays the same if an edit adds or removes another stage.
+   */
+  parts: 0 | Float64Array = 0;
   /** When a stage first queued records of it, by the monotonic clock. */
   queuedMs: number | undefined;
   readonly #owner: BufferOwner;
@@ -81,6 +86,10 @@ export class RecordBuffer {
   lineageOf(index: number): number {
     const { lineage } = this;
     return typeof lineage === "number" ? lineage : lineage[index]!;
+  }
+
+  partOf(index: number): number {
+    return this.parts === 0 ? 0 : this.parts[index]!;
   }
 
   partition(index: number): number {

@@ -11,7 +11,6 @@
  *
  * The note also has the single sources that are lost, because a stage can select several.
  */
-import { editRepeats } from "../../base/advice.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { StageName } from "../../connector/contract.ts";
 import type { VersionNotes } from "../../hosting/stages/version_notes.ts";
@@ -161,7 +160,7 @@ function missing(stage: StageName, { words, ...ids }: DoneStep): Finding {
     ...unreadable(stage),
     ...ids,
     nextStep: `Start or repair the service. If its work is done, ${words}. ` +
-      `If a producer has replaced it, wait for the first push, or give the stage a new id. ${editRepeats}`,
+      "If a producer has replaced it, wait for the first push, or give the stage a new id",
   };
 }
 
@@ -173,7 +172,7 @@ function partlyMissing(stage: StageName, lost: readonly LostSource[]): Finding {
     text: "A source of the stage cannot be read",
     detail: `no working replica has all partitions of: ${ids}`,
     nextStep:
-      `Start or repair the service. If it is gone for good, apply the pipeline with a new "description". ${editRepeats}`,
+      'Start or repair the service. If it is gone for good, apply the pipeline with a new "description"',
     stopsNothing: true,
   };
 }

@@ -16,8 +16,10 @@ import {
   Outcome,
 } from "./inbound_batch.ts";
 import type { EntryOwner, PartitionWindow } from "./partition_window.ts";
+import { type Giver, Receipts } from "./receipts.ts";
 import { Rejection } from "./rejection.ts";
 import { WatchedRecords, type Watcher } from "./watched_records.ts";
+import type { RecordBuffer } from "../record_buffer.ts";
 import type { IdTest } from "../tracing/sighting.ts";
 
 /** The batch and place in which a record arrived. */
@@ -25,6 +27,13 @@ export interface Origin {
   readonly batch: InboundBatch;
   readonly place: number;
   readonly window: PartitionWindow | undefined;
+}
+
+/** The records of a sink's call, by position. */
+interface WrittenBatch {
+  readonly slots: Uint32Array;
+  readonly indexes: Uint32Array;
+  buffer(position: number): RecordBuffer;
 }
 
 /** The marks of a record. A marked record takes the slow path when it ends. */
@@ -42,6 +51,7 @@ export class AckTracker implements EntryOwner {
   /** Number of open batches of repairs. */
   repairs = 0;
   readonly watched: WatchedRecords = new WatchedRecords();
+  readonly receipts: Receipts = new Receipts();
   readonly #budget: Budget;
   #branches: Uint32Array = new Uint32Array(slotsAtFirst);
   #batchOf: Uint32Array = new Uint32Array(slotsAtFirst);
@@ -71,6 +81,22 @@ export class AckTracker implements EntryOwner {
   /** Number of records in flight, including copies. */
   get open(): number {
     return this.#branches.length - 1 - this.#freeCount;
+  }
+
+  /** The `order` of the next batch. */
+  get nextOrder(): number {
+    return this.#opened;
+  }
+
+  /** The sources of the open batches. This checks every record in them. */
+  get sourceIds(): ReadonlySet<string> {
+    const ids = new Set<string>();
+    for (const batch of this.#batches.filter((it) => it !== undefined)) {
+      for (let place = 0; place < batch.count; place++) {
+        ids.add(batch.ids.sourceIds[place]!);
+      }
+    }
+    return ids;
   }
 
   /** Adds a new batch. */
@@ -168,6 +194,22 @@ export class AckTracker implements EntryOwner {
 
   hasOneBranch(slot: number): boolean {
     return this.#branches[slot] === 1;
+  }
+
+  /** Notes that a sink has confirmed the records in these positions. Call this before they are settled. */
+  confirm(giver: Giver, records: WrittenBatch, positions: Uint32Array): void {
+    const { slots, indexes } = records;
+    let write: ReturnType<Receipts["writerOf"]> | undefined;
+    for (let n = 0, last = -1; n < positions.length; n++) {
+      const position = positions[n]!, slot = slots[position]!;
+      if (this.#branches[slot] === 1) continue;
+      if (this.#batchOf[slot] !== last) {
+        last = this.#batchOf[slot]!;
+        write = this.receipts.writerOf(this.#batches[last]!, giver);
+      }
+      const buffer = records.buffer(position), i = indexes[position]!;
+      write!(this.#placeOf[slot]!, buffer.partOf(i), buffer.lineageOf(i));
+    }
   }
 
   /** Tells `watcher` the outcome of a record. */
@@ -302,6 +344,7 @@ export class AckTracker implements EntryOwner {
       if (batch.sender.fence) this.#fenced--;
       if (batch.sender.repair) this.repairs--;
       this.#freeNumbers.push(batch.number);
+      this.receipts.forget(batch);
       batch.close();
     }
   }

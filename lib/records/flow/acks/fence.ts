@@ -39,12 +39,13 @@ export class Fence {
   /** Records that have got one while the fence was open. */
   settled = 0;
   readonly watches: Set<Watch> = new Set();
-  readonly #owner: FenceOwner;
+  readonly #owner: FenceOwner | undefined;
   readonly #calls: Set<FencedCall> = new Set();
   readonly #heldAcks: (() => void)[] = [];
   #isClosed = false;
 
-  constructor(lease: Lease, owner: FenceOwner) {
+  /** Without an owner, no late write is watched. */
+  constructor(lease: Lease, owner?: FenceOwner) {
     this.lease = lease;
     this.#owner = owner;
   }
@@ -65,7 +66,7 @@ export class Fence {
 
   callBegan(call: FencedCall): void {
     this.#calls.add(call);
-    this.#owner.callBegan?.();
+    this.#owner?.callBegan?.();
   }
 
   callEnded(call: FencedCall, how: CallEnd): void {
@@ -75,8 +76,8 @@ export class Fence {
     const writes = call.writesOf(this);
     if (writes === undefined || writes.writer.effect() === "reads") return;
     const { writer, records } = writes;
-    const watch = this.#owner.watchFor(how === "answered" ? 0 : writer.waitMs);
-    watch.suspect(writer, records);
+    const watch = this.#owner?.watchFor(how === "answered" ? 0 : writer.waitMs);
+    watch?.suspect(writer, records);
   }
 
   /** For a router that stops, and will get no answer. */
@@ -90,7 +91,7 @@ export class Fence {
     this.settled += count;
     if (this.watches.size === 0) return;
     for (const watch of this.watches) watch.settled();
-    if (this.#holdsAcks) this.#owner.acksWait();
+    if (this.#holdsAcks) this.#owner?.acksWait();
   }
 
   /** Sends acks once the cluster knows of each watch. A cursor that went on earlier would hide the doubt after a crash. */

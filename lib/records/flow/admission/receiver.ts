@@ -6,6 +6,7 @@
  * to each other could both wait for room forever.
  */
 import { SourceAccount } from "../acks/budget.ts";
+import { Fence } from "../acks/fence.ts";
 import type { InboundBatch } from "../acks/inbound_batch.ts";
 import { sourceLineage } from "../lineage.ts";
 import {
@@ -34,7 +35,11 @@ export interface Handover {
   readonly checksums?: Uint32Array;
   /** The records that the sender has sampled. */
   readonly traceparents?: Traceparents;
+  /** Aborts if the sender gives up its call, as after an edit. It will send the records again, so they are withdrawn. */
+  readonly signal?: AbortSignal;
 }
+
+const endless = { id: "", leftMs: () => Infinity };
 
 export class Receiver {
   readonly #context: FlowContext;
@@ -96,7 +101,15 @@ export class Receiver {
       );
     }
     this.#accounts.set(key, account);
+    const fence = new Fence(endless);
+    const withdraw = (): void => {
+      fence.close();
+      this.#pipelines.withdraw();
+      this.#context.flushAcks();
+    };
+    handover.signal?.addEventListener("abort", withdraw);
     this.#entry.enter({
+      fence,
       send: (buffer) => {
         run.enterAt(stage.index, buffer, "all");
         // The batch has lingered at its sender, whose lane now waits for the answer.
@@ -109,6 +122,7 @@ export class Receiver {
       checksums: handover.checksums,
       traceparents: handover.traceparents ?? new Map(),
       done: (batch) => {
+        handover.signal?.removeEventListener("abort", withdraw);
         if (account.records === 0) this.#accounts.delete(key);
         done(batch);
       },

@@ -64,6 +64,7 @@ interface Start {
 
 /** A replay without its record, which is in the batch. */
 interface Running extends Start, ReplayHistory {
+  run: PipelineRun;
   slot: number;
   /** Undefined once the replay has its outcome. */
   resolve: ((outcome: ReplayOutcome | Promise<never>) => void) | undefined;

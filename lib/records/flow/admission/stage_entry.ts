@@ -22,6 +22,8 @@ export interface Entry {
   readonly checksums?: Uint32Array | undefined;
   /** The records that the sending sidecar has sampled. Undefined if they are sampled here. */
   readonly traceparents?: Traceparents;
+  /** Withdraws the records of this entry alone. */
+  readonly fence?: BatchSender["fence"];
   /** Sends each record to its stage. */
   readonly send: (buffer: RecordBuffer) => void;
   /** Called when the records in `batch.fresh` have got their outcomes. Must not throw. */
@@ -62,7 +64,10 @@ export class StageEntry implements BatchSender {
     const { budget, tracker } = context;
     const { view, bytes, account, lineage } = entry;
     const { count } = view;
-    const batch = new InboundBatch(this, view, context, lineage);
+    const sender: BatchSender = entry.fence
+      ? { closed: false, fence: entry.fence, onAcked: (it) => this.onAcked(it) }
+      : this;
+    const batch = new InboundBatch(sender, view, context, lineage);
     batch.checksums = entry.checksums;
     tracker.register(batch);
     this.#open.set(batch, entry);

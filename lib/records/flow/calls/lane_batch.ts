@@ -121,6 +121,28 @@ export class LaneBatch {
     }
   }
 
+  /** The records that the stage has not finished, or whose outputs wait behind such a record. */
+  *unforwarded(): Iterable<readonly [RecordBuffer, number]> {
+    for (let position = this.#next; position < this.count; position++) {
+      const isOpen = this.statuses[position] === RecordStatus.Open;
+      if (isOpen || this.#isOneForEach || this.#outputsOf[position]) {
+        yield [this.buffer(position), this.indexes[position]!];
+      }
+    }
+  }
+
+  /** Visits the records whose outputs are in the buffer that is added next. */
+  eachOfNextOutputs(
+    visit: (position: number, start: number, end: number) => void,
+  ): void {
+    for (let at = 0; at < this.count; at++) {
+      if (this.#isOneForEach) visit(at, at, at + 1);
+      else if (this.#outputsOf[at] === this.#outputs.length + 1) {
+        visit(at, this.#starts[at]!, this.#ends[at]!);
+      }
+    }
+  }
+
   /** The bytes of the outputs that are not forwarded. */
   get outputBytes(): number {
     let bytes = 0;

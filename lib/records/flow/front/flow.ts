@@ -187,7 +187,7 @@ export class Flow implements AsyncDisposable {
 
   /**
    * Starts a pipeline, or a new version of it. Records in an older version finish there first. If that version cannot
-   * finish them, they restart in the new one.
+   * finish them, they move to the new one.
    */
   setPipeline(pipeline: CompiledPipeline): void {
     this.#flushAcks(() => this.#pipelines.set(pipeline));
@@ -208,7 +208,7 @@ export class Flow implements AsyncDisposable {
     };
   }
 
-  /** No record starts again in a new version until the result is called. */
+  /** No record moves to a new version until the result is called. */
   holdRestarts(): () => void {
     return this.#pipelines.holdRestarts();
   }

@@ -55,7 +55,7 @@ const stageMetrics: readonly (readonly [
   [
     "repeated_total",
     "counter",
-    "Records that a stage sent again although its target may have them: after a call without an answer, after an edit, or in a repair.",
+    "Records that a stage sent again although its target may have them: after a call without an answer, or in a repair.",
     ({ repeated }) => repeated,
   ],
   [

@@ -5,16 +5,14 @@
 import { replayLingerMsMax } from "../../limits.ts";
 import { firstPositions } from "../calls/lane_batch.ts";
 import { takenBy } from "./repair_routes.ts";
-import { RestartRepeats } from "./restart_repeats.ts";
+import { Skips } from "./skips.ts";
+import { takesSource } from "./takes_source.ts";
 import { tooLargeFailure, unreadableFailure } from "./source_failures.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { RegisteredSource } from "../ports.ts";
-import { endUnrouted, replayRoutes, unsent } from "./unrouted_records.ts";
+import { endUnrouted, replayRoutes, wasSent } from "./unrouted_records.ts";
 import { type Routed, Router } from "../../pipeline/route.ts";
-import type {
-  CompiledPipeline,
-  ServiceSelection,
-} from "../../pipeline/types.ts";
+import type { CompiledPipeline } from "../../pipeline/types.ts";
 import { countersForVersion, type PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { StageRun } from "../stages/stage_run.ts";
@@ -31,10 +29,12 @@ interface Held {
 
 export class PipelineRun implements PipelineScope {
   pipeline: CompiledPipeline;
-  readonly repeats: RestartRepeats;
+  readonly skips: Skips;
   readonly context: FlowContext;
   readonly stages: readonly StageRun[];
   readonly hasLinger: boolean;
+  /** The batches from this `order` on have arrived in its time. */
+  readonly firstOrder: number;
   /** By the id of a source stage: when a producer has last pushed a record to it. */
   readonly pushedMs: Map<string, number> = new Map();
   /** Aborts all calls when the pipeline is given up. */
@@ -46,8 +46,6 @@ export class PipelineRun implements PipelineScope {
   #hasSettled = false;
   #isOpen = false;
   #held: Held[] = [];
-  /** The first so many of `#held` are inherited. */
-  #inherited = 0;
   isPaused = false;
   #onIdle: (() => void) | undefined;
   readonly #onEmpty: (() => void)[] = [];
@@ -64,7 +62,8 @@ export class PipelineRun implements PipelineScope {
     this.context = context;
     this.pipeline = pipeline;
     this.hasLinger = pipeline.stages.some(({ batch }) => batch.lingerMs > 0);
-    this.repeats = new RestartRepeats(context.tracker, pipeline);
+    this.firstOrder = context.tracker.nextOrder;
+    this.skips = new Skips(context.tracker);
     this.#router = new Router(pipeline);
     const known = countersForVersion(counters, pipeline.stages);
     this.stages = pipeline.stages.map((stage, at) =>
@@ -88,6 +87,14 @@ export class PipelineRun implements PipelineScope {
     for (const stage of this.stages) stage.replayBegins();
   }
 
+  /** Counts a replayed dead letter that has come from a replaced version. */
+  takeReplay(slot: number): void {
+    const replay = this.context.replays.get(slot)!;
+    replay.run.replays--;
+    replay.run = this;
+    this.beginReplay();
+  }
+
   signalFor(hasTimeout: boolean): AbortSignal {
     return (hasTimeout ? this.#abort : this.#abortUntimed).signal;
   }
@@ -105,6 +112,11 @@ export class PipelineRun implements PipelineScope {
       (trouble ?? awaitedQuota) && buffered > 0 &&
       !(busy && settings.kind === "relay")
     );
+  }
+
+  /** True if no call is in flight. */
+  get isIdle(): boolean {
+    return !this.stages.some(({ busy }) => busy);
   }
 
   /** True if a stage has trouble, even without records. */
@@ -138,6 +150,25 @@ export class PipelineRun implements PipelineScope {
     }
   }
 
+  /** By slot: the stages to which a source stage would send its held records. */
+  routesOfHeld(stage: number): ReadonlyMap<number, readonly number[]> {
+    const routes = new Map<number, number[]>();
+    for (
+      const { buffer, records } of this.#held.filter((it) => it.stage === stage)
+    ) {
+      for (
+        const to of this.#router.route(stage, buffer.view, records).targets
+      ) {
+        forEach(
+          buffer,
+          to.records,
+          (i) => routes.getOrInsert(buffer.slots[i]!, []).push(to.stage),
+        );
+      }
+    }
+    return routes;
+  }
+
   /** Indexes of the source stages that accept records of the source. */
   entriesOf(
     sourceId: string,
@@ -157,16 +188,10 @@ export class PipelineRun implements PipelineScope {
     this.#held.push({ stage, buffer, records });
   }
 
-  /** As `enter`, for records that start again in another pipeline. They are older than the records that wait. */
-  inherit(stage: number, buffer: RecordBuffer, records: Records): void {
-    this.enter(stage, buffer, records);
-    if (this.#isOpen) return;
-    this.#held.splice(this.#inherited++, 0, this.#held.pop()!);
-  }
-
-  /** Removes the inherited records that still wait. Calls `each` with the slot and the stage of each branch. */
-  takeInherited(each: (slot: number, stage: number) => void): void {
-    this.#takeHeld(eachBranch(each), this.#inherited);
+  /** Queues records that have waited at this stage in a replaced version. Each gets a new branch. */
+  adopt(stage: number, buffer: RecordBuffer, records: Uint32Array): void {
+    for (const i of records) this.addBranches(buffer.slots[i]!, 1);
+    this.stages[stage]!.add(buffer, records);
   }
 
   /** Sends records to the stages behind a source stage, before all records that wait. */
@@ -227,20 +252,38 @@ export class PipelineRun implements PipelineScope {
       if (targets.length > 0) this.#branch(buffer, records, routed);
     }
     const { counters, deadLetters } = from;
-    unreadable?.forEach((i) =>
-      deadLetters.add(buffer, i, unreadableFailure(buffer.view, i))
-    );
+    if (unreadable) {
+      forEach(
+        buffer,
+        this.#unlettered(stage, buffer, unreadable),
+        (i) => deadLetters.add(buffer, i, unreadableFailure(buffer.view, i)),
+      );
+    }
     for (const target of targets) {
       const next = this.stages[target.stage]!;
       let sent = target.records;
-      if (hasReplays) sent = unsent(from, next, buffer, sent);
+      if (hasReplays) {
+        sent = this.#without(
+          buffer,
+          sent,
+          (i) => wasSent(from, next, buffer.slots[i]!),
+        );
+      }
+      if (!this.skips.isEmpty) {
+        sent = this.#without(
+          buffer,
+          sent,
+          (i) =>
+            this.skips.skipsEdge(buffer, i, from.settings.id, next.settings),
+        );
+      }
       if (this.context.tracker.repairs > 0) sent = takenBy(next, buffer, sent);
       counters.countSent(next.settings.id, buffer.countOf(sent));
-      if (!this.repeats.isEmpty) this.#countRepeats(stage, next, buffer, sent);
       if (next.settings.kind === "sink") this.#tap(target.stage, buffer, sent);
       next.add(buffer, sent);
     }
-    if (loose > 0) endUnrouted(from, buffer, unrouted, found);
+    if (loose === 0) return;
+    endUnrouted(from, buffer, this.#unlettered(stage, buffer, unrouted), found);
   }
 
   addBranches(slot: number, branches: number): void {
@@ -269,19 +312,24 @@ export class PipelineRun implements PipelineScope {
     else this.#onEmpty.push(then);
   }
 
-  /** Stops making calls and aborts those without a timeout. Calls `idle` when no call is in flight. */
+  /** Stops making calls. Calls `idle` when the last call in flight has ended. */
   pause(idle: () => void): void {
     this.isPaused = true;
     this.#onIdle = idle;
+  }
+
+  /** Aborts the calls without a timeout. The version must be paused. */
+  abortUntimed(): void {
     this.#abortUntimed.abort();
-    this.#checkIdle();
   }
 
   /** Continues after `pause`. */
   resume(): void {
     this.isPaused = false;
     this.#onIdle = undefined;
-    this.#abortUntimed = new AbortController();
+    if (this.#abortUntimed.signal.aborted) {
+      this.#abortUntimed = new AbortController();
+    }
     for (const stage of this.stages) stage.wake();
   }
 
@@ -305,7 +353,7 @@ export class PipelineRun implements PipelineScope {
   }
 
   callEnded(): void {
-    if (this.#onIdle) this.#checkIdle();
+    if (this.#onIdle && this.isIdle) this.#onIdle();
     this.context.flushAcks();
   }
 
@@ -317,7 +365,9 @@ export class PipelineRun implements PipelineScope {
   /** Removes all records for good. Calls `each` with the slot and the stage of each branch. */
   takeUnfinished(each: (slot: number, stage: number) => void): void {
     this.#abortAll();
-    this.#takeHeld(eachBranch(each));
+    this.#takeHeld(({ stage, buffer, records }) =>
+      forEach(buffer, records, (i) => each(buffer.slots[i]!, stage))
+    );
     for (const stage of this.stages) {
       stage.takeUnfinished((slot) => each(slot, stage.settings.index));
     }
@@ -334,18 +384,27 @@ export class PipelineRun implements PipelineScope {
     for (const stage of this.stages) stage.servicesChanged();
   }
 
-  #countRepeats(
-    from: number,
-    { settings, counters }: StageRun,
-    buffer: RecordBuffer,
+  /** Returns the other records, and settles the branches of the skipped ones. */
+  #without(
+    { view, slots }: RecordBuffer,
     records: Records,
-  ): void {
-    const { id } = this.pipeline.stages[from]!;
-    forEach(buffer, records, (i) => {
-      if (this.repeats.has(buffer.slots[i]!, id, settings.id)) {
-        counters.repeated++;
-      }
-    });
+    isSkipped: (index: number) => boolean,
+  ): Records {
+    const all = records === "all" ? firstPositions(view.count) : records;
+    const skipped = new Set(all.filter(isSkipped));
+    if (skipped.size === 0) return records;
+    this.settle(Uint32Array.from(skipped, (i) => slots[i]!));
+    return all.filter((i) => !skipped.has(i));
+  }
+
+  /** A record that starts again does not become the same dead letter twice. */
+  #unlettered(stage: number, buffer: RecordBuffer, records: Records): Records {
+    if (this.skips.isEmpty) return records;
+    return this.#without(
+      buffer,
+      records,
+      (i) => this.skips.wasUnrouted(buffer, i, stage),
+    );
   }
 
   #tap(stage: number, { view }: RecordBuffer, records: Records): void {
@@ -361,9 +420,8 @@ export class PipelineRun implements PipelineScope {
     for (const then of this.#onEmpty.splice(0)) then();
   }
 
-  #takeHeld(each: (held: Held) => void, count = Infinity): void {
-    this.#inherited = 0;
-    for (const held of this.#held.splice(0, count)) {
+  #takeHeld(each: (held: Held) => void): void {
+    for (const held of this.#held.splice(0)) {
       each(held);
       held.buffer.release();
     }
@@ -372,13 +430,6 @@ export class PipelineRun implements PipelineScope {
   #abortAll(): void {
     this.#abort.abort();
     this.#abortUntimed.abort();
-  }
-
-  #checkIdle(): void {
-    if (this.stages.some((stage) => stage.busy)) return;
-    const idle = this.#onIdle;
-    this.#onIdle = undefined;
-    idle?.();
   }
 
   /** Gives each record one branch for each target that gets it. */
@@ -405,13 +456,6 @@ export class PipelineRun implements PipelineScope {
   }
 }
 
-function eachBranch(
-  each: (slot: number, stage: number) => void,
-): (held: Held) => void {
-  return ({ stage, buffer, records }) =>
-    forEach(buffer, records, (i) => each(buffer.slots[i]!, stage));
-}
-
 function forEach(
   buffer: RecordBuffer,
   records: Records,
@@ -422,29 +466,4 @@ function forEach(
   } else {
     for (let n = 0; n < records.length; n++) each(records[n]!);
   }
-}
-
-/**
- * True if a source stage with this selector accepts records of `sourceId`. It names the source id, or it selects the
- * registered service with this id.
- */
-function takesSource(
-  selector: ServiceSelection,
-  sourceId: string,
-  registered: RegisteredSource | undefined,
-): boolean {
-  const { serviceName, groupId, labels } = selector;
-  if (serviceName === sourceId && groupId === "" && labels.size === 0) {
-    return true;
-  }
-  if (registered === undefined) return false;
-  if (serviceName === "" && groupId === "" && labels.size === 0) return false;
-  if (
-    serviceName !== "" && serviceName !== registered.name &&
-    serviceName !== sourceId
-  ) return false;
-  if (groupId !== "" && !registered.groupIds.has(groupId)) return false;
-  return [...labels].every(([name, value]) =>
-    registered.labels.get(name) === value
-  );
 }

@@ -3,10 +3,9 @@
  * no record is overtaken.
  *
  * Records normally finish in the version in which they started. If a replaced version waits for a service or takes
- * too long, it stops making calls. Its records restart in the newest version, before all waiting records. So only
- * records in flight can be delivered twice.
+ * too long, it is stuck. Its records then move to the newest version, before all waiting records (`record_moves.ts`).
  *
- * An edit of the failure policies alone makes no version, so the healthy branches get nothing twice.
+ * An edit of the failure policies alone makes no version, so its records keep their calls and their processes.
  */
 import { changesOnlyPolicies } from "../../pipeline/failure_policies.ts";
 import { replacedVersionMs } from "../../limits.ts";
@@ -14,19 +13,18 @@ import type { CompiledPipeline } from "../../pipeline/types.ts";
 import type { PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { PipelineRun } from "./pipeline_run.ts";
-import { type Heirs, restartRecords } from "./record_restart.ts";
 
-/** What a pipeline needs to know of the others when its records start again. */
-export interface RestartScope {
-  /** True while the heirs may not be known yet. */
-  isHeld(): boolean;
-  heirsOf(run: PipelineRun): Heirs | undefined;
+/** What the versions of a pipeline need of the other pipelines. */
+export interface VersionScope {
+  /** False if older records may still come from another reader. `open` is then called again later. */
+  mayOpen(pipelineId: string): boolean;
+  moveIfStuck(pipelineId: string): void;
 }
 
 export class PipelineVersions {
   readonly #context: FlowContext;
   readonly #counters: PipelineCounters;
-  readonly #scope: RestartScope;
+  readonly #scope: VersionScope;
   /** Versions that accept or have records, the oldest first. */
   #runs: PipelineRun[] = [];
   /** The version that accepts records. It is the last one. Undefined if the pipeline is disabled. */
@@ -38,7 +36,7 @@ export class PipelineVersions {
   constructor(
     context: FlowContext,
     counters: PipelineCounters,
-    scope: RestartScope,
+    scope: VersionScope,
   ) {
     this.#context = context;
     this.#counters = counters;
@@ -55,12 +53,31 @@ export class PipelineVersions {
     return this.#runs;
   }
 
+  /** The versions that only finish their records, the oldest first. */
+  get replaced(): readonly PipelineRun[] {
+    return this.#runs.filter((run) => run !== this.#active);
+  }
+
+  /** True if a replaced version cannot finish its records, and a newer one can take them. */
+  get isStuck(): boolean {
+    const [first] = this.#runs;
+    if (!first || !this.#active || first === this.#active) return false;
+    return first.isPaused || first.isWaiting || this.isLate;
+  }
+
+  /** True if the running version is replaced, and has had its time. */
+  get isLate(): boolean {
+    const { clock } = this.#context.ports;
+    return this.#runs[0] !== this.#active &&
+      clock.monotonicMs() - this.#replacedMs >= replacedVersionMs;
+  }
+
   /** Adds a version that accepts all records from now on, unless the present one can take the edit. */
   set(pipeline: CompiledPipeline): void {
     if (this.#active && changesOnlyPolicies(this.#active.pipeline, pipeline)) {
       this.#active.takePolicies(pipeline);
     } else this.#take(pipeline);
-    this.restartIfStuck();
+    this.#scope.moveIfStuck(pipeline.id);
   }
 
   /** Stops accepting records. */
@@ -69,8 +86,9 @@ export class PipelineVersions {
     this.#active = undefined;
     if (replaced === undefined) return;
     if (replaced === this.#runs[0]) this.#startTime();
-    replaced.endIntake(() => this.restartIfStuck());
+    replaced.endIntake(() => this.#scope.moveIfStuck(replaced.pipeline.id));
     replaced.onEmpty(() => this.#emptied(replaced));
+    this.open();
   }
 
   /** Rejects the records in all versions. If the pipeline is enabled, it still accepts new records. */
@@ -80,40 +98,28 @@ export class PipelineVersions {
     for (const run of runs) run.abandonAll();
   }
 
-  /** Restarts the records of a replaced version that cannot finish them. Called periodically. */
-  restartIfStuck(): void {
+  /** Starts the oldest version, if it still waits. */
+  open(): void {
     const [first] = this.#runs;
-    if (!first || !this.#active || first === this.#active) return;
-    if (this.#scope.isHeld()) return;
-    const { clock } = this.#context.ports;
-    const isLate = clock.monotonicMs() - this.#replacedMs >= replacedVersionMs;
-    if (first.isPaused || !isLate && !first.isWaiting) return;
-    first.pause(() => this.#restart(first));
+    if (!first || first.isOpen) return;
+    if (first === this.#active && !this.#scope.mayOpen(first.pipeline.id)) {
+      return;
+    }
+    this.#startTime();
+    first.open();
   }
 
   #take(pipeline: CompiledPipeline): void {
     this.remove();
     this.#active = new PipelineRun(this.#context, pipeline, this.#counters);
     this.#runs.push(this.#active);
-    if (this.#runs.length === 1) this.#active.open();
-  }
-
-  /** Restarts all records in the newest version. The running version has no call in flight. */
-  #restart(first: PipelineRun): void {
-    const { isHeld, heirsOf } = this.#scope;
-    if (this.#active === undefined || isHeld()) return first.resume();
-    const replaced = this.#runs.slice(0, -1);
-    restartRecords(this.#context, replaced, this.#active, heirsOf);
-    this.#context.flushAcks();
+    this.open();
   }
 
   /** Removes a version without records and starts the next one. */
   #emptied(run: PipelineRun): void {
     this.#runs = this.#runs.filter((other) => other !== run);
-    const [first] = this.#runs;
-    if (!first || first.isOpen) return;
-    this.#startTime();
-    first.open();
+    this.open();
   }
 
   #startTime(): void {

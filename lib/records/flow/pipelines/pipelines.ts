@@ -5,9 +5,8 @@ import type { PipelineCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
 import { Lingers } from "./lingers.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
-import { PipelineVersions, type RestartScope } from "./pipeline_versions.ts";
-import type { Heirs } from "./record_restart.ts";
-import { Successions } from "./successions.ts";
+import { PipelineVersions } from "./pipeline_versions.ts";
+import { RecordMoves } from "./record_moves.ts";
 
 /** A source stage that accepts the records of a source. */
 export interface SourceEntry {
@@ -46,18 +45,12 @@ export class Pipelines {
   readonly #finishing: Set<string> = new Set();
   /** Increases when the entries of a source may have changed. */
   #version = 0;
-  readonly #successions: Successions = new Successions();
-  /** Commands that overlap count as one. */
-  #openCommands = 0;
-  #restartHolds = 0;
-  readonly #restarts: RestartScope = {
-    isHeld: () => this.#openCommands + this.#restartHolds > 0,
-    heirsOf: (run) => this.#heirsOf(run),
-  };
+  readonly #moves: RecordMoves;
 
   constructor(context: FlowContext) {
     this.#context = context;
     this.lingers = new Lingers(context);
+    this.#moves = new RecordMoves(context, this.#versions, this.#finishing);
   }
 
   /** Ids of the pipelines that accept records from sources. */
@@ -107,24 +100,23 @@ export class Pipelines {
     return this.#versions.get(pipelineId)?.runs.toReversed() ?? [];
   }
 
-  /** All changes until `endCommand` belong together. No record starts again before all of them are known. */
+  /** All changes until `endCommand` belong together. No record moves before all of them are known. */
   beginCommand(): void {
-    this.#openCommands++;
+    this.#moves.openCommands++;
   }
 
   endCommand(): void {
-    if (--this.#openCommands > 0) return;
-    const changedIds = this.#successions.conclude(
-      () => this.#replaced(),
-      (id) => this.#readerOf(id),
-    );
-    for (const id of changedIds) this.#versions.get(id)?.restartIfStuck();
+    const moves = this.#moves;
+    if (--moves.openCommands > 0) return;
+    const changedIds = moves.successions.conclude(() => this.#readersBeside());
+    for (const id of changedIds) moves.moveIfStuck(id);
+    moves.openWaiting();
   }
 
-  /** No record starts again until the result is called. */
+  /** No record moves to a new version until the result is called. */
   holdRestarts(): () => void {
-    this.#restartHolds++;
-    return () => void this.#restartHolds--;
+    this.#moves.holds++;
+    return () => void this.#moves.holds--;
   }
 
   /** Starts a pipeline, or a new version of it. */
@@ -135,7 +127,7 @@ export class Pipelines {
       versions = new PipelineVersions(
         this.#context,
         this.#countersOf(pipeline.id),
-        this.#restarts,
+        this.#moves,
       );
       this.#versions.set(pipeline.id, versions);
     }
@@ -171,6 +163,7 @@ export class Pipelines {
     this.#finishing.delete(pipelineId);
     this.#version++;
     versions.remove();
+    this.#moves.openWaiting();
     await this.settled(pipelineId);
     if (versions.runs.length > 0) return;
     if (this.#versions.get(pipelineId) !== versions) return;
@@ -215,13 +208,13 @@ export class Pipelines {
   }
 
   /**
-   * Restarts the records of replaced versions that are stuck. Also settles records that another router has settled,
+   * Moves the records of replaced versions that are stuck. Also settles records that another router has settled,
    * as they may wait for a service that only the other router can reach. Called periodically.
    */
   checkProgress(): void {
-    for (const versions of this.#versions.values()) {
-      versions.restartIfStuck();
-      versions.active?.repeats.forgetSettled();
+    for (const [id, { active }] of this.#versions) {
+      this.#moves.moveIfStuck(id);
+      active?.skips.forgetSettled();
     }
     const settled = this.#context.tracker.settledElsewhere();
     if (settled.size === 0) return;
@@ -272,30 +265,22 @@ export class Pipelines {
     return counters;
   }
 
-  /** The version that accepts records from sources. */
-  #readerOf(pipelineId: string): PipelineRun | undefined {
-    return this.#finishing.has(pipelineId) ? undefined : this.get(pipelineId);
-  }
-
-  /** The versions that only finish their records. */
-  #replaced(): PipelineRun[] {
-    return [...this.#all()].filter((run) => run !== this.get(run.pipeline.id));
+  /** For each replaced version, the ids of the pipelines that now read the sources of its records. */
+  #readersBeside(): ReadonlyMap<PipelineRun, readonly string[]> {
+    const sourceIds = [...this.#context.tracker.sourceIds];
+    const replaced = [...this.#versions.values()].flatMap((it) => it.replaced);
+    return new Map(replaced.map((run) => [
+      run,
+      sourceIds.filter((id) => run.entriesOf(id).length > 0)
+        .flatMap((id) => this.entriesOf(id))
+        .map(({ run }) => run.pipeline.id),
+    ]));
   }
 
   #noteChange(pipelineId: string): void {
-    if (this.#openCommands === 0) return;
-    this.#successions.note(pipelineId, {
-      run: this.runsOf(pipelineId)[0],
-      wasReading: this.#readerOf(pipelineId) !== undefined,
-    });
-  }
-
-  #heirsOf(run: PipelineRun): Heirs | undefined {
-    const succession = this.#successions.of(run);
-    if (succession === undefined) return undefined;
-    const runs = [...succession.heirIds].filter((id) => id !== run.pipeline.id)
-      .flatMap((id) => this.#readerOf(id) ?? []);
-    return { runs, served: succession.served };
+    if (this.#moves.openCommands === 0) return;
+    const [newest] = this.runsOf(pipelineId);
+    this.#moves.successions.note(pipelineId, newest?.pipeline);
   }
 
   #leaveSources(pipelineId: string, run: PipelineRun | undefined): void {

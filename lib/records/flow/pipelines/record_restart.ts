@@ -1,104 +1,259 @@
-/** Starts the records of replaced versions again, in their own pipeline and in its heirs (`successions.ts`). */
-import { log } from "../../../base/log.ts";
+/**
+ * Moves the records of replaced versions to the newest ones. A branch of a record stays at its stage, unless the edit
+ * has changed something before that stage. The record then starts again in all readers that move together. It takes
+ * only the way to the stages that it has left or that are altered, and skips each stage that has it (`skips.ts`).
+ *
+ * Take `in -> mail` and `in -> enrich -> book`, and put a mask before book. Order 1 waits at book, order 2 at enrich,
+ * and both at mail. Order 1 starts again. So does order 2, which would otherwise overtake it. At mail, both stay.
+ */
+import { JointEdit, type PipelineChange } from "../../pipeline/joint_edit.ts";
+import {
+  isSinkPlace,
+  placesFrom,
+  type StagePlace,
+} from "../../pipeline/places.ts";
 import type { InboundBatch } from "../acks/inbound_batch.ts";
+import type { Giver } from "../acks/receipts.ts";
 import type { FlowContext } from "../flow_context.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
-import type { WaitingBranch } from "./restart_repeats.ts";
+import { type Skipped, skippedIn } from "./skips.ts";
+import { type Station, stationsOf } from "./stations.ts";
 
-/** The other readers that get the records of a replaced version. */
-export interface Heirs {
-  readonly runs: readonly PipelineRun[];
-  /** As in `Succession`. */
-  readonly served: ReadonlySet<string>;
+export interface MovingReader extends Pick<PipelineChange, "befores"> {
+  readonly next: PipelineRun;
+  /** The oldest first. They must have no call in flight. */
+  readonly replaced: readonly PipelineRun[];
 }
 
-/** A branch of a record in a version. */
-interface Branch extends WaitingBranch {
-  readonly run: PipelineRun;
+/** How a record enters a new version at its source: as a new record, or only on the way that the edit asks for. */
+type Entry = "whole" | "way";
+
+/** What a record does in one new version. */
+interface Course {
+  readonly skipped: Skipped;
+  /** The stages that it passes again. Undefined if it has not begun before, or does not start again. */
+  readonly way: ReadonlySet<number> | undefined;
 }
 
-/**
- * Moves all records of `runs` to the start of `next`, in their original order. The runs must have no call in flight.
- * The sources still wait for the same acks. Records that did not come from a source, that `next` does not accept, or
- * that may lack values which it needs, are rejected.
- */
-export function restartRecords(
+/** The sources still wait for the same acks. */
+export function moveRecords(
   context: FlowContext,
-  runs: readonly PipelineRun[],
-  next: PipelineRun,
-  heirsOf: (run: PipelineRun) => Heirs | undefined,
+  readers: readonly MovingReader[],
 ): void {
-  const branches: Branch[] = [];
-  for (const run of runs) {
-    run.takeUnfinished((slot, stage) => branches.push({ run, slot, stage }));
+  new Move(context, readers).run();
+}
+
+class Move {
+  readonly #context: FlowContext;
+  readonly #edit: JointEdit;
+  readonly #stations: readonly Station[];
+  /** The stations whose records start again because of the edit, in all readers. */
+  readonly #outdated: ReadonlySet<Station>;
+  /** The stations whose records start again at least in their own pipeline. */
+  readonly #left: ReadonlySet<Station>;
+  /** The stations whose records also go to a new sink of their pipeline. */
+  readonly #beside: ReadonlySet<Station>;
+  /** The stations on the way of the records that start again. */
+  readonly #passed: Set<Station> = new Set();
+  /** For each new version, the records that enter it at a source, by slot. */
+  readonly #entries: Map<PipelineRun, Map<number, Course>>;
+  /** The records that their senders must send again. */
+  readonly #rejected: Set<number> = new Set();
+  readonly #givers: Map<
+    InboundBatch,
+    readonly (readonly Giver[] | undefined)[]
+  > = new Map();
+  /** By all that decides about a course. */
+  readonly #courses: Map<string, Course> = new Map();
+  readonly #numbers: Map<object | undefined, number> = new Map();
+
+  constructor(context: FlowContext, readers: readonly MovingReader[]) {
+    this.#context = context;
+    this.#edit = new JointEdit(
+      readers.map(({ befores, next }) => ({ befores, after: next.pipeline })),
+    );
+    this.#stations = readers.flatMap(({ replaced, next }) =>
+      replaced.flatMap((run) => stationsOf(run, next))
+    );
+    const own = this.#stations.filter(({ slots }) =>
+      slots.some((slot) => this.#originOf(slot) !== "sender")
+    );
+    this.#outdated = new Set(
+      own.filter((it) => this.#edit.restartsAt(it, it.skipsEdges)),
+    );
+    // A dead letter that waits for room has only the record that has failed, which may be an output.
+    this.#left = this.#outdated.union(
+      new Set(own.filter((it) => it.hasLetters)),
+    );
+    this.#beside = new Set(own.filter((it) => this.#edit.opensBeside(it)));
+    this.#entries = new Map(readers.map(({ next }) => [next, new Map()]));
   }
-  const byRun = Map.groupBy(branches, ({ run }) => run);
-  // The oldest version knows best how far a record has come, so its note is the last one.
-  for (const [run, own] of [...byRun].toReversed()) {
-    next.repeats.note(run.pipeline, own, heirsOf(run)?.served);
-  }
-  const restarted = new Set(branches.map(({ slot }) => slot)).size;
-  // A record can wait here and be inherited too. It enters once.
-  next.takeInherited((slot, stage) =>
-    branches.push({ run: next, slot, stage })
-  );
-  const slots = new Set(
-    branches.filter((it) => !mayLackValues(context, it, next)).map(({ slot }) =>
-      slot
-    ),
-  );
-  const taken = new Set<number>();
-  for (const [batch, slotsOf] of byBatch(context, slots)) {
-    for (const slot of enter(context, batch, slotsOf, next, "begin")) {
-      taken.add(slot);
+
+  run(): void {
+    this.#findPassed();
+    const bySlot = new Map<number, Station[]>();
+    for (const station of this.#stations) {
+      for (const slot of new Set(station.slots)) {
+        bySlot.getOrInsertComputed(slot, () => []).push(station);
+      }
+    }
+    for (const [slot, stations] of bySlot) this.#decide(slot, stations);
+    this.#handOverKeys();
+    // A stage can send records on at once, so the later ones get theirs first.
+    const staying = this.#stations.filter(({ isHeld }) => !isHeld);
+    for (const station of staying.sort((a, b) => b.rank - a.rank)) {
+      station.moveOn((slot) => this.#stays(slot, station));
+    }
+    for (const [next, entries] of this.#entries) {
+      enterAgain(this.#context, next, entries.keys());
+    }
+    for (const { run, slots } of this.#stations) {
+      for (const slot of slots) {
+        if (this.#rejected.has(slot)) run.abandon(slot);
+        else run.settle(Uint32Array.of(slot));
+      }
     }
   }
-  for (const [run, own] of byRun) {
-    const heirs = heirsOf(run);
-    // The source sends a rejected record again, to all its readers.
-    const kept = own.filter(({ slot }) => taken.has(slot));
-    if (heirs) bequeath(context, run, kept, heirs);
-  }
-  for (const { run, slot } of branches) {
-    if (taken.has(slot)) run.settle(Uint32Array.of(slot));
-    else run.abandon(slot);
-  }
-  if (restarted === 0) return;
-  const { warn = log.warn } = context.ports;
-  warn(
-    "Records start again in the new version of their pipeline, so the stages that they had passed get them twice",
-    { pipeline: next.pipeline.id, records: restarted },
-  );
-}
 
-/** Gives each heir the records that have not yet started again there. */
-function bequeath(
-  context: FlowContext,
-  left: PipelineRun,
-  branches: readonly Branch[],
-  { runs, served }: Heirs,
-): void {
-  const shared = branches.filter(({ slot }) => isForAllReaders(context, slot));
-  for (const heir of runs) {
-    const due = shared.filter(({ slot }) => !heir.repeats.knows(slot));
-    heir.repeats.note(left.pipeline, due, served);
-    const slots = due.map(({ slot }) => slot);
-    for (const [batch, slotsOf] of byBatch(context, slots)) {
-      enter(context, batch, slotsOf, heir, "inherit");
+  /** The records at a stage on the way start again too, and that can lengthen the way. */
+  #findPassed(): void {
+    const isShared = this.#entries.size > 1;
+    const isAny = this.#left.union(this.#beside).values().some((
+      { isHeld, slots },
+    ) =>
+      (isShared || !isHeld) &&
+      slots.some((slot) => this.#originOf(slot) === "source")
+    );
+    for (let count = -1; isAny && count < this.#passed.size;) {
+      count = this.#passed.size;
+      const left = [...this.#left, ...this.#passed].filter((it) => !it.isHeld);
+      const ways = new Map(
+        this.#entries.keys().map((
+          next,
+        ) => [next, this.#edit.wayIn(next.pipeline, left)]),
+      );
+      for (const station of this.#stations) {
+        const { index = -1 } = this.#edit.presentOf(station)?.stage ?? {};
+        const isOnWay = ways.get(station.next)!.has(index);
+        if (isOnWay && !station.isHeld) this.#passed.add(station);
+      }
+    }
+  }
+
+  /** Only a source's record can start again. A sidecar or a repair sends its records again by itself. */
+  #originOf(slot: number): "source" | "replay" | "sender" {
+    const { tracker, replays } = this.#context;
+    if (tracker.originOf(slot).window) return "source";
+    return replays.has(slot) ? "replay" : "sender";
+  }
+
+  #stays(slot: number, station: Station): boolean {
+    if (this.#rejected.has(slot) || this.#left.has(station)) return false;
+    return !this.#passed.has(station) || this.#originOf(slot) === "replay";
+  }
+
+  #decide(slot: number, stations: readonly Station[]): void {
+    const origin = this.#originOf(slot);
+    const leaves = stations.some((it) => it.isHeld || !this.#stays(slot, it));
+    const entries = origin === "source"
+      ? this.#entriesOf(slot, stations)
+      : new Map<PipelineRun, Entry>();
+    const isLost = origin === "sender" || leaves && entries.size === 0 ||
+      stations.some((it) => mayLackValues(this.#context, slot, it));
+    if (isLost) return void this.#rejected.add(slot);
+    const nexts = [...entries.keys(), ...stations.map(({ next }) => next)];
+    for (const next of new Set(nexts)) {
+      const course = this.#courseIn(next, entries.get(next), slot, stations);
+      next.skips.set(slot, course.skipped);
+      if (entries.has(next)) this.#entries.get(next)!.set(slot, course);
+    }
+    if (origin === "replay") stations[0]!.next.takeReplay(slot);
+  }
+
+  #entriesOf(
+    slot: number,
+    stations: readonly Station[],
+  ): Map<PipelineRun, Entry> {
+    const { tracker } = this.#context;
+    const { batch, place } = tracker.originOf(slot);
+    const sourceId = batch.ids.sourceIds[place]!;
+    // A record that was pushed for one pipeline counts under another name than that of its source.
+    const isForAll = tracker.accountOf(slot).sourceId === sourceId;
+    const entries = new Map<PipelineRun, Entry>();
+    if (isForAll && stations.some((it) => this.#outdated.has(it))) {
+      for (const next of this.#entries.keys()) {
+        // A version that ran when the record arrived has got it from the source.
+        if (batch.order < next.firstOrder) entries.set(next, "way");
+      }
+    }
+    for (const station of stations) {
+      if (station.isHeld) entries.set(station.next, "whole");
+      else if (this.#beside.has(station) || !this.#stays(slot, station)) {
+        entries.set(station.next, "way");
+      }
+    }
+    return new Map(
+      entries.entries().filter(([next]) => next.entriesOf(sourceId).length > 0),
+    );
+  }
+
+  #courseIn(
+    next: PipelineRun,
+    entry: Entry | undefined,
+    slot: number,
+    stations: readonly Station[],
+  ): Course {
+    const { tracker } = this.#context;
+    const { batch, place } = tracker.originOf(slot);
+    const givers = this.#givers.getOrInsertComputed(
+      batch,
+      () => tracker.receipts.giversIn(batch),
+    )[place] ?? [];
+    const before = stations.find((it) => it.next === next)?.run.skips.of(slot);
+    const ahead = stations.flatMap((station) =>
+      station.stagesAhead(slot).map((stage) => ({
+        pipeline: station.pipeline,
+        stage,
+      }))
+    );
+    const numbers = [
+      next,
+      before,
+      ...ahead.map(({ stage }) => stage),
+      ...givers,
+    ]
+      .map((it) => this.#numbers.getOrInsert(it, this.#numbers.size));
+    return this.#courses.getOrInsertComputed(`${entry} ${numbers}`, () => {
+      const { pipeline } = next, edit = this.#edit;
+      const owed = ahead.flatMap(placesFrom).filter(isSinkPlace);
+      const left = stations.filter((it) => !this.#stays(slot, it));
+      const way = entry === "way" ? edit.wayIn(pipeline, left) : undefined;
+      const history = { givers, owed, closed: before?.closed };
+      return { way, skipped: skippedIn(pipeline, edit, history, way) };
+    });
+  }
+
+  /** A dedupe stage goes on watching the records that have passed it, unless they pass it again. */
+  #handOverKeys(): void {
+    const runs = new Map(this.#stations.map(({ run, next }) => [run, next]));
+    for (const [{ pipeline, stages }, next] of runs) {
+      for (const { dedupe, settings: stage } of stages) {
+        const place: StagePlace = { pipeline, stage };
+        const { index = -1 } = this.#edit.presentOf(place)?.stage ?? {};
+        const entries = this.#entries.get(next)!;
+        const heir = next.stages[index]?.dedupe;
+        if (!dedupe || !heir) continue;
+        dedupe.handOver(heir, (slot) => !entries.get(slot)?.way?.has(index));
+      }
     }
   }
 }
 
-/** A record that was pushed for one pipeline counts under another name than that of its source. */
-function isForAllReaders({ tracker }: FlowContext, slot: number): boolean {
-  const { batch, place } = tracker.originOf(slot);
-  return tracker.accountOf(slot).sourceId === batch.ids.sourceIds[place];
-}
-
+/** What was read for a version that needed no whole rows must be read again. */
 function mayLackValues(
   { tracker }: FlowContext,
-  { run, slot }: Branch,
-  next: PipelineRun,
+  slot: number,
+  { run, next }: Station,
 ): boolean {
   const { batch, place } = tracker.originOf(slot);
   const getsWholeRows = ({ pipeline }: PipelineRun) =>
@@ -108,56 +263,26 @@ function mayLackValues(
   return getsWholeRows(next) && !getsWholeRows(run);
 }
 
-/**
- * Groups the slots by the batches in which the records arrived, in order. Skips records that did not come from a
- * source.
- */
-function byBatch(
+/** Sends records to the source stages of `run`, in their original form and order. */
+function enterAgain(
   { tracker }: FlowContext,
-  slots: Iterable<number>,
-): readonly (readonly [InboundBatch, Uint32Array])[] {
-  const batches = new Map<InboundBatch, Uint32Array>();
-  for (const slot of slots) {
-    const { batch, place, window } = tracker.originOf(slot);
-    if (window === undefined) continue;
-    let slotsOf = batches.get(batch);
-    if (slotsOf === undefined) {
-      slotsOf = new Uint32Array(batch.count);
-      batches.set(batch, slotsOf);
-    }
-    slotsOf[place] = slot;
-  }
-  return [...batches].sort(([a], [b]) => a.order - b.order);
-}
-
-/** Sends the records of a batch that have a slot to `run`. Returns the slots of the accepted records. */
-function enter(
-  { tracker }: FlowContext,
-  batch: InboundBatch,
-  slots: Uint32Array,
   run: PipelineRun,
-  way: "begin" | "inherit",
-): readonly number[] {
-  const places = new Map<string, number[]>();
-  for (const [place, slot] of slots.entries()) {
-    if (slot === 0) continue;
-    const sourceId = batch.ids.sourceIds[place]!;
-    const placesOf = places.get(sourceId);
-    if (placesOf) placesOf.push(place);
-    else places.set(sourceId, [place]);
-  }
-  const buffer = batch.bufferOf(slots);
-  const taken: number[] = [];
-  for (const [sourceId, placesOf] of places) {
-    const stages = run.entriesOf(sourceId);
-    if (stages.length === 0) continue;
-    for (const place of placesOf) {
-      tracker.addBranches(slots[place]!, stages.length);
-      taken.push(slots[place]!);
+  slots: Iterable<number>,
+): void {
+  const batches = Map.groupBy(slots, (slot) => tracker.originOf(slot).batch);
+  const oldestFirst = [...batches].sort(([a], [b]) => a.order - b.order);
+  for (const [batch, own] of oldestFirst) {
+    const slotsOf = new Uint32Array(batch.count);
+    for (const slot of own) slotsOf[tracker.originOf(slot).place] = slot;
+    const places = slotsOf.keys().filter((place) => slotsOf[place] !== 0);
+    const bySource = Map.groupBy(places, (at) => batch.ids.sourceIds[at]!);
+    const buffer = batch.bufferOf(slotsOf);
+    for (const [sourceId, placesOf] of bySource) {
+      for (const stage of run.entriesOf(sourceId)) {
+        for (const place of placesOf) tracker.addBranches(slotsOf[place]!, 1);
+        run.begin(stage, buffer, Uint32Array.from(placesOf));
+      }
     }
-    const records = Uint32Array.from(placesOf);
-    for (const stage of stages) run[way](stage, buffer, records);
+    buffer.release();
   }
-  buffer.release();
-  return taken;
 }

@@ -1,113 +1,61 @@
 /**
- * Knows which other pipelines get the records that start again after an edit. These are the heirs of a version.
+ * Knows the heirs of a replaced version: the other readers of its sources that the same command has changed.
  *
  *   before       shop: orders -> bill, orders -> index      order 7 is billed, and waits for index
- *   one command  shop: orders -> bill                       rerouted
- *                search: orders -> index                    new
+ *   one command  shop: orders -> bill
+ *                search: orders -> index
  *
- * Order 7 starts again in shop, which no longer leads to index. So it also enters search. If a second command moves
+ * Order 7 starts again, and shop no longer leads to index. So it also enters search. If a second command moves
  * index on before that restart, the pipelines of that command become heirs too.
  */
-import { reachable } from "../../pipeline/graph.ts";
-import { targetsOf } from "../../pipeline/route.ts";
-import { reroutedIds, targetName } from "../../pipeline/route_changes.ts";
 import type { CompiledPipeline } from "../../pipeline/types.ts";
 import type { PipelineRun } from "./pipeline_run.ts";
 
-/** A pipeline before a command. */
-export interface FormerPipeline {
-  /** Its newest version. Undefined for a new pipeline. */
-  readonly run: PipelineRun | undefined;
-  readonly wasReading: boolean;
-}
-
-interface Changed extends FormerPipeline {
-  readonly id: string;
-  /** Undefined if the command has stopped it. */
-  readonly after: CompiledPipeline | undefined;
-}
-
-export interface Succession {
-  readonly heirIds: ReadonlySet<string>;
-  /** The targets that may have got a record from the former versions of the heirs. */
-  readonly served: ReadonlySet<string>;
-}
+/** By pipeline id: its version before a command. Undefined if it did not run. */
+export type Befores = ReadonlyMap<string, CompiledPipeline | undefined>;
 
 export class Successions {
-  readonly #byRun: WeakMap<PipelineRun, Succession> = new WeakMap();
-  /** The pipelines that the present command has changed, by id. */
-  readonly #changed: Map<string, FormerPipeline> = new Map();
+  /** The replaced versions that have heirs. */
+  readonly #heirs: Map<PipelineRun, Befores> = new Map();
+  /** The pipelines that the present command has changed. */
+  #changed: Map<string, CompiledPipeline | undefined> = new Map();
+  readonly #ended: () => void;
 
-  of(run: PipelineRun): Succession | undefined {
-    return this.#byRun.get(run);
+  /** `ended` is called when a version with heirs has no records left. */
+  constructor(ended: () => void) {
+    this.#ended = ended;
+  }
+
+  get all(): ReadonlyMap<PipelineRun, Befores> {
+    return this.#heirs;
   }
 
   /** Notes that the present command changes a pipeline. */
-  note(pipelineId: string, former: FormerPipeline): void {
-    if (!this.#changed.has(pipelineId)) this.#changed.set(pipelineId, former);
+  note(pipelineId: string, before: CompiledPipeline | undefined): void {
+    if (!this.#changed.has(pipelineId)) this.#changed.set(pipelineId, before);
   }
 
-  /** Ends the command, and returns the ids of its pipelines. `readerOf` gives the version that takes records now. */
+  /** Ends the command, and returns the ids of its pipelines. `readers` has the readers beside each replaced version. */
   conclude(
-    replaced: () => readonly PipelineRun[],
-    readerOf: (pipelineId: string) => PipelineRun | undefined,
+    readers: () => ReadonlyMap<PipelineRun, readonly string[]>,
   ): readonly string[] {
-    const changed = [...this.#changed].map(([id, former]) => ({
-      id,
-      ...former,
-      after: readerOf(id)?.pipeline,
-    }));
-    this.#changed.clear();
-    const runs = changed.length > 1 ? replaced() : [];
-    if (runs.length > 0) this.#nameHeirs(runs, changed);
-    return changed.map(({ id }) => id);
-  }
-
-  #nameHeirs(runs: readonly PipelineRun[], changed: readonly Changed[]): void {
-    const rerouted = reroutedIds(
-      changed.flatMap(({ run, after }) =>
-        after ? { before: run?.pipeline, after } : []
-      ),
-    );
-    // A stopped pipeline inherits nothing, but the pipelines that start in its place do.
-    const movers = changed.filter(({ id, wasReading, after }) =>
-      rerouted.has(id) || !wasReading || !after
-    );
-    const own: Succession = {
-      heirIds: new Set(movers.map(({ id }) => id)),
-      served: new Set(movers.flatMap(({ run }) => run ? servedBy(run) : [])),
-    };
-    for (const run of runs) {
-      const earlier = this.#byRun.get(run);
-      const isAffected = rerouted.has(run.pipeline.id) ||
-        earlier?.heirIds.isDisjointFrom(own.heirIds) === false;
-      if (!isAffected) continue;
-      this.#byRun.set(run, earlier ? joined(earlier, own) : own);
+    const changed = this.#changed;
+    this.#changed = new Map();
+    for (const [run, readerIds] of changed.size > 1 ? readers() : []) {
+      const { id } = run.pipeline, earlier = this.#heirs.get(run);
+      const isAffected = [id, ...earlier?.keys() ?? []]
+        .some((it) => changed.has(it));
+      const heirIds = readerIds.filter((it) => it !== id && changed.has(it));
+      if (!isAffected || heirIds.length === 0) continue;
+      const befores = heirIds.map((it) => [it, changed.get(it)] as const);
+      this.#heirs.set(run, new Map([...befores, ...earlier ?? []]));
+      if (earlier === undefined) run.onEmpty(() => this.#forget(run));
     }
+    return [...changed.keys()];
   }
-}
 
-/** The targets at and behind these stages. */
-export function targetsAhead(
-  { stages }: CompiledPipeline,
-  starts: readonly number[],
-): ReadonlySet<string> {
-  const next = stages.map(({ routes }) => targetsOf(routes));
-  const ahead = [...reachable(next, starts)];
-  return new Set(ahead.map((index) => targetName(stages[index]!)));
-}
-
-/** Nothing has passed a stage that waits for its service. */
-function servedBy({ pipeline, stages }: PipelineRun): string[] {
-  const waiting = stages.filter(({ trouble }) => trouble !== undefined)
-    .map(({ settings }) => settings.index);
-  const unserved = targetsAhead(pipeline, waiting);
-  return pipeline.stages.map(targetName).filter((it) => !unserved.has(it));
-}
-
-function joined(a: Succession, b: Succession): Succession {
-  return {
-    heirIds: a.heirIds.union(b.heirIds),
-    served: a.served.union(b.served),
-  };
+  #forget(run: PipelineRun): void {
+    this.#heirs.delete(run);
+    this.#ended();
+  }
 }

@@ -57,20 +57,9 @@ export function replayRoutes(
   return towardGoals(run.pipeline, settings.index, routed, view.count, goalOf);
 }
 
-/** Returns the records that `next` has not had, and settles the branches of the others. */
-export function unsent(
-  from: StageRun,
-  next: StageRun,
-  { view, slots }: RecordBuffer,
-  records: Records,
-): Records {
-  const isSent = (i: number): boolean =>
-    sentBefore(from, slots[i]!).includes(next.settings.id);
-  const all = records === "all" ? firstPositions(view.count) : records;
-  if (!all.some(isSent)) return records;
-  const others = all.filter((i) => !isSent(i));
-  from.run.settle(all.filter(isSent).map((i) => slots[i]!));
-  return others;
+/** True if `next` has got a replayed record from this stage before. */
+export function wasSent(from: StageRun, next: StageRun, slot: number): boolean {
+  return sentBefore(from, slot).includes(next.settings.id);
 }
 
 /** The ids of the stages that got a replayed record from this stage before. */

@@ -63,6 +63,12 @@ export class AsideRequest {
     stage.counters.namesSetAside = [...names, name].slice(-namesSetAsideMax);
     calls.takeOut((at) => at === position);
     batch.statuses[position] = RecordStatus.Done;
-    stage.deadLetters.settleStored(batch.slots[position]!, letter, failure);
+    const part = batch.buffer(position).partOf(batch.indexes[position]!);
+    stage.deadLetters.settleStored(
+      batch.slots[position]!,
+      part,
+      letter,
+      failure,
+    );
   }
 }

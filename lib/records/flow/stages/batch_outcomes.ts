@@ -2,6 +2,7 @@
 import type { SourceAccount } from "../acks/budget.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 import type { MadeRecords, WrittenRecords } from "../calls/stage_call.ts";
+import { childLineage, hashOfNames } from "../lineage.ts";
 import { countEnded } from "./ended_records.ts";
 import type { NextStep } from "./retries.ts";
 import type { LaneStage } from "./lane_stage.ts";
@@ -43,9 +44,12 @@ export class BatchOutcomes {
   ): void {
     const { run } = this.#stage;
     if (outputs) {
-      this.#batch.addOutputs(
-        this.#stage.outputs.bufferOf(outputs, this.#account!, records),
-      );
+      const buffer = this.#stage.outputs
+        .bufferOf(outputs, this.#account!, records);
+      const hasParts = split.length > 0 ||
+        this.#batch.buffers.some(({ parts }) => parts !== 0);
+      if (hasParts) buffer.parts = this.#partsOf(outputs.view.count);
+      this.#batch.addOutputs(buffer);
     }
     for (const { slot, more } of split) run.addBranches(slot, more);
     this.#stage.counters.missed += missed;
@@ -59,7 +63,9 @@ export class BatchOutcomes {
     const done = batch.refused === 0 && left === undefined
       ? positions
       : batch.positionsWith(positions, RecordStatus.Done);
-    this.#stage.run.settle(batch.slotsOf(done));
+    const { run, giver } = this.#stage;
+    run.context.tracker.confirm(giver, batch, done);
+    run.settle(batch.slotsOf(done));
   }
 
   /** Makes dead letters and drops records after a failure. Returns the number of dead letters. */
@@ -83,6 +89,22 @@ export class BatchOutcomes {
   skip(positions: Uint32Array): void {
     noteMissed(this.#stage, this.#batch.slotsOf(positions));
     this.#settle(positions);
+  }
+
+  /** The number of parts counts too: if an edit changes it, the same place can have another part. */
+  #partsOf(outputs: number): Float64Array {
+    const batch = this.#batch, parts = new Float64Array(outputs);
+    const hash = hashOfNames(this.#stage.settings.id);
+    batch.eachOfNextOutputs((position, start, end) => {
+      const whole = batch.buffer(position).partOf(batch.indexes[position]!);
+      const count = end - start;
+      for (let i = start; i < end; i++) {
+        parts[i] = count === 1
+          ? whole
+          : childLineage(whole, hash + count, i - start, false);
+      }
+    });
+    return parts;
   }
 
   /** Counts and settles records that end here without reaching a sink. */

@@ -10,6 +10,7 @@
  *   c passes, and x gets its room.
  */
 import type { SourceAccount } from "../acks/budget.ts";
+import type { Giver } from "../acks/receipts.ts";
 import { type Failure, failureOf } from "../failure.ts";
 import { noChecksum } from "../../../base/content_checksum.ts";
 import { sourceLineage } from "../lineage.ts";
@@ -42,10 +43,15 @@ interface Waiting {
   readonly account: SourceAccount;
   readonly sinceMs: number | undefined;
   readonly deadLetter: FailedRecord;
+  readonly giver: Giver;
+  /** As in `RecordBuffer`. */
+  readonly part: number;
 }
 
 export class DeadLetterQueue {
   readonly #stage: StageScope;
+  /** Gives the receipts of records that have passed the stage. */
+  readonly #routes: Giver;
   readonly #waiting: Waiting[] = [];
   /** The dead letters of replayed records. They go first. */
   readonly #replayed: Waiting[] = [];
@@ -60,6 +66,7 @@ export class DeadLetterQueue {
 
   constructor(stage: StageScope) {
     this.#stage = stage;
+    this.#routes = { ...stage.giver, isUnrouted: true };
   }
 
   /** Number of dead letters that are not stored yet. */
@@ -102,7 +109,17 @@ export class DeadLetterQueue {
     const isUncounted = tried !== undefined && settings.kind !== "relay";
     const sinceMs = buffer.queuedMs;
     const queue = replay ? this.#replayed : this.#waiting;
-    queue.push({ slot, account, sinceMs, deadLetter, isUncounted });
+    const giver = tried ? this.#stage.giver : this.#routes;
+    const part = buffer.partOf(i);
+    queue.push({
+      slot,
+      account,
+      sinceMs,
+      deadLetter,
+      isUncounted,
+      giver,
+      part,
+    });
     if (replay && queue.length === 1) this.tryNow();
     else this.#put();
   }
@@ -142,9 +159,14 @@ export class DeadLetterQueue {
   }
 
   /** Settles a record whose dead letter the caller has stored. */
-  settleStored(slot: number, deadLetter: FailedRecord, failure: Failure): void {
+  settleStored(
+    slot: number,
+    part: number,
+    deadLetter: FailedRecord,
+    failure: Failure,
+  ): void {
     this.#noteFailed(slot, failure);
-    this.#noteStored(slot, deadLetter);
+    this.#noteStored({ slot, part, deadLetter, giver: this.#stage.giver });
     this.#stage.run.settle(Uint32Array.of(slot));
   }
 
@@ -192,8 +214,17 @@ export class DeadLetterQueue {
     if (replay !== undefined) replay.failure = failure;
   }
 
-  #noteStored(slot: number, deadLetter: FailedRecord): void {
+  /** After an edit, the record skips the stage, or a replay would repeat it. */
+  #noteStored(
+    { slot, part, deadLetter, giver }: Pick<
+      Waiting,
+      "slot" | "part" | "deadLetter" | "giver"
+    >,
+  ): void {
     const { run: { context }, counters } = this.#stage;
+    const { batch, place } = context.tracker.originOf(slot);
+    const write = context.tracker.receipts.writerOf(batch, giver);
+    write(place, part, deadLetter.lineage);
     counters.deadLettered++;
     context.counters.deadLettered++;
     context.tracer?.deadLettered(slot, deadLetter);
@@ -241,9 +272,7 @@ export class DeadLetterQueue {
     const { counters } = this.#stage;
     const batch = this.#remove(queue, count);
     counters.processed += batch.filter((it) => it.isUncounted).length;
-    for (const { slot, deadLetter } of batch) {
-      this.#noteStored(slot, deadLetter);
-    }
+    for (const letter of batch) this.#noteStored(letter);
     this.#settle(queue, batch);
   }
 

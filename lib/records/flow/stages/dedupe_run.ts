@@ -83,30 +83,30 @@ class First implements Watcher, RecordClaim {
   readonly slot: number;
   readonly digest: Digest;
   readonly identity: number;
-  readonly #owner: Owner;
+  owner: Owner;
   #isMissed = false;
   #hasEnded = false;
 
   constructor(owner: Owner, slot: number, digest: Digest, identity: number) {
-    this.#owner = owner;
+    this.owner = owner;
     this.slot = slot;
     this.digest = digest;
     this.identity = identity;
   }
 
   missed(stage: CompiledStage): void {
-    this.#isMissed ||= this.#owner.leadsTo(stage);
+    this.#isMissed ||= this.owner.leadsTo(stage);
   }
 
   waitsAt(stages: readonly CompiledStage[], isKept: boolean): void {
     if (this.standing !== "passed") return;
-    if (!stages.some(this.#owner.isBefore)) this.ended(isKept);
+    if (!stages.some(this.owner.isBefore)) this.ended(isKept);
   }
 
   ended(isSettled: boolean): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    this.#owner.ended(this, isSettled && !this.#isMissed);
+    this.owner.ended(this, isSettled && !this.#isMissed);
   }
 }
 
@@ -213,7 +213,23 @@ export class DedupeRun {
     }
   }
 
-  /** The keys of records in flight are not remembered, as these records may start again. */
+  *unforwarded(): Iterable<readonly [RecordBuffer, number]> {
+    for (const { buffer, index } of this.#waiting()) yield [buffer, index];
+  }
+
+  /** Lets the stage of a newer version watch these records that have passed. Call it after `takeUnfinished`. */
+  handOver(heir: DedupeRun, isHandedOver: (slot: number) => boolean): void {
+    for (const first of [...this.#inFlight]) {
+      if (first.standing !== "passed" || !isHandedOver(first.slot)) continue;
+      if (heir.#inFlight.get(first.digest)) continue;
+      this.#inFlight.delete(first);
+      first.owner = heir.#owner;
+      first.duplicates = undefined;
+      heir.#inFlight.add(first);
+    }
+  }
+
+  /** The keys of records in flight are not remembered, unless they are handed over. */
   close(): void {
     this.#isClosed = true;
     this.claims.close();

@@ -6,6 +6,7 @@
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { SourceAccount } from "../acks/budget.ts";
+import type { Giver } from "../acks/receipts.ts";
 import { haveSamePolicies } from "../../pipeline/failure_policies.ts";
 import { targetsOf } from "../../pipeline/route.ts";
 import type { CompiledStage } from "../../pipeline/types.ts";
@@ -31,6 +32,7 @@ import type { Sighting } from "../tracing/sighting.ts";
 export class StageRun implements LaneStage {
   readonly run: PipelineScope;
   settings: CompiledStage;
+  readonly giver: Giver;
   readonly counters: StageCounters;
   readonly deadLetters: DeadLetterQueue;
   readonly outputs: StageOutputs;
@@ -66,6 +68,7 @@ export class StageRun implements LaneStage {
   ) {
     this.counters = counters;
     this.run = run;
+    this.giver = { pipeline: run.pipeline, stage: settings, isUnrouted: false };
     const { batch } = settings, bytesMax = run.context.options.batchBytesMax;
     this.settings = batch.bytesMax > bytesMax
       ? { ...settings, batch: { ...batch, bytesMax } }
@@ -352,6 +355,15 @@ export class StageRun implements LaneStage {
     }
     yield this.deadLetters.find(slots);
     yield this.dedupe?.find(slots) ?? [];
+  }
+
+  /** The records that would have to pass the stage in another version, in the order of their lanes. */
+  *unforwarded(): Iterable<readonly [RecordBuffer, number]> {
+    yield* this.dedupe?.unforwarded() ?? [];
+    for (const { runs, queue } of this.#lanes) {
+      for (const { batch } of runs) yield* batch.unforwarded();
+      yield* queue.unfinished();
+    }
   }
 
   /** Removes all records for good. Calls `each` with the slot of each branch. */

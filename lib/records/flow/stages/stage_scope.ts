@@ -2,6 +2,7 @@
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import type { CompiledPipeline, CompiledStage } from "../../pipeline/types.ts";
 import type { StageRate } from "../../rate/stage_rate.ts";
+import type { Giver } from "../acks/receipts.ts";
 import type { IsCached } from "../calls/lookup_cache.ts";
 import type { StageCounters } from "../counters.ts";
 import type { FlowContext } from "../flow_context.ts";
@@ -42,6 +43,8 @@ export interface StageScope {
   readonly run: PipelineScope;
   /** An edit can replace them, with other failure policies and a new selector for the same service. */
   readonly settings: CompiledStage;
+  /** Names the stage in its receipts. */
+  readonly giver: Giver;
   /** Shared by all versions of the stage. */
   readonly counters: StageCounters;
   /** Undefined without a rate. An update of the pipeline can change that. */

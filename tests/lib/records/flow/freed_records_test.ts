@@ -69,11 +69,6 @@ class Shop extends FlowWorld {
     return this.sequencesOf(service).flat();
   }
 
-  repeatsAt(stageId: string): number {
-    return this.flow.usedRuns.flatMap(({ stages }) => stages)
-      .find(({ settings }) => settings.id === stageId)!.counters.repeated;
-  }
-
   assertUnharmed(): void {
     assertEquals(this.input.acks.length, all.length, "acks");
     assertEquals([this.got("mail"), this.got("audit")], [all, all]);
@@ -137,29 +132,13 @@ Deno.test("a dedupe stage passes the copy of a dead letter after an edit", async
   assertEquals([shop.deadSequences, shop.booked], [[3], [4]]);
 });
 
-Deno.test("another edit logs the records that start again, and counts the repeats", async () => {
+Deno.test("an edit of other options frees a record too, and repeats nothing", async () => {
   await using shop = new Shop();
   shop.start("on_error: block");
   shop.edit("on_error: dead_letter, parallelism: 2");
   shop.input.push(orders(101, 200));
   shop.time.pass(60_000);
-  assertEquals([shop.got("mail").length, shop.got("audit").length], [298, 200]);
-  assertEquals([shop.repeatsAt("mail"), shop.repeatsAt("book")], [98, 0]);
-  const logged = shop.warnings.filter(({ message }) =>
-    `${message}`.startsWith("Records start again")
-  );
-  assertEquals(logged.map(({ records }) => records), [98]);
-});
-
-Deno.test("a restart counts only the path of a diamond that had arrived", async () => {
-  await using shop = new Shop();
-  const diamond = "in -> book, in -> check -> book";
-  shop.fails = () => false;
-  shop.start("", diamond);
-  shop.edit("parallelism: 2", diamond);
-  shop.serve("check", passesOn);
-  shop.time.pass(60_000);
-  assertEquals([shop.booked.length, shop.repeatsAt("book")], [300, 100]);
+  assertEquals([shop.got("mail").length, shop.got("audit").length], [200, 200]);
 });
 
 /** The store has record 1 and is full. Record 2 waits for room, and holds the queues before it. */

@@ -8,7 +8,6 @@ import { writesAll } from "../../../fixtures/flow/world_services.ts";
 import { orders, WorldSource } from "../../../fixtures/flow/world_source.ts";
 
 const all = Array.from({ length: 20 }, (_, at) => at + 1);
-const twice = [...all, ...all];
 
 /** By pipeline: its sinks as "SERVICE" or "ID=SERVICE". Undefined stops it. */
 type Readers = Record<string, readonly string[] | undefined>;
@@ -61,16 +60,6 @@ class Shop extends FlowWorld {
     return this.#stored.getOrInsert(service, []);
   }
 
-  /** The stages that count repeats. */
-  get repeats(): Record<string, number> {
-    const counts = this.flow.usedRuns.flatMap(({ pipeline, stages }) =>
-      stages.map(({ settings, counters }) =>
-        [`${pipeline.id}/${settings.id}`, counters.repeated] as const
-      )
-    );
-    return Object.fromEntries(counts.filter(([, count]) => count > 0));
-  }
-
   [Symbol.asyncDispose](): Promise<void> {
     return this.flow.close();
   }
@@ -92,7 +81,7 @@ function readerOf(id: string, sinks: readonly string[]) {
   return validPipeline(readPipelines("shop.yaml", text)[0]!.config);
 }
 
-Deno.test("a new reader gets the waiting records of its branch, and an untouched reader gets no repeat", async () => {
+Deno.test("a new reader gets the waiting records of its branch, and no sink gets a repeat", async () => {
   await using shop = new Shop(["index"], {
     shop: ["bill", "mail", "index"],
     audit: ["audit"],
@@ -101,11 +90,10 @@ Deno.test("a new reader gets the waiting records of its branch, and an untouched
   shop.apply({ shop: ["bill"], search: ["out=index", "send=mail"] });
   shop.recover();
   assertEquals([shop.got("index"), shop.got("audit")], [all, all]);
-  assertEquals([shop.got("bill"), shop.got("mail")], [twice, twice]);
-  assertEquals(shop.repeats, { "shop/bill": 20, "search/send": 20 });
+  assertEquals([shop.got("bill"), shop.got("mail")], [all, all]);
 });
 
-Deno.test("an old reader that gets a branch counts the repeats at its other sink", async () => {
+Deno.test("an old reader that gets a branch repeats nothing at its other sink", async () => {
   await using shop = new Shop(["index"], {
     shop: ["bill", "index"],
     audit: ["audit"],
@@ -113,8 +101,7 @@ Deno.test("an old reader that gets a branch counts the repeats at its other sink
   shop.push();
   shop.apply({ audit: ["audit", "index"], shop: ["bill"] });
   shop.recover();
-  assertEquals([shop.got("index"), shop.got("audit")], [all, twice]);
-  assertEquals(shop.repeats, { "shop/bill": 20, "audit/audit": 20 });
+  assertEquals([shop.got("index"), shop.got("audit")], [all, all]);
 });
 
 for (const id of ["", "out="]) {
@@ -125,7 +112,6 @@ for (const id of ["", "out="]) {
     shop.apply({ a: index, b: bill });
     shop.recover();
     assertEquals([shop.got("bill"), shop.got("index")], [all, all]);
-    assertEquals(shop.repeats, {});
   });
 }
 
@@ -134,8 +120,7 @@ Deno.test("a sink that is down gets its records after two readers have swapped t
   shop.push();
   shop.apply({ a: ["out=index"], b: ["out=bill"] });
   shop.recover();
-  assertEquals([shop.got("index"), shop.got("bill")], [all, twice]);
-  assertEquals(shop.repeats, { "b/out": 20 });
+  assertEquals([shop.got("index"), shop.got("bill")], [all, all]);
 });
 
 Deno.test("new targets for two readers repeat nothing in the healthy one", async () => {
@@ -184,14 +169,14 @@ Deno.test("a reader with a backlog keeps its order when it inherits records", as
   shop.apply({ a: ["bill"], b: ["index", "mail"] });
   shop.recover();
   assertEquals(shop.got("mail"), all);
-  assertEquals([...new Set(shop.got("index"))], all);
+  assertEquals(shop.got("index"), all);
 });
 
 Deno.test("a record that was pushed for one pipeline enters no other", async () => {
   await using shop = new Shop(["index"], { shop: ["bill", "index"] });
   shop.input = new WorldSource(shop.flow, { pipelineId: "shop" });
   shop.push();
-  shop.apply({ shop: ["mail", "index"], other: ["audit"] });
+  shop.apply({ shop: ["mail", "index2"], other: ["audit"] });
   shop.recover();
-  assertEquals([shop.got("index"), shop.got("audit")], [all, []]);
+  assertEquals([shop.got("index2"), shop.got("audit")], [all, []]);
 });

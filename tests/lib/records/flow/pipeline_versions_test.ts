@@ -181,7 +181,7 @@ Deno.test("PipelineVersions restart records that wait for a dead sink in a versi
   assert(world.time.runUntil(() => source.acks.length === 320, 1_000));
   assertEquals(new Set(source.outcomes()), new Set(["Accepted"]));
   assertEquals(got(world, "archive"), upTo(320));
-  assertEquals(got(world, "live"), [...upTo(300), ...upTo(320)]);
+  assertEquals(got(world, "live"), upTo(320));
   assertEquals([...world.flow.report("orders")!.stages.keys()], [
     "orders",
     "archive",
@@ -208,8 +208,7 @@ Deno.test("PipelineVersions restart no records while a call of the replaced vers
   world.time.pass(2_000);
   assertEquals(got(world, "live"), upTo(10), "the call is still in flight");
   assert(world.time.runUntil(() => source.acks.length === 30, 20_000));
-  // These records were written but not settled, as the dead sink did not have them.
-  assertEquals(got(world, "live"), [...upTo(10), ...upTo(30)]);
+  assertEquals(got(world, "live"), upTo(30));
   void world.flow.close();
 });
 
@@ -327,7 +326,7 @@ Deno.test("PipelineVersions reject waiting records that the next version does no
   void world.flow.close();
 });
 
-Deno.test("PipelineVersions end the replay of a dead letter in a replaced version and keep the dead letter", async () => {
+Deno.test("PipelineVersions end the replay of a dead letter whose stage is removed, and keep the dead letter", async () => {
   const world = new FlowWorld();
   const refuses: Service = (records) => ({
     results: records.map(({ id }) => ({ recordId: id, success: false })),
@@ -342,7 +341,7 @@ Deno.test("PipelineVersions end the replay of a dead letter in a replaced versio
   world.stop("archive");
   const outcome = world.replayOne({ letterId: "a", ...letter! });
   world.time.pass(1_000);
-  world.flow.setPipeline(fan("archive", "live"));
+  world.flow.setPipeline(fan("live"));
   world.time.pass(100);
   assertEquals((await outcome).kind, "given_up");
   void world.flow.close();
@@ -378,7 +377,10 @@ Deno.test("PipelineVersions let consumers pull again from a replaced version tha
     (records) => away ? { silent: true } : writesAll(records),
   );
   world.serve("dead", failsWith(Code.Unavailable));
-  world.serve("live", (records) => ({ ...writesAll(records), afterMs: 1_000 }));
+  world.serve(
+    "live",
+    (records) => ({ ...writesAll(records), afterMs: 12_000 }),
+  );
   const sinks = ["dead", "live"].map((id) => stage(id, "sink", batches(10, 1)));
   world.flow.setPipeline(validPipeline({
     stages: [stage("orders", "source"), pulled, ...sinks],
@@ -388,6 +390,7 @@ Deno.test("PipelineVersions let consumers pull again from a replaced version tha
   source.push(orders(1, 15));
   world.time.pass(200);
   world.flow.setPipeline(fan("live"));
+  world.time.pass(replacedVersionMs + 1_000);
   void world.flow.removePipeline("orders");
   away = false;
   world.stop("dead");

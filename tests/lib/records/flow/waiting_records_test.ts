@@ -1,0 +1,292 @@
+/** An edit while records wait: each sink gets each record once, in order, and as the new version would make it. */
+import { assertEquals } from "@std/assert";
+import { Code } from "../../../../lib/base/errors.ts";
+import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
+import { pipelineOf, sinks } from "../../../fixtures/flow/path_pipelines.ts";
+import {
+  type SeenRecord,
+  type Service,
+  writesAll,
+} from "../../../fixtures/flow/world_services.ts";
+import { order } from "../../../fixtures/flow/world_source.ts";
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+const textOf = ({ payload }: SeenRecord) => new TextDecoder().decode(payload);
+
+const transforms: Record<string, (text: string) => string[]> = {
+  enrich: (text) => [text],
+  check: (text) => [text],
+  mask: (text) => [text.toUpperCase()],
+  split: (text) => [...text],
+  clean: (text) => [...text].filter((letter) => letter !== "x"),
+  first: (text) => text < "c" ? [text] : [],
+  rest: (text) => text < "c" ? [] : [text],
+  none: () => [],
+};
+
+class Shop extends FlowWorld {
+  readonly #input = this.source();
+  readonly #got = new Map<string, string[]>();
+  #sent = 0;
+  /** Services that are away, or "SERVICE TEXT" for one record. */
+  away: readonly string[];
+  refused: readonly string[] = [];
+
+  constructor(away: readonly string[]) {
+    super();
+    this.away = away;
+    for (const name of [...sinks, ...Object.keys(transforms)]) {
+      this.serve(name, this.#serviceOf(name));
+    }
+  }
+
+  /** One command, with the paths of each pipeline. */
+  apply(...pipelines: readonly string[]): void {
+    const release = this.flow.holdSources();
+    for (const [at, paths] of pipelines.entries()) {
+      this.flow.setPipeline(pipelineOf(`p${at}`, paths));
+    }
+    release();
+    this.time.pass(2_000);
+  }
+
+  /** The type of a record is its first letter. */
+  send(texts: string): void {
+    this.#input.push(
+      texts.split(" ").map((text) =>
+        order(++this.#sent, {
+          key: bytes("key"),
+          recordType: text[0],
+          payload: bytes(text),
+        })
+      ),
+    );
+    this.time.pass(2_000);
+  }
+
+  /** Ends the outage, and compares what the services have got. */
+  assertEnd(expected: Record<string, string>): void {
+    this.away = [];
+    this.time.pass(600_000);
+    const got = Object.keys(expected)
+      .map((name) => [name, this.#got.get(name)?.join(" ") ?? ""]);
+    assertEquals(Object.fromEntries(got), expected);
+    assertEquals(this.#input.outcomes(), Array(this.#sent).fill("Accepted"));
+    const { records, bytes } = this.flow.inFlight;
+    assertEquals([records, bytes], [0, 0]);
+    void this.flow.close();
+  }
+
+  #serviceOf(name: string): Service {
+    return (records) => {
+      const texts = records.map(textOf);
+      const own = [name, ...texts.map((text) => `${name} ${text}`)];
+      if (own.some((it) => this.away.includes(it))) {
+        return { error: Code.Unavailable, noAnswer: "unsent" };
+      }
+      if (own.some((it) => this.refused.includes(it))) {
+        return { error: Code.InvalidArgument };
+      }
+      this.#got.getOrInsert(name, []).push(...texts);
+      if (sinks.includes(name)) return writesAll(records);
+      const results = records.map((record) => {
+        const outputs = transforms[name]!(textOf(record));
+        return {
+          originalId: record.id,
+          status: outputs.length > 0 ? 1 : 2,
+          outputRecords: outputs.map((it) => ({
+            ...record,
+            payload: bytes(it),
+          })),
+        };
+      });
+      return { results };
+    };
+  }
+}
+
+interface Situation {
+  readonly away: readonly string[];
+  readonly sent?: string;
+  /** The pipelines at first, and after each command. */
+  readonly versions: readonly (readonly string[])[];
+  readonly got: Record<string, string>;
+}
+
+const all = "a b c d e", masked = "A B C D E";
+
+const situations: Record<string, Situation> = {
+  "a mended address gets the records, and no stage gets one twice": {
+    away: ["book"],
+    versions: [["in enrich out=book, in mail"], [
+      "in enrich out=book2, in mail",
+    ]],
+    got: { enrich: all, book2: all, mail: all },
+  },
+  "records stay before a mended transform": {
+    away: ["check"],
+    versions: [["in enrich f=check book"], ["in enrich f=mask book"]],
+    got: { enrich: all, book: masked },
+  },
+  "a mended transform sees the records that have passed it, in order": {
+    away: ["book"],
+    versions: [["in f=check book, in mail"], ["in f=mask book, in mail"]],
+    got: { book: masked, mail: all },
+  },
+  "a new mask sees the waiting records, and a finished branch does not": {
+    away: ["book"],
+    versions: [["in book, in check mail"], ["in mask book, mask check mail"]],
+    got: { book: masked, mail: all, check: all },
+  },
+  "a branch that filters all gets nothing twice": {
+    away: ["book"],
+    versions: [["in book, in none mail"], ["in mask book, in none mail"]],
+    got: { book: masked, none: all },
+  },
+  "records stay in one branch while they start again in another": {
+    away: ["book", "mail"],
+    versions: [["in book, in check mail"], ["in mask book, in check mail"]],
+    got: { book: masked, mail: all, check: all },
+  },
+  "a renamed sink is known by its target": {
+    away: ["book"],
+    versions: [["in book, in mail"], ["in ledger=book, in post=mail"]],
+    got: { book: all, mail: all },
+  },
+  "a sink with a new address is known by its id": {
+    away: ["book"],
+    versions: [["in book, in out=mail"], ["in mask book, mask out=audit"]],
+    got: { book: masked, mail: all, audit: "" },
+  },
+  "a sink that is added first, and replaces another later, misses nothing": {
+    away: ["book"],
+    versions: [["in book, in mail"], ["in book, in mail, in book2"], [
+      "in mail, in book2",
+    ]],
+    got: { book: "", book2: all, mail: all },
+  },
+  "a sink gets the waiting records of a route that now leads to it": {
+    away: ["book"],
+    sent: "a b a",
+    versions: [["in book:a, in mail:b"], ["in mail"]],
+    got: { mail: "b a a" },
+  },
+  "a second branch to one target does not count as confirmed": {
+    away: ["book"],
+    versions: [["in mail, in mask out=book"], ["in mail, in mask out=mail"]],
+    got: { mail: `${all} ${masked}` },
+  },
+  "the path of a diamond that has arrived is not taken again": {
+    away: ["check"],
+    versions: [["in book, in f=check book"], [
+      "in book, in enrich f=mask book",
+    ]],
+    got: { book: `${all} ${masked}` },
+  },
+  "a sink gets only the parts that it lacks, behind a new mask": {
+    away: ["book c"],
+    sent: "abcd ef",
+    versions: [["in split book, split mail"], [
+      "in mask split book, split mail",
+    ]],
+    got: { book: "a b C D E F", mail: "a b c d e f" },
+  },
+  "a sink that has all parts gets none of a mended split": {
+    away: ["book"],
+    sent: "xb",
+    versions: [["in f=split book, f=split mail"], [
+      "in f=clean book, f=clean mail",
+    ]],
+    got: { book: "b", mail: "x b" },
+  },
+  "a part is not taken for another one if their number changes": {
+    away: ["book b"],
+    sent: "xbc",
+    versions: [["in f=split book"], ["in f=clean book"]],
+    got: { book: "x b c" },
+  },
+  "a branch that moves from behind a transform gets the records that wait there":
+    {
+      away: ["check"],
+      versions: [["in check book, check mail"], ["in check book", "in mail"]],
+      got: { book: all, mail: all },
+    },
+  "a condition moves to another reader": {
+    away: ["book"],
+    versions: [
+      ["in book, in mail:ab", "in mail:cde"],
+      ["in mask book, in mail:a", "in mail:bcde"],
+    ],
+    got: { book: masked, mail: "a c b d e" },
+  },
+  "a filter in a transform moves to another reader": {
+    away: ["first"],
+    versions: [
+      ["in f=first book", "in f=rest book"],
+      ["in f=none book", "in f=check book"],
+    ],
+    got: { book: "c d e a b" },
+  },
+  "a second edit repeats nothing of the first restart": {
+    away: ["book", "check"],
+    versions: [
+      ["in enrich book, enrich none mail"],
+      ["in enrich check book, enrich none mail"],
+      ["in enrich check out=book2, enrich none mail"],
+    ],
+    got: { book2: all, none: all },
+  },
+  "a dedupe stage knows the keys of the records that stay": {
+    away: ["book"],
+    sent: "a b a",
+    versions: [["in new out=book"], ["in new out=book2"]],
+    got: { book2: "a b" },
+  },
+};
+
+for (const [name, situation] of Object.entries(situations)) {
+  Deno.test(name, () => {
+    const { away, sent = all, versions: [first, ...edits], got } = situation;
+    const shop = new Shop(away);
+    shop.apply(...first!);
+    shop.send(sent);
+    for (const pipelines of edits) shop.apply(...pipelines);
+    shop.assertEnd(got);
+  });
+}
+
+Deno.test("a dedupe stage remembers a record that starts again, although its sink has it", () => {
+  const shop = new Shop(["book"]);
+  shop.apply("in book, in new mail");
+  shop.send("a");
+  shop.apply("in enrich book, enrich new mail");
+  shop.send("a");
+  shop.assertEnd({ book: "a a", mail: "a" });
+});
+
+Deno.test("a record that starts again leaves its dead letter to the replay", () => {
+  const shop = new Shop(["book"]);
+  shop.refused = ["check b"];
+  shop.apply("in book, in check mail");
+  shop.send("a b");
+  shop.refused = [];
+  shop.apply("in enrich book, enrich check mail");
+  shop.assertEnd({ book: "a b", mail: "a" });
+  assertEquals(shop.letters.length, 1);
+});
+
+Deno.test("newer records do not overtake those of a moved branch", () => {
+  const shop = new Shop([]);
+  const slow: Service = (records) => ({
+    ...writesAll(records),
+    afterMs: 8_000,
+  });
+  shop.stop("audit");
+  shop.serve("audit", slow);
+  shop.apply("in audit, in mail");
+  shop.send("a b c");
+  shop.apply("in mail", "in audit");
+  shop.send("d");
+  shop.assertEnd({ mail: "a b c d" });
+  assertEquals(shop.sequencesOf("audit").flat(), [1, 2, 3, 4]);
+});
