@@ -324,8 +324,10 @@ export type PipelineConnector = {
     columns?: { [name: string]: string } | undefined;
     /** A `String` column that gets the idempotency key. */
     id_column?: string | undefined;
-    /** What happens to a field without a column. Default: `dead_letter`. */
-    unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
+    /** What happens to a record that has a field without a column. Default: `dead_letter`. */
+    unknown_fields?: "ignore" | "dead_letter" | undefined;
+    /** Under `once`: `false` adds to a target with data. Default: refuses a run that would repeat or lack rows. */
+    require_empty?: boolean | undefined;
     /** Settings of the queries: `{ insert_quorum: 2 }`. */
     settings?: { [name: string]: string | number | boolean } | undefined;
   } | undefined;
@@ -447,7 +449,7 @@ export type PipelineConnector = {
     target_columns?: ReadonlyArray<string> | undefined;
     /** Under `once`: reads these tables of a folder, a workbook or a JSON document, such as `["*"]`. Default: all rows are one table. */
     tables?: ReadonlyArray<string> | undefined;
-    /** Adds each folder such as `year=2026` to the records as a field. Default: unless the sink refuses the fields. */
+    /** Adds each folder such as `year=2026` to the records as a field. Default: on, but an older target gets no new column. */
     folder_columns?: boolean | undefined;
     /** Also reads the markers and leftovers of Spark and similar tools, and ignores the logs of tables. @default false */
     all_files?: boolean | undefined;
@@ -492,7 +494,7 @@ export type PipelineConnector = {
       /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
       accounting?: boolean | undefined;
       /** The texts that mean NULL, such as `[NA]`. */
-      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      nulls?: ReadonlyArray<string | number> | undefined;
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
@@ -577,7 +579,7 @@ export type PipelineConnector = {
     keep_partition_fields?: boolean | undefined;
     /** Replaces the files at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
   } | undefined;
   /** Makes records from a template. */
@@ -672,7 +674,7 @@ export type PipelineConnector = {
       /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
       accounting?: boolean | undefined;
       /** The texts that mean NULL, such as `[NA]`. */
-      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      nulls?: ReadonlyArray<string | number> | undefined;
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
@@ -1227,7 +1229,7 @@ export type PipelineConnector = {
     /** The time zone of `cron`, such as `Europe/Berlin`. Default: `UTC`. */
     time_zone?: string | undefined;
     /** With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
-    overlap?: string | number | boolean | undefined;
+    overlap?: string | number | undefined;
     /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
@@ -1245,7 +1247,7 @@ export type PipelineConnector = {
       /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
       accounting?: boolean | undefined;
       /** The texts that mean NULL, such as `[NA]`. */
-      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      nulls?: ReadonlyArray<string | number> | undefined;
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
@@ -1285,11 +1287,11 @@ export type PipelineConnector = {
     version?: string | undefined;
     /** With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`. @default "dead_letter" */
     tombstones?: "dead_letter" | "delete" | undefined;
-    /** What happens to a field without a column. @default "warn" */
-    unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
+    /** What happens to a record that has a field without a column. Default: `dead_letter`; with `create` a new column. */
+    unknown_fields?: "ignore" | "dead_letter" | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
     /** Keeps totals in the table, in place of the records. */
     aggregate?: {
@@ -1310,8 +1312,8 @@ export type PipelineConnector = {
         /** A record whose window ended longer ago becomes a dead letter. The ledger forgets such windows. Default: never. */
         close_after?: string | undefined;
       } | undefined;
-      /** The record parts that identify an event. Default: the idempotency key. */
-      id?: ReadonlyArray<string> | string | undefined;
+      /** The record parts that identify an event. */
+      id: ReadonlyArray<string> | string;
     } | undefined;
   } | {
     /** `mysql://user:password@host:3306/database`, usually as `"${env:MYSQL_URL}"`. */
@@ -1572,7 +1574,7 @@ export type PipelineConnector = {
     /** The time zone of `cron`, such as `Europe/Berlin`. Default: `UTC`. */
     time_zone?: string | undefined;
     /** With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
-    overlap?: string | number | boolean | undefined;
+    overlap?: string | number | undefined;
     /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
@@ -1590,7 +1592,7 @@ export type PipelineConnector = {
       /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
       accounting?: boolean | undefined;
       /** The texts that mean NULL, such as `[NA]`. */
-      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      nulls?: ReadonlyArray<string | number> | undefined;
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
@@ -1652,13 +1654,13 @@ export type PipelineConnector = {
     version?: string | undefined;
     /** With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`. @default "dead_letter" */
     tombstones?: "dead_letter" | "delete" | undefined;
-    /** What happens to a field without a column. @default "warn" */
-    unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
+    /** What happens to a record that has a field without a column. Default: `dead_letter`; with `create` a new column. */
+    unknown_fields?: "ignore" | "dead_letter" | undefined;
     /** Removes the zero bytes of a text, which PostgreSQL cannot store. Otherwise its record is a dead letter. Default: `false`. */
     remove_zero_bytes?: boolean | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
     /** Keeps totals in the table, in place of the records. */
     aggregate?: {
@@ -1679,8 +1681,8 @@ export type PipelineConnector = {
         /** A record whose window ended longer ago becomes a dead letter. The ledger forgets such windows. Default: never. */
         close_after?: string | undefined;
       } | undefined;
-      /** The record parts that identify an event. Default: the idempotency key. */
-      id?: ReadonlyArray<string> | string | undefined;
+      /** The record parts that identify an event. */
+      id: ReadonlyArray<string> | string;
     } | undefined;
   } | {
     /** `postgres://user:password@host:5432/database`, usually as `"${env:PG_URL}"`. */
@@ -1922,7 +1924,7 @@ export type PipelineConnector = {
     poll?: string | undefined;
     /** Under `once`: reads these tables of a folder, a workbook or a JSON document, such as `["*"]`. It needs `path`. Default: all rows are one table. */
     tables?: ReadonlyArray<string> | undefined;
-    /** Adds each folder such as `year=2026` to the records as a field. Default: unless the sink refuses the fields. */
+    /** Adds each folder such as `year=2026` to the records as a field. Default: on, but an older target gets no new column. */
     folder_columns?: boolean | undefined;
     /** Also reads the markers and leftovers of Spark and similar tools, and ignores the logs of tables. @default false */
     all_files?: boolean | undefined;
@@ -1967,7 +1969,7 @@ export type PipelineConnector = {
       /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
       accounting?: boolean | undefined;
       /** The texts that mean NULL, such as `[NA]`. */
-      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      nulls?: ReadonlyArray<string | number> | undefined;
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
@@ -2101,7 +2103,7 @@ export type PipelineConnector = {
     keep_partition_fields?: boolean | undefined;
     /** Replaces the files at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
     /** A larger object is a multipart upload, with parts of this size. Default: none; 8 MiB for a merged file. */
     part_bytes?: number | `\${${string}}` | undefined;
@@ -2133,7 +2135,7 @@ export type PipelineConnector = {
     /** The time zone of `cron`, such as `Europe/Berlin`. Default: `UTC`. */
     time_zone?: string | undefined;
     /** With `cursor`: how far the source reads back for rows that commit late: a time, or a number of rows. Default: `5m` for a time, else `1000`. */
-    overlap?: string | number | boolean | undefined;
+    overlap?: string | number | undefined;
     /** Types for the columns of `query` or `snapshot`: `auto`, or such as `{ price: decimal }`. Default: those of the database. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
@@ -2151,7 +2153,7 @@ export type PipelineConnector = {
       /** `(5)`, `5-` and `−5` are negative. Default: `false`. */
       accounting?: boolean | undefined;
       /** The texts that mean NULL, such as `[NA]`. */
-      nulls?: ReadonlyArray<string | number | boolean> | undefined;
+      nulls?: ReadonlyArray<string | number> | undefined;
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
@@ -2190,13 +2192,13 @@ export type PipelineConnector = {
     version?: string | undefined;
     /** With `delete`, a tombstone of Kafka deletes the row with its key. It needs `on_conflict: update`. @default "dead_letter" */
     tombstones?: "dead_letter" | "delete" | undefined;
-    /** What happens to a field without a column. @default "warn" */
-    unknown_fields?: "warn" | "ignore" | "dead_letter" | undefined;
+    /** What happens to a record that has a field without a column. Default: `dead_letter`; with `create` a new column. */
+    unknown_fields?: "ignore" | "dead_letter" | undefined;
     /** With `create`, a column that gets numbers and texts keeps both as they are. Otherwise it becomes text. Default: `false`. */
     mixed_columns?: boolean | undefined;
     /** Replaces the rows of the table at the end of a run of `once`. @default false */
     replace?: boolean | undefined;
-    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds without a warning. */
+    /** Under `once`: refuses a target with data, and writes all records or none. `false` adds to any target. Default: refuses a run that would repeat or lack rows. */
     require_empty?: boolean | undefined;
     /** Keeps totals in the table, in place of the records. */
     aggregate?: {
@@ -2217,8 +2219,8 @@ export type PipelineConnector = {
         /** A record whose window ended longer ago becomes a dead letter. The ledger forgets such windows. Default: never. */
         close_after?: string | undefined;
       } | undefined;
-      /** The record parts that identify an event. Default: the idempotency key. */
-      id?: ReadonlyArray<string> | string | undefined;
+      /** The record parts that identify an event. */
+      id: ReadonlyArray<string> | string;
     } | undefined;
   } | {
     /** The file of the database. */

@@ -23,6 +23,7 @@ const isOfExtension =
 const postgres: Database = {
   schemas: "kept",
   hasConnections: true,
+  foldsNames: true,
   quoted: identifier,
   tablesQuery: `select nspname || '.' || relname as table,
       (select count(*) from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped) as columns

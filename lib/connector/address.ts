@@ -42,6 +42,8 @@ export interface Database {
   readonly schemas: "kept" | "named" | "none";
   /** True if its source and its sink have the option `connections`. */
   readonly hasConnections?: boolean;
+  /** True if it reads a name without quotes in lower case, and can have a table for each spelling. */
+  readonly foldsNames?: boolean;
   /** Quotes a name in a statement. */
   readonly quoted: (name: string) => string;
   /** A query for the `table` and the number of `columns` of each table and view. */

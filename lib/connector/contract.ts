@@ -153,7 +153,7 @@ export interface SourceTables {
   readonly hasRun: boolean;
 }
 
-/** A field has no column, a column has never had a value, or the server rounds or changes a value. */
+/** The table computes a field, a column has never had a value, or the server rounds or changes a value. */
 export type ValueWarningKind =
   | "unknown_field"
   | "empty_column"
@@ -192,7 +192,7 @@ export interface Lifecycle<Options> {
   ): Promise<readonly string[]>;
   /** True if this router has files that the stage would read, at `apply`. */
   hasFiles?(options: Options, stage: StageContext): Promise<boolean>;
-  /** True if a source keeps no position, as in a pipe or a download. Each run of `once` then makes new idempotency keys. */
+  /** True if a source keeps no position, as in a pipe or a download. Each run of `once` then reads all its input. */
   isStream?(options: Options): boolean;
   /** False if the target of a sink is missing or empty, before a run of `once`. Undefined if that is unknown. */
   hasData?(options: Options, stage: StageContext): Promise<boolean | undefined>;
@@ -268,8 +268,6 @@ export interface Writer {
    * of the stage makes one call at a time, but a call that timed out can overlap with its retry.
    */
   write(batch: BatchView, call: WriteCall): Promise<readonly Failure[]>;
-  /** True if the host must not write a refused record again without the fields of its folders. */
-  readonly needsAllFields?: boolean;
   /**
    * For a sink that `worksBetweenWrites`. `once` calls it after the last write, and waits for the rest of
    * that work. Rejects with Unavailable if a server stays away for `waitMs`.

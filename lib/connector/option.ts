@@ -28,7 +28,9 @@ export type OptionType = Shape & {
 };
 
 type Shape =
-  | { readonly kind: "text" | "flag" | "scalar" }
+  | { readonly kind: "text" | "flag" }
+  /** A text or a number. With `takesFlag`, also true or false. */
+  | { readonly kind: "scalar"; readonly takesFlag?: true }
   | { readonly kind: "duration"; readonly minMs: number }
   /** The name of a part of the record, such as `json.id`. */
   | { readonly kind: "part" }

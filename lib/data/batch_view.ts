@@ -9,6 +9,7 @@ import type { Timestamp } from "../../proto/messages/google.ts";
 import { cachedText, RepeatedText, textIn } from "../../proto/text_cache.ts";
 import type { Block } from "./block.ts";
 import type { ByteWriter } from "./byte_writer.ts";
+import { includesAscii } from "./includes_ascii.ts";
 
 /** The positions of one part of each record. A missing part is empty. */
 export interface Column {
@@ -97,6 +98,12 @@ export class BatchView {
   /** Defined if the whole batch is one block of payloads. */
   get payloadBlock(): Block | undefined {
     return undefined;
+  }
+
+  /** False if no record has metadata with this name. It is quicker than a look at each record. */
+  mayHaveMetadata(name: string): boolean {
+    const { starts, ends } = this.#records;
+    return includesAscii(this.bytes.subarray(starts[0], ends.at(-1)), name);
   }
 
   /** The same batch for code that needs neither `records` nor `eachEntry`. It reads blocks of payloads in place. */

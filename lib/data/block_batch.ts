@@ -118,6 +118,14 @@ export class BlockBatch extends BatchView {
     };
   }
 
+  override mayHaveMetadata(name: string): boolean {
+    return this.#parts.some((part) => {
+      if (!isBlock(part)) return part.mayHaveMetadata(name);
+      const { metadata = {}, numbered } = part.block.shape;
+      return name in metadata || name === numbered;
+    });
+  }
+
   override hasSameEnd(i: number, k: number): boolean {
     if (this.#made) return this.#made.hasSameEnd(i, k);
     const other = this.#find(k), part = this.#find(i);

@@ -1,64 +1,148 @@
-/** Warns before a run of `once` if it adds to earlier rows, or if the rows before a cursor are gone. */
-import { quote } from "../base/errors.ts";
-import { advised, hasRows } from "../base/problem.ts";
-import type { Warn } from "../base/log.ts";
+/**
+ * Refuses a run of `once` that would leave a target with rows twice, or without its earlier rows.
+ *
+ *   the source               the target            result
+ *   reads all its input      has rows, and adds    refused, because each row could be there twice
+ *   goes on from a cursor    is missing or empty   refused, because it would get only the newest rows
+ *
+ * With `require_empty: false`, the user has said that both are meant.
+ */
+import { Code, ConveyorError, quote } from "../base/errors.ts";
+import { advised, errorWith, hasRows, ofSink } from "../base/problem.ts";
 import type { StageMemory } from "../connector/contract.ts";
-import { cursorSources, lackWarning } from "../plan/cursor_checks.ts";
+import { cursorSources, lackText } from "../plan/cursor_checks.ts";
 import { hostedStages } from "../plan/hosted_stages.ts";
 import type { Plan } from "../plan/plan.ts";
 import type { PlannedStage } from "../plan/reading.ts";
 import { sourcesOf } from "../plan/replace_checks.ts";
+import { shownId } from "../plan/shown_ids.ts";
 import { runStep } from "../hosting/stages/hosted_connector.ts";
 import { resumedSources } from "../hosting/stages/replicated_cursors.ts";
 import type { StartedRecords } from "../router/start_records.ts";
+import { writtenBy } from "./once_run.ts";
 
-/** In the memory of a sink: "true" if no record has reached it yet, so that its empty target lacks nothing. */
+/** In the memory of a sink: "true" if it has written no record yet, so that its empty target lacks nothing. */
 const unusedName = "unused";
+/** In the memory of a sink: "true" if a run has begun, and may have written rows before its first cursor. */
+const begunName = "begun";
 
-/** Returns the step that follows the run. */
+const mayLack = [ofSink("If that is meant, set", "require_empty", false)];
+
+interface Sink {
+  readonly stage: PlannedStage;
+  readonly memory: StageMemory;
+  /** Undefined if the target cannot say it. */
+  hasData(): Promise<boolean | undefined>;
+}
+
+/** Returns the step that follows the run. `onDirectory` adds the data directory to the commands in a text. */
 export async function checkEarlierData(
   plan: Plan,
-  { host, flow }: StartedRecords,
+  records: StartedRecords,
   keepsState: boolean,
-  warn: Warn,
+  onDirectory: (text: string) => string,
 ): Promise<() => Promise<void>> {
+  const { host, flow } = records;
   const resumed = await resumedSources(plan, host.cursors);
-  const readsAll = (source: PlannedStage): boolean =>
-    source.facts.describes === "tables" ||
-    !!source.config.connector && !resumed.has(source.id) &&
-      (!keepsState || cursorSources(plan).includes(source) ||
-        "query" in JSON.parse(source.config.connector.options));
-  const unused: { id: string; memory: StageMemory }[] = [];
-  for (const stage of hostedStages(plan)) {
-    const sink = plan.stages.find(({ id }) => id === stage.stageId);
-    if (stage.kind !== "connector" || stage.role !== "sink" || !sink) continue;
-    const { appends, mayHaveData, table } = sink.facts;
-    if (mayHaveData || table?.isReplaced) continue;
-    // The run itself reports a server that does not answer.
-    const hasData = () => runStep(host, stage, "hasData").catch(() => {});
-    const sources = sourcesOf(plan, sink), memory = host.memoryOf(stage);
-    if (appends && sources.some(readsAll) && await hasData()) {
-      const text = `Stage ${
-        quote(sink.id)
-      } adds to the rows that its target has already, so records of an earlier run can be there twice`;
-      warn(advised(text, hasRows.advice), { ...hasRows, stage: sink.id });
+  const withCursor = keepsState ? await keptCursors(plan, records) : [];
+  const followers: (Sink & { sources: PlannedStage[]; isUnused: boolean })[] =
+    [];
+  for (const sink of sinksOf(plan, records)) {
+    const { stage, memory } = sink;
+    // A source that removes its files is a queue, and so can its target be.
+    const all = sourcesOf(plan, stage).filter((it) => !it.facts.removesFilesBy);
+    const sources = all.filter((it) => withCursor.includes(it));
+    const goesOn = sources.length > 0 &&
+      await memory.load(begunName) === "true";
+    const repeats = (source: PlannedStage): boolean =>
+      sources.includes(source)
+        ? !resumed.has(source.id) && !goesOn
+        : readsAll(source, keepsState);
+    if (stage.facts.appends && all.some(repeats) && await sink.hasData()) {
+      throw repeatRefusal(stage);
     }
-    if (
-      !keepsState || !cursorSources(plan).some((it) => sources.includes(it))
-    ) continue;
-    const behind = sources.filter(({ id }) => resumed.has(id));
-    if (behind.length === 0 || await memory.load(unusedName) === "true") {
-      await memory.save(unusedName, "false");
-      unused.push({ id: sink.id, memory });
-    } else if (await hasData() === false) {
-      for (const source of behind) warn(lackWarning(plan, source, sink));
+    if (sources.length === 0) continue;
+    const behind = sources.find(({ id }) => resumed.has(id));
+    const isUnused = !behind || await memory.load(unusedName) === "true";
+    if (!isUnused && await sink.hasData() === false) {
+      const text = lackText(plan, behind, stage, {
+        other: advised("", mayLack),
+      });
+      throw new ConveyorError(Code.FailedPrecondition, onDirectory(text), {
+        problem: { stage: stage.id, advice: mayLack },
+      });
     }
+    followers.push({ ...sink, sources, isUnused });
   }
-  return async () => {
-    const reports = flow.report(plan.config.id)?.stages;
-    for (const { id, memory } of unused) {
-      if (reports?.get(id)?.processed) continue;
-      await memory.save(unusedName, "true").catch(() => {});
+  const noteBegun = async (resumed: ReadonlySet<string>) => {
+    for (const { memory, sources } of followers) {
+      const lacksCursor = sources.some(({ id }) => !resumed.has(id));
+      await memory.save(begunName, `${lacksCursor}`);
     }
   };
+  await noteBegun(resumed);
+  const unused = followers.filter(({ isUnused }) => isUnused);
+  for (const { memory } of unused) await memory.save(unusedName, "false");
+  const finish = async () => {
+    const reports = flow.report(plan.config.id)?.stages;
+    for (const { stage, memory } of unused) {
+      if (writtenBy(reports?.get(stage.id)) > 0) continue;
+      await memory.save(unusedName, "true");
+    }
+    await noteBegun(await resumedSources(plan, host.cursors));
+  };
+  return () => finish().catch(() => {});
+}
+
+/** The sources of files or rows that can go on where the last run has stopped. A pipe or a download cannot. */
+async function keptCursors(
+  plan: Plan,
+  { host }: StartedRecords,
+): Promise<readonly PlannedStage[]> {
+  const kept: PlannedStage[] = [];
+  for (const source of cursorSources(plan)) {
+    const hosted = hostedStages(plan).find((it) => it.stageId === source.id);
+    const isStream = source.facts.readsFiles && hosted?.kind === "connector" &&
+      await runStep(host, hosted, "isStream");
+    if (!isStream && source.facts.describes !== "tables") kept.push(source);
+  }
+  return kept;
+}
+
+/** The sinks whose options say nothing about the rows that their targets have. */
+function sinksOf(plan: Plan, { host }: StartedRecords): readonly Sink[] {
+  return hostedStages(plan).flatMap((hosted) => {
+    const stage = plan.stages.find(({ id }) => id === hosted.stageId);
+    if (hosted.kind !== "connector" || hosted.role !== "sink" || !stage) {
+      return [];
+    }
+    if (stage.facts.mayHaveData || stage.facts.table?.isReplaced) return [];
+    // The run itself reports a server that does not answer.
+    const hasData = () =>
+      runStep(host, hosted, "hasData").catch(() => undefined);
+    return [{ stage, memory: host.memoryOf(hosted), hasData }];
+  });
+}
+
+/** For a source without a cursor of files or rows. Only its code knows whether a function or a service repeats records. */
+function readsAll(
+  { config, facts }: PlannedStage,
+  keepsState: boolean,
+): boolean {
+  if (facts.describes === "tables") return true;
+  if (!config.connector || facts.readsPart) return false;
+  return !keepsState || facts.readsFiles ||
+    "query" in JSON.parse(config.connector.options);
+}
+
+function repeatRefusal({ id, config, facts }: PlannedStage): Error {
+  const [add, replace] = hasRows.advice!;
+  return errorWith(Code.FailedPrecondition, {
+    ...hasRows,
+    stage: id,
+    text: `The target of stage ${
+      quote(shownId(config))
+    } has rows already, and this run reads all its input, so rows could be there twice. Nothing was changed`,
+    advice: facts.table ? [add!, replace!] : [add!],
+  });
 }

@@ -40,26 +40,30 @@ export function lackWarnings(
       const isRenamed = sinksOf(before, source)
         .some(({ config }) => workOf(config) === workOf(sink.config));
       if (!isRenamed && !targets.includes(targetOf(sink))) {
-        return lackWarning(plan, source, sink);
+        return lackText(plan, source, sink);
       }
       const option = edited(source, columnOptions) ??
         (earlier(sink) && edited(sink, columnOptions));
       const cause =
         `keeps its earlier rows as they were before the edit of "${option}"`;
-      return option ? lackWarning(plan, source, sink, cause) : [];
+      return option ? lackText(plan, source, sink, { cause }) : [];
     });
   });
 }
 
-export function lackWarning(
+/** `other` is a further way out. The command comes last, so that it is easy to copy. */
+export function lackText(
   { config }: Plan,
   source: PlannedStage,
   sink: PlannedStage,
-  cause = "has a new or empty target, and lacks the earlier records",
+  {
+    cause = "has a new or empty target, and lacks the earlier records",
+    other = "",
+  } = {},
 ): string {
   return `Stage ${nameOf(sink)} ${cause}, because ${
     nameOf(source)
-  } goes on from its cursor. To send all records to all sinks again: conveyor offsets reset ${
+  } goes on from its cursor${other}. To send all records to all sinks again: conveyor offsets reset ${
     hostedName(shownId(config), shownId(source.config))
   } --to earliest --yes`;
 }

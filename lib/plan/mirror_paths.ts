@@ -56,12 +56,17 @@ export function sinksBehind(plan: Plan, sourceId: string): SinksBehind {
     plan.pipeline?.stages[index]?.kind === "sink"
   );
   const areMirrors = sinks.every(({ options }) => isMirror(options));
+  const tables = sinks.filter(({ facts }) => facts.table && !facts.table.kind);
   return {
     areMirrors,
     areSqlMirrors: areMirrors && sinks.length > 0 &&
       sinks.every(({ facts }) => facts.hasTransactions),
     isDirect: sinks.length === all.length,
     needCommits: commitStages(plan).has(sourceId),
+    ...sinks.some(({ facts }) => facts.totals?.hasId === false) &&
+      { countKeys: true },
+    ...tables.length > 0 &&
+      { sqlTables: tables.length < sinks.length ? "some" : "all" },
   };
 }
 

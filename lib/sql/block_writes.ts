@@ -92,7 +92,6 @@ export class BlockWrites<C extends StoredColumn> {
       const lines = isLarge && !this.#pauseLeft && this.#leadingLines(step);
       if (lines) {
         this.#bytesMin = 0;
-        this.warnings.vanished.see(lines.table);
         const refused = await this.lineWriter.write(lines, {
           ...call,
           committed: done,

@@ -64,6 +64,11 @@ export class Cells {
     if (!column.isIdentity) this.set(column, i, 0, -"null".length);
   }
 
+  /** A null of JSON has the same bytes as NULL. Only NULL and a missing value have the start 0. */
+  setJsonNull(column: Column, i: number): void {
+    this.setJson(column, i, "null");
+  }
+
   has(column: Column, i: number): boolean {
     return this.ranges[this.cell(column, i) + 1] !== 0;
   }

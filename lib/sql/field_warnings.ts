@@ -3,23 +3,21 @@ import type { StageContext } from "../connector/contract.ts";
 import {
   emptyColumn,
   rounded,
-  unknownField,
+  type ValueWarning,
   ValueWarnings,
 } from "../connector/sink/value_warnings.ts";
 import type { Rows } from "./rows.ts";
 import type { Column } from "./table.ts";
 import { changed, ofSink, ofSource } from "../base/problem.ts";
-import { VanishedColumns } from "./vanished_columns.ts";
 
-const computedField = {
-  ...unknownField,
+const computedField: ValueWarning = {
+  kind: "unknown_field",
   text:
     "Field has a generated or protected column, so its values are not stored",
   advice: [ofSink("If that is meant, set", "unknown_fields", "ignore")],
 };
 
 export class FieldWarnings {
-  readonly vanished: VanishedColumns;
   readonly #stage: StageContext;
   readonly #warnings: ValueWarnings;
   #version = "";
@@ -31,14 +29,13 @@ export class FieldWarnings {
   readonly #keptEmpty = new Set<string>();
 
   constructor(stage: StageContext) {
-    this.vanished = new VanishedColumns(stage);
     this.#stage = stage;
     this.#warnings = new ValueWarnings(stage);
   }
 
   /** Counts a batch that was written. */
   add(rows: Rows): void {
-    const { name: table, version, columns, names } = rows.table;
+    const { name: table, version, columns } = rows.table;
     const warnings = this.#warnings;
     if (version !== this.#version) {
       const layout = columns.map((it) => [it.name, it.chosen ? "" : it.type])
@@ -47,10 +44,8 @@ export class FieldWarnings {
       this.#layout = layout;
     }
     this.#version = version;
-    this.vanished.see(rows.table, [...rows.unknownFields.keys()]);
     for (const [name, records] of rows.unknownFields) {
-      const warning = names.includes(name) ? computedField : unknownField;
-      warnings.add(warning, name, records, { table });
+      warnings.add(computedField, name, records, { table });
     }
     for (const [{ name }, { warning: text, records }] of rows.doubts) {
       warnings.add({ kind: "changed", text }, name, records, { table });
@@ -73,24 +68,19 @@ export class FieldWarnings {
   }
 
   /** True if the next values of a column can decide about a warning. */
-  watches({ name, field, isAlwaysIdentity }: Column): boolean {
-    return (!!field || isAlwaysIdentity) && !this.#filled.has(name);
+  watches({ name, field }: Column): boolean {
+    return !!field && !this.#filled.has(name);
   }
 
   #watch(column: Column, { accepted, cells, table }: Rows): void {
-    const { name, field } = column;
+    const { name } = column, path = column.field!.jsonPath;
     if (accepted.some((i) => cells.has(column, i))) {
-      this.#filled.add(name);
-      if (!column.isAlwaysIdentity) return;
-      return this.#stage.log.warn(
-        "Identity column gets the ids of the records, and its sequence does not advance. Call setval before others insert rows",
-        { table: table.name, column: name },
-      );
+      return void this.#filled.add(name);
     }
-    if (!field || table.unknownFields === "ignore") return;
+    if (table.unknownFields === "ignore") return;
     this.#warnings.add(emptyColumn, name, accepted.length, {
       table: table.name,
-      ...field.jsonPath && { path: `json.${field.jsonPath.join(".")}` },
+      ...path && { path: `json.${path.join(".")}` },
     });
   }
 }

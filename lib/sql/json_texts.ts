@@ -7,24 +7,43 @@ import type { DataType } from "../table/data_type.ts";
 import { char } from "./cells.ts";
 import { announcedFor } from "./column_types.ts";
 import type { Rows } from "./rows.ts";
-import { isJsonColumn } from "./table.ts";
+import { type Column, isJsonColumn } from "./table.ts";
 
 export function castJsonTexts(rows: Rows, atSource: DataType): void {
-  const { table, cells, accepted } = rows;
-  for (const column of table.columns) {
-    const { kind } = announcedFor(atSource, column, table);
+  for (const column of rows.table.columns) {
+    const { kind } = announcedFor(atSource, column, rows.table);
     const cast = kind === "json" && column.isText
       ? JSON.stringify
       : kind === "string" && isJsonColumn(column) && documentIn;
     if (isJsonColumn(column)) rows.doubts.delete(column);
-    if (!cast) continue;
-    for (const i of accepted) {
-      if (cells.firstByte(column, i) !== char.quote) continue;
-      const cell = cells.cell(column, i), end = cells.ranges[cell + 1]!;
-      const { bytes } = end < 0 ? cells.made : cells.batch;
-      const json = textIn(bytes, cells.ranges[cell]!, Math.abs(end));
-      cells.setJson(column, i, cast(json));
-    }
+    if (cast) castStrings(rows, column, cast);
+  }
+}
+
+/** For other sources. A column of text, such as one of CSV, can hold an object or an array only as its text. */
+export function castDocuments(rows: Rows, atSource: DataType): void {
+  for (const column of rows.doubts.keys().filter(isJsonColumn)) {
+    if (announcedFor(atSource, column, rows.table).kind !== "string") continue;
+    rows.doubts.delete(column);
+    castStrings(
+      rows,
+      column,
+      (json) => /^"[[{]/.test(json) ? documentIn(json) : json,
+    );
+  }
+}
+
+function castStrings(
+  { cells, accepted }: Rows,
+  column: Column,
+  cast: (json: string) => string,
+): void {
+  for (const i of accepted) {
+    if (cells.firstByte(column, i) !== char.quote) continue;
+    const cell = cells.cell(column, i), end = cells.ranges[cell + 1]!;
+    const { bytes } = end < 0 ? cells.made : cells.batch;
+    const json = textIn(bytes, cells.ranges[cell]!, Math.abs(end));
+    cells.setJson(column, i, cast(json));
   }
 }
 

@@ -20,10 +20,6 @@ export const blockStepBytesMin = 256 * 1024;
 export const declaringRowsMax = 100;
 /** Rows that go as records after a database has refused lines. The number doubles with each refusal, up to this. */
 export const blockPauseRowsMax = 1_000_000;
-/** Size of a sink's note on the columns that its tables have had. It knows further ones only until it stops. */
-export const rememberedColumnsCharsMax = 16 * 1024;
-/** After this time without a value for a vanished column, a write counts as clean. Clean writes for as long end the problem. */
-export const vanishedFieldMs = 5 * 60_000;
 /** Records and bytes of a batch for `aggregate`. More go into the next batch. */
 export const aggregateBatchRecords = 10_000;
 export const aggregateBatchBytes = 4 * 1024 * 1024;

@@ -4,6 +4,8 @@ import { optionText } from "../base/option_words.ts";
 import type { BatchView } from "../data/batch_view.ts";
 import { notJson } from "../data/field.ts";
 import { scanJson } from "../data/json_scan.ts";
+import { folderFieldRefusal } from "../connector/sink/folder_fields.ts";
+import { unknownFieldRefusal } from "../connector/sink/unknown_fields.ts";
 import { removalRefusal } from "../connector/sink/removals.ts";
 import { createdColumnsMax } from "./limits.ts";
 import type { TableOptions } from "./options.ts";
@@ -52,20 +54,29 @@ export function versionRefusal({ name }: Column): Error {
   );
 }
 
-export function unknownFieldRefusal(
+/** Undefined if the record can be written, although one of its fields has no column now. */
+export function fieldRefusal(
   field: string,
-  { name, names }: Table,
-): Error {
-  const step = names.includes(field) ? "Remove the field" : "Add the column";
-  return refusal(
-    `The field ${
-      quote(field)
-    } has no column in ${name} that the sink can write. ` +
-      `${step}, or set ${optionText("sink", "unknown_fields", "ignore")}`,
-  );
+  table: Table,
+  isOfFolder: () => boolean,
+): Error | undefined {
+  const { name, names, unknownFields } = table;
+  if (names.includes(field)) {
+    return table.skipsComputed ? undefined : unknownFieldRefusal(
+      field,
+      name,
+      "The table computes it, so remove the field",
+    );
+  }
+  const adds = unknownFields === "add";
+  if (adds && table.cannotAdd?.(field)) return noColumnRefusal(field, table);
+  // The folders of a source add columns only to a typed table. Another table keeps its form.
+  if (adds && table.isTyped) return undefined;
+  if (isOfFolder()) return folderFieldRefusal(field, name, "Add the column");
+  return adds ? undefined : unknownFieldRefusal(field, name);
 }
 
-export function noColumnRefusal(field: string, { name, names }: Table): Error {
+function noColumnRefusal(field: string, { name, names }: Table): Error {
   const reason = names.length >= createdColumnsMax
     ? `the table has ${createdColumnsMax} columns or more`
     : "other fields have taken the names that it could get";

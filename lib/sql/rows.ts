@@ -9,19 +9,22 @@ import {
   JsonParts,
   scanJson,
 } from "../data/json_scan.ts";
+import { metadataList } from "../data/metadata_list.ts";
 import { isTombstone } from "../data/tombstone.ts";
 import { warnedNamesMax } from "../connector/limits.ts";
+import { folderFieldsOf } from "../connector/sink/folder_fields.ts";
 import { deleteRefusal, refuseTombstone } from "../connector/sink/removals.ts";
 import { encodingFault } from "../connector/sink/write_encoded.ts";
 import { Cells, char, hasEscape } from "./cells.ts";
 import { FlatFields, unavailable } from "./flat_fields.ts";
+import { bytesDoubt, documentDoubt } from "./doubts.ts";
+import { jsonNullsName } from "./json_nulls.ts";
 import { type Member, payloadOf, placeStrays } from "./members.ts";
 import {
   bareKeyRefusal,
   emptyRefusal,
+  fieldRefusal,
   keyRefusal,
-  noColumnRefusal,
-  unknownFieldRefusal,
   versionRefusal,
 } from "./row_refusals.ts";
 import {
@@ -30,7 +33,7 @@ import {
   type StoredColumn,
   type Table,
 } from "./table.ts";
-import { doubtOf, isPlainTime } from "./times.ts";
+import { exactTime, isPlainTime } from "./times.ts";
 import { deletedKey } from "./tombstones.ts";
 
 const encoder = new TextEncoder();
@@ -43,7 +46,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   /** The indexes of the records that are rows, and the reasons why the others are not. */
   accepted: number[] = [];
   readonly refusals: Map<number, Error> = new Map();
-  /** The fields without a column, each with the number of its records. */
+  /** The fields that need a new column, or that the table computes, each with the number of its records. */
   readonly unknownFields: Map<string, number> = new Map();
   /** The columns with texts that the server may misread, each with a warning and the number of records. */
   readonly doubts: Map<Column, { warning: string; records: number }> =
@@ -63,8 +66,11 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   readonly #laidOut: (Member | undefined)[] = [];
   #layout: JsonLayout | undefined;
   #flat: FlatFields | undefined;
+  #hasJsonNulls: boolean | undefined;
   /** The strays of the current record are at the start. */
   readonly #strays: Member[] = [];
+  /** The fields of the current record that have no column. */
+  readonly #unknown: string[] = [];
 
   constructor(batch: BatchView, table: Table<C>) {
     this.table = table;
@@ -96,6 +102,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     const payload = this.#payload;
     const { cells, table } = this;
     const { count } = cells;
+    if (this.#unknown.length > 0) this.#unknown.length = 0;
     if (batch.payloads.starts[i] === batch.payloads.ends[i]) {
       if (table.deletesRows && isTombstone(batch, i)) return this.#readKey(i);
       refuseTombstone(batch, i, table.columns.map(({ field }) => field));
@@ -118,11 +125,15 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       } else if (payload.members.length > 0) this.#enter(payload, i, flags);
     }
     this.#readFields(this.#others, i);
-    const refusal = cells.count === count
-      ? emptyRefusal(table)
-      : table.onConflict === "update"
-      ? this.#updateRefusal(i, cells.count - count)
+    const ofFields = this.#unknown.length > 0
+      ? this.#fieldsRefusal(i)
       : undefined;
+    const refusal = ofFields ??
+      (cells.count === count
+        ? emptyRefusal(table)
+        : table.onConflict === "update"
+        ? this.#updateRefusal(i, cells.count - count)
+        : undefined);
     const after = this.#after;
     if (
       refusal ||
@@ -197,7 +208,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       member.start = parts.valueStarts[k]!;
       member.end = parts.valueEnds[k]!;
     }
-    if (strays > 0) placeStrays(this.#strays, strays, this.#unknown);
+    if (strays > 0) placeStrays(this.#strays, strays, this.#onUnknown);
   }
 
   #membersOf(layout: JsonLayout, flags: number): (Member | undefined)[] {
@@ -240,20 +251,26 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     }
   }
 
-  readonly #unknown = (name: string): void => {
-    const { table, unknownFields } = this;
-    if (table.unknownFields === "ignore") return;
-    if (table.unknownFields === "dead_letter") {
-      throw unknownFieldRefusal(name, table);
-    }
-    const count = unknownFields.get(name) ?? 0;
-    if (count === 0 && table.cannotAdd?.(name)) {
-      throw noColumnRefusal(name, table);
-    }
-    if (count > 0 || unknownFields.size < warnedNamesMax) {
-      unknownFields.set(name, count + 1);
-    }
+  readonly #onUnknown = (name: string): void => {
+    if (this.table.unknownFields !== "ignore") this.#unknown.push(name);
   };
+
+  /** Counts the fields without a column, unless one of them makes the record a dead letter. */
+  #fieldsRefusal(i: number): Error | undefined {
+    const { table, unknownFields } = this;
+    for (const name of this.#unknown) {
+      if (unknownFields.has(name)) continue;
+      const isOfFolder = () => folderFieldsOf(this.#batch, i).includes(name);
+      const refusal = fieldRefusal(name, table, isOfFolder);
+      if (refusal) return refusal;
+    }
+    for (const name of this.#unknown) {
+      const count = unknownFields.get(name) ?? 0;
+      if (count > 0 || unknownFields.size < warnedNamesMax) {
+        unknownFields.set(name, count + 1);
+      }
+    }
+  }
 
   readonly #takeValue = (member: Member, i: number) => this.#take(member, i);
 
@@ -264,6 +281,10 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       const column = columns[k]!;
       const first = batch.bytes[start]!;
       const isEmpty = first === char.quote && end - start === 2;
+      if (first === char.n && this.#isJsonNull(column, i, member)) {
+        cells.setJsonNull(column, i);
+        continue;
+      }
       if (first === char.n || isEmpty && this.#isNull(column, i, member)) {
         cells.setNull(column, i);
         continue;
@@ -272,8 +293,10 @@ export class Rows<C extends StoredColumn = StoredColumn> {
         continue;
       }
       if (column.isTime && !isPlainTime(column, batch.bytes, start, end)) {
-        this.#checkText(column, fieldJson(batch, start, end));
-      } else if (column.isBytes && batch.bytes[start + 1] !== char.backslash) {
+        this.#make(column, i, fieldJson(batch, start, end));
+        continue;
+      }
+      if (column.isBytes && batch.bytes[start + 1] !== char.backslash) {
         this.#checkText(column, fieldJson(batch, start, end));
       } else if (
         first === char.quote && isJsonColumn(column) && !column.chosen
@@ -289,6 +312,16 @@ export class Rows<C extends StoredColumn = StoredColumn> {
         this.#make(column, i, readJson(batch, start, end, rawJSON));
       } else this.#make(column, i, fieldJson(batch, start, end));
     }
+  }
+
+  /** True if the source says that a null is a document, and the column can hold that. */
+  #isJsonNull(column: Column, i: number, { field }: Member): boolean {
+    if (!isJsonColumn(column) && column.chosen?.type.kind !== "json") {
+      return false;
+    }
+    this.#hasJsonNulls ??= this.#batch.mayHaveMetadata(jsonNullsName);
+    return this.#hasJsonNulls &&
+      metadataList(this.#batch, i, jsonNullsName).includes(field);
   }
 
   /** True if an empty text is NULL. A key has no NULL, so it keeps the text. */
@@ -326,11 +359,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
   }
 
   #checkText(column: Column, value: unknown): void {
-    const warning = column.isTime
-      ? doubtOf(column, value)
-      : column.isBytes
-      ? bytesDoubt(value)
-      : documentDoubt(value);
+    const warning = column.isBytes ? bytesDoubt(value) : documentDoubt(value);
     if (!warning) return;
     const doubt = this.doubts.get(column);
     if (doubt) doubt.records++;
@@ -358,8 +387,10 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     if (value === null || value === "" && column.emptyIsNull) {
       return this.cells.setNull(column, i);
     }
-    if (column.isTime || column.isBytes) this.#checkText(column, value);
-    const json = JSON.stringify(value);
+    if (column.isBytes) this.#checkText(column, value);
+    const json = JSON.stringify(
+      column.isTime ? exactTime(column, value) : value,
+    );
     if (json.length > column.precision.exactBytes) {
       const bytes = encoder.encode(json);
       this.#checkDigits(column, bytes, 0, bytes.length);
@@ -379,20 +410,4 @@ function isInteger(view: DataView, start: number, end: number): boolean {
   let at = start + 1;
   while (at < end && view.getUint8(at) - 48 >>> 0 <= 9) at++;
   return at === end && (end - start !== 2 || view.getUint16(start) !== 0x2d30);
-}
-
-/** Avro and Protobuf give bytes as Base64. A short text without padding can be a word. */
-function bytesDoubt(value: unknown): string | undefined {
-  const isBase64 = typeof value === "string" && value.length % 4 === 0 &&
-    /^[A-Za-z\d+/]*={0,2}$/.test(value) &&
-    (value.length >= 16 || value.endsWith("="));
-  return isBase64
-    ? 'Value looks like Base64, but the column gets its characters. Convert it in a function to hex text that begins with "\\x"'
-    : undefined;
-}
-
-function documentDoubt(text: unknown): string | undefined {
-  return /^(\{\s*".*\}|\[.*\])$/s.test(`${text}`)
-    ? 'Text looks like a JSON document, but the column gets it as a string. Give it the type json in "types" on the source, or parse it in a function'
-    : undefined;
 }

@@ -91,7 +91,10 @@ export interface Table<C extends StoredColumn = StoredColumn>
   readonly versionColumn: Column<C> | undefined;
   /** True without the option `columns`. */
   readonly matchesByName: boolean;
-  readonly unknownFields: TableOptions["unknown_fields"];
+  /** What happens to a field without a column. With `add`, it gets one before its record is written. */
+  readonly unknownFields: "add" | "ignore" | "dead_letter";
+  /** True if the rows are those of a whole table, so they also have the values that this table computes. */
+  readonly skipsComputed: boolean;
   /** Set if `create` adds columns. Returns true for a field that can never get a column. */
   readonly cannotAdd?: (field: string) => boolean;
   /** Set if a field can have a column with another name. See `column_names.ts`. */
@@ -176,12 +179,21 @@ export function tableOf<C extends StoredColumn>(
     keyMatchesNulls: key.matchesNulls,
     versionColumn: columns.find(({ name }) => name === version),
     matchesByName: !options.columns,
-    unknownFields: options.unknown_fields,
+    unknownFields: unknownFieldsOf(options),
+    skipsComputed: !!options.sourceKey &&
+      options.unknown_fields !== "dead_letter",
     hidesDeletes: hidesDeletes(columns.map(({ field }) => field)),
     isFollowed: options.copied?.isFollowed,
     deletesRows: options.tombstones === "delete",
     detectsRepeats: dataKeys.length > 0,
   };
+}
+
+function unknownFieldsOf(
+  { unknown_fields, create }: TableOptions,
+): Table["unknownFields"] {
+  if (unknown_fields === "warn") return create ? "add" : "ignore";
+  return unknown_fields ?? (create ? "add" : "dead_letter");
 }
 
 export function isJsonColumn({ type }: StoredColumn): boolean {

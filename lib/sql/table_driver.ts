@@ -6,7 +6,6 @@ import {
   messageOf,
   quote,
 } from "../base/errors.ts";
-import { hasRows } from "../base/problem.ts";
 import type { SinkDriver, Writer } from "../connector/contract.ts";
 import { withSnapshot } from "../connector/names/snapshot_writer.ts";
 import {
@@ -29,6 +28,7 @@ import {
   withReplace,
 } from "./replace/draft_writer.ts";
 import { draftOption, type ReplaceOptions } from "./replace/options.ts";
+import { notEmpty } from "./replace/swap_steps.ts";
 
 export function tableDriver<Options extends ReplaceOptions>(
   oneTable: SinkDriver<Options>,
@@ -60,22 +60,16 @@ export function tableDriver<Options extends ReplaceOptions>(
         openDrafts(drafts, setups, open, loosen)
       );
     }
+    const appends = options.on_conflict === "error";
+    // Before the run, `once` could ask only about a table without placeholders.
+    const full = appends && options.require_empty === undefined &&
+      hasPlaceholder(options.table) && await drafts.withRows(tables, stage);
+    if (full) throw notEmpty(quote(full.table));
     const set = await completed(async (loosen) => {
       await loosen?.();
       return await open(setups);
     });
-    if (options.on_conflict !== "error") return set;
-    // Before the run, `once` could ask only about a table without placeholders.
-    const full = options.require_empty === undefined &&
-      hasPlaceholder(options.table) &&
-      await drafts.withRows(tables, stage).catch(() => {});
-    if (full) {
-      stage.log.warn(
-        "Sink adds to the rows that a table has already, so rows of an earlier run can be there twice",
-        { table: full.table },
-        hasRows,
-      );
-    }
+    if (!appends) return set;
     const writes = set.writes.map((write, n) =>
       withoutRepeats(write, tables[n]!.table)
     );

@@ -86,14 +86,6 @@ const trials: readonly Trial[] = [{
   arrived: ['{"a":"x","b":"y"}'],
 }, {
   kind: "changed_values",
-  option: "unknown_fields",
-  files: { "in.csv": "n,more\n2,x\n" },
-  sql: ["create table t (n integer)"],
-  copy: "in.csv a.db --table t --append --write create:\tfalse",
-  flag: "--write",
-  arrived: [[2]],
-}, {
-  kind: "changed_values",
   option: "rewrite",
   files: { "old.csv": "a\n1\n", "in.csv": "a,b\n1,2\n" },
   before: "old.csv lake/ --format parquet",

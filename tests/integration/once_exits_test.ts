@@ -12,7 +12,7 @@ const table = (table: string) => ({
 
 function shopIn(folder: OnceFolder): OnceFolder {
   using shop = new DatabaseSync(`${folder.path}/shop.db`);
-  shop.exec("create table orders (id); create table people (id, name)");
+  shop.exec("create table orders (id, total); create table people (id, name)");
   return folder.write("in.csv", "id,total\n1,50\n2,2000\n");
 }
 
@@ -52,7 +52,7 @@ Deno.test("once reports filters and all warnings, also on a later night", async 
   });
   assertMatch(
     `${first.warnings}`,
-    /Nothing uses.*Field has no column.*found nothing/,
+    /Nothing uses.*found nothing/,
   );
   Deno.removeSync(`${folder.path}/in.csv`);
   const { warnings } = await folder.once("--data-dir d");

@@ -117,8 +117,8 @@ export const earlierTargetMutants: readonly Mutant[] = [{
   filter: "encoded name",
   edits: [{
     file: "lib/command/copy/existing_target.ts",
-    from: "[withFormerName, ",
-    to: "[",
+    from: "  withFormerName,\n",
+    to: "",
   }],
 }, {
   name: "copy abandons the table of a child",

@@ -44,6 +44,7 @@ import { movedBranchMutants } from "./moved_branches.ts";
 import { serviceNameMutants } from "./service_names.ts";
 import { setAsideMutants } from "./set_aside.ts";
 import { sharedSourceMutants } from "./shared_sources.ts";
+import { tableMutants } from "./tables.ts";
 import { totalsMutants } from "./totals.ts";
 import { wholeMutants } from "./whole.ts";
 
@@ -86,6 +87,7 @@ export const mutants: readonly Mutant[] = [
   ...cornerMutants,
   ...counterMutants,
   ...resumeMutants,
+  ...tableMutants,
   ...totalsMutants,
   ...wholeMutants,
   ...cutoverMutants,

@@ -132,6 +132,10 @@ Deno.test("the files of once of release ad00571", (t) =>
     await t.step("adds each hidden part of a Parquet file once", async () => {
       const parts = `${cwd}/.single.parquet.parts`;
       assertEquals(globSync("*.part", { cwd: parts }).length, 2);
+      // The changelog's step for a run that adds to a target with rows.
+      const pipeline = Deno.readTextFileSync(`${cwd}/single.yaml`)
+        .replace('"single.parquet"', '$&,"require_empty":false');
+      writeFileSync(`${cwd}/single.yaml`, pipeline);
       await once({ cwd }, "single");
       assertEquals(await parquetRows(cwd, "single.parquet"), [
         '{"id":1}',
@@ -183,8 +187,8 @@ testOrSkip(
         mkdirSync(dirname(`${folder}/in/${path}`), { recursive: true });
         appendFileSync(`${folder}/in/${path}`, content);
       };
-      const ids = () =>
-        linesOf(`${folder}/out.jsonl`).map((line) =>
+      const ids = (from = 0) =>
+        linesOf(`${folder}/out.jsonl`).slice(from).map((line) =>
           Number(JSON.parse(line).id)
         ).sort((a, b) => a - b);
 
@@ -213,7 +217,7 @@ testOrSkip(
       await once(released, "load");
       assertEquals(ids(), [1, 2, 3, 4, 5, 6, 7, 9]);
 
-      rmSync(`${folder}/out.jsonl`);
+      const earlier = linesOf(`${folder}/out.jsonl`).length;
       for (const path of globSync(`${folder}/in/**/*.*`)) {
         utimesSync(path, new Date(), new Date());
       }
@@ -222,6 +226,6 @@ testOrSkip(
       query(folder, "insert into events values (8), (10)");
       put("wide.tsv", utf16("11\tMax\n"));
       await once(present, "load");
-      assertEquals(ids(), [6, 8, 10, 11]);
+      assertEquals(ids(earlier), [6, 8, 10, 11]);
     }),
 );

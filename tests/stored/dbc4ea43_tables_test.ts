@@ -36,7 +36,7 @@ async function takeTurns(
   connector: string,
   { url, query }: Site,
 ): Promise<void> {
-  const totals = (table: string, id?: string) =>
+  const totals = (table: string, id = "idempotency_key") =>
     on(connector, {
       [connector === "sqlite" ? "path" : "url"]: url,
       table,

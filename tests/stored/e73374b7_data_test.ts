@@ -46,14 +46,17 @@ async function checkState(
     () => untilDetails(router, "hooks", 'table="orders" columns=note'),
   );
 
-  await t.step("knows the former columns of a table", async () => {
-    // This ends the stored omission, so only the former columns can open it again.
-    await said(router, "disable", "hooks");
-    await untilDetails(router, "hooks");
-    await said(router, "enable", "hooks");
+  await t.step("loses no further value of a vanished column", async () => {
     await untilEqual(router, () => post(hooks, { id: 3, note: "c" }), 200);
-    await untilDetails(router, "hooks", 'table="orders" columns=note');
-    assertEquals(query(folder, "select id from orders"), [[1], [2], [3]]);
+    await untilEqual(
+      router,
+      async () =>
+        /"note" has no column/.test(
+          await said(router, "letters", "list", "--pipeline", "hooks"),
+        ),
+      true,
+    );
+    assertEquals(query(folder, "select id from orders"), [[1], [2]]);
   });
 
   await t.step("misses a dead source, also beside a working one", async () => {

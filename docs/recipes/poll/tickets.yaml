@@ -20,5 +20,11 @@ stages:
           }
         }
   - id: table
-    connector: { sqlite: { path: tickets.db, table: tickets, create: true } }
+    connector:
+      sqlite:
+        path: tickets.db
+        table: tickets
+        create: true
+        key: [id]
+        on_conflict: update
 edges: [api -> table]

@@ -1,14 +1,15 @@
 /** Decides what happens to each field of a row: it is sent, changed, counted or refused. */
 import { textIn } from "../../../proto/text_cache.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import { optionText } from "../../base/option_words.ts";
+import { fieldJson } from "../../data/field.ts";
 import type { JsonSource } from "../../data/json_scan.ts";
+import { unknownFieldRefusal } from "../../connector/sink/unknown_fields.ts";
+import { rounded } from "../../connector/sink/value_warnings.ts";
 import {
-  rounded,
-  unknownField,
-  type ValueWarning,
-} from "../../connector/sink/value_warnings.ts";
-import { type ClickHouseOptions, isOn, unknownFieldsOf } from "./definition.ts";
+  type ClickHouseOptions,
+  ignoresUnknownFields,
+  isOn,
+} from "./definition.ts";
 import type { Doubts } from "./doubts.ts";
 import type { Column } from "./table.ts";
 import { checkOfType, type Dialect, roundingOfType } from "./value_checks.ts";
@@ -23,19 +24,13 @@ export type RequireFit = (
   end: number,
 ) => boolean;
 
-const replaced: ValueWarning = {
-  kind: "changed",
-  text:
-    "Column is not Nullable, so the server stores 0 or an empty value for a missing one. Make it Nullable, or give it a default",
-};
-
 export class Fits {
   /** For each column that takes values, its check. Null if only a null needs one. */
   readonly checks: Map<string, RequireFit | null> = new Map();
   readonly #doubts: Doubts;
-  readonly #unknownFields: ReturnType<typeof unknownFieldsOf>;
-  /** The columns without a place for null. */
-  readonly #notNullable = new Set<string>();
+  readonly #options: ClickHouseOptions;
+  /** The types of the columns that have neither null nor a default. */
+  readonly #notNullable = new Map<string, string>();
   /** The columns by their names in lower case. Undefined if several have that name. */
   readonly #twins = new Map<string, string | undefined>();
 
@@ -46,12 +41,14 @@ export class Fits {
     doubts: Doubts,
   ) {
     this.#doubts = doubts;
-    this.#unknownFields = unknownFieldsOf(options);
+    this.#options = options;
     for (const column of columns.filter(({ isComputed }) => !isComputed)) {
       const { name, type, defaultSql } = column, lower = name.toLowerCase();
       this.checks.set(name, this.#checkOf(column, dialect));
       this.#twins.set(lower, this.#twins.has(lower) ? undefined : name);
-      if (!defaultSql && !nullable.test(type)) this.#notNullable.add(name);
+      if (!defaultSql && !nullable.test(type)) {
+        this.#notNullable.set(name, type);
+      }
       if (!isOn(options, "input_format_import_nested_json")) continue;
       // The server then reads an object into the columns "outer.inner".
       for (const { index } of name.matchAll(/\./g)) {
@@ -61,8 +58,14 @@ export class Fits {
     }
   }
 
-  noteNull(column: string): void {
-    if (this.#notNullable.has(column)) this.#doubts.add(replaced, column);
+  /** Throws InvalidArgument if the server would store 0 or an empty value for null. */
+  requireNullable(column: string, found = "null"): void {
+    const type = this.#notNullable.get(column);
+    if (type === undefined) return;
+    throw new ConveyorError(
+      Code.InvalidArgument,
+      `The ${type} column "${column}" needs a value, found ${found}: make the column Nullable, or give it a default`,
+    );
   }
 
   /** The one column whose name differs only in case. */
@@ -70,18 +73,10 @@ export class Fits {
     return this.#twins.get(field.toLowerCase());
   }
 
-  /** Counts or refuses a field without a column. */
-  noteUnknown(field: string): void {
-    if (this.#unknownFields === "warn") this.#doubts.add(unknownField, field);
-    if (this.#unknownFields !== "dead_letter") return;
-    throw new ConveyorError(
-      Code.InvalidArgument,
-      `The field ${
-        quote(field)
-      } has no column that the sink can write. Add the column, or set ${
-        optionText("sink", "unknown_fields", "ignore")
-      }`,
-    );
+  /** Throws InvalidArgument, unless a field without a column may be left out. */
+  requireIgnored(field: string): void {
+    if (ignoresUnknownFields(this.#options)) return;
+    throw unknownFieldRefusal(field, quote(this.#options.table));
   }
 
   #checkOf({ name, type }: Column, dialect: Dialect): RequireFit | null {
@@ -89,13 +84,17 @@ export class Fits {
     const rounds = roundingOfType(type);
     const isEmptyNull =
       /^(LowCardinality\()?Nullable\((?!String|FixedString|Enum)/.test(type);
-    if (!check && !rounds && !isEmptyNull) return null;
+    const hasPlainParts =
+      /^(Array|Map|Tuple)\((?!.*(Nullable|Variant|Dynamic|JSON))/s.test(type);
+    if (!check && !rounds && !isEmptyNull && !hasPlainParts) return null;
     return (json, start, end) => {
       if (end - start === 2 && json.bytes[start] === 0x22) {
-        if (!isEmptyNull) this.#doubts.add(replaced, name);
-        return isEmptyNull;
+        this.requireNullable(name, "an empty text");
+        return true;
       }
-      const rule = check?.(json, start, end);
+      const rule = hasPlainParts && hasNull(json, start, end)
+        ? "must have no null"
+        : check?.(json, start, end);
       if (rule === undefined) {
         if (rounds?.(json, start, end)) this.#doubts.add(rounded, name);
         return false;
@@ -110,3 +109,22 @@ export class Fits {
 }
 
 const nullable = /^(LowCardinality\()?Nullable\(|^(Variant|Dynamic)/;
+
+/** "null" as four bytes. */
+const nullWord = 0x6e756c6c;
+
+/** True if an array or an object has null at any depth. */
+function hasNull(json: JsonSource, start: number, end: number): boolean {
+  const { view } = json;
+  for (let at = start; at + 4 < end; at++) {
+    if (view.getUint32(at) === nullWord) {
+      return holdsNull(fieldJson(json, start, end));
+    }
+  }
+  return false;
+}
+
+function holdsNull(value: unknown): boolean {
+  return value === null ||
+    typeof value === "object" && Object.values(value).some(holdsNull);
+}

@@ -60,7 +60,7 @@ export function rowEncoder(
       const value = field(batch, i);
       if (value === undefined) continue;
       if (emptyColumns.size > 0) emptyColumns.delete(name);
-      if (value === null) fits.noteNull(name);
+      if (value === null) fits.requireNullable(name);
       if (out.length > start) out.byte(0x2c);
       const valueStart = out.text(label).length;
       out.text(JSON.stringify(value));
@@ -92,7 +92,7 @@ function requireMembersFit(
     if (requireFit === undefined) {
       const twin = fits.twinOf(name);
       if (twin === undefined || hasRival(batch, i, name, twin, fits)) {
-        fits.noteUnknown(name);
+        fits.requireIgnored(name);
         // Some servers ignore case, and would take the field for a repeated one.
         if (twin !== undefined) (changes ??= {})[name] = undefined;
         continue;
@@ -101,7 +101,7 @@ function requireMembersFit(
       changes[twin] = fieldJson(batch, start, end);
       requireFit = fits.checks.get(name = twin);
     }
-    if (batch.bytes[start] === 0x6e) fits.noteNull(name);
+    if (batch.bytes[start] === 0x6e) fits.requireNullable(name);
     else if (requireFit?.(batch, start, end)) (changes ??= {})[name] = null;
   }
   return changes;

@@ -12,7 +12,7 @@ import {
   HttpClient,
   type HttpRequest,
 } from "../../connector/http/http_client.ts";
-import { type ClickHouseOptions, unknownFieldsOf } from "./definition.ts";
+import { type ClickHouseOptions, ignoresUnknownFields } from "./definition.ts";
 
 const defaults = {
   // The server answers after the rows are stored, so the status tells the outcome.
@@ -141,8 +141,9 @@ export class ClickHouse implements Disposable {
       ...defaults,
       ...Object.fromEntries(settings),
       // By default the server silently drops a misspelt field.
-      input_format_skip_unknown_fields:
-        unknownFieldsOf(this.#options) === "dead_letter" ? "0" : "1",
+      input_format_skip_unknown_fields: ignoresUnknownFields(this.#options)
+        ? "1"
+        : "0",
       ...parameters,
       param_database: database,
       param_table: table,

@@ -11,15 +11,12 @@ import type {
 import { digest } from "../../connector/digest.ts";
 import { partsIn } from "../../connector/names/record_names.ts";
 import { withTargets } from "../../connector/names/target_writer.ts";
-import { interleaved } from "../../connector/names/template.ts";
+import { hasPlaceholder, interleaved } from "../../connector/names/template.ts";
 import {
   repeatingBeforeHalving,
   unknownFault,
 } from "../../connector/sink/unknown_fault.ts";
-import {
-  unknownField,
-  ValueWarnings,
-} from "../../connector/sink/value_warnings.ts";
+import { ValueWarnings } from "../../connector/sink/value_warnings.ts";
 import {
   type Encode,
   type Encoded,
@@ -27,11 +24,10 @@ import {
   writeEncoded,
 } from "../../connector/sink/write_encoded.ts";
 import type { TargetKeys } from "../../connector/target_keys.ts";
-import { type SeenTable, VanishedColumns } from "../../sql/vanished_columns.ts";
 import {
   type ClickHouseOptions,
+  ignoresUnknownFields,
   settingWarnings,
-  unknownFieldsOf,
 } from "./definition.ts";
 import { Doubts } from "./doubts.ts";
 import { clickHouseTableAgeMs } from "./limits.ts";
@@ -40,6 +36,7 @@ import { ClickHouse, noRows, type Rehearsal, ViewError } from "./server.ts";
 import {
   describeTable,
   dialectOf,
+  hasLastingRows,
   requireWritable,
   survivesHalving,
   type Table,
@@ -53,9 +50,7 @@ const oneTable: SinkDriver<ClickHouseOptions> = {
   async check(options) {
     using server = new ClickHouse(options);
     const table = await describeTable(server, options);
-    if (unknownFieldsOf(options) === "dead_letter") {
-      requireWritable(table, options);
-    }
+    if (!ignoresUnknownFields(options)) requireWritable(table, options);
     // The server checks the right to insert before it reads a row.
     await server.insert("", noRows).catch((error) => {
       // No row can be at fault. The engine may take no inserts, as that of a view.
@@ -107,6 +102,11 @@ export const driver: SinkDriver<ClickHouseOptions> = {
     ...await namedTables.check!(options, ...rest),
     ...settingWarnings(options),
   ],
+  async hasData(options) {
+    if (hasPlaceholder(options.table)) return undefined;
+    using server = new ClickHouse(options);
+    return await hasLastingRows(server, await describeTable(server, options));
+  },
   open(options, stage) {
     const nameParts = partsIn(options.table);
     const note: TargetKeys["note"] = async (parts, table) =>
@@ -130,11 +130,9 @@ class Inserts {
   readonly #options: ClickHouseOptions;
   readonly #dialect: Dialect;
   readonly #warnings: ValueWarnings;
-  readonly #vanished: VanishedColumns;
   readonly #doubts = new Doubts();
   readonly #targetKeys: TargetKeys | undefined;
   #table!: Table;
-  #seen!: SeenTable;
   /** Undefined until it is read for `#table`. */
   #behind: Behind | undefined;
   /** Changes with each stored insert. */
@@ -151,7 +149,6 @@ class Inserts {
     stage: StageContext,
   ) {
     this.#warnings = new ValueWarnings(stage);
-    this.#vanished = new VanishedColumns(stage);
     this.#targetKeys = stage.targetKeys;
     this.#dialect = dialect;
     this.#server = server;
@@ -179,8 +176,6 @@ class Inserts {
       for (const doubt of doubts) {
         this.#warnings.add(...doubt, { table: this.#table.name });
       }
-      const unknown = doubts.filter(([warning]) => warning === unknownField);
-      this.#vanished.see(this.#seen, unknown.map(([, field]) => field));
       return [];
     });
     if (sent.length === batch.count) return failures;
@@ -250,12 +245,6 @@ class Inserts {
         this.#doubts,
       );
       this.#warnings.clear();
-      this.#seen = {
-        name: table.name,
-        names: columns.map(({ name }) => name),
-        matchesByName: !this.#options.columns,
-        unknownFields: unknownFieldsOf(this.#options),
-      };
     }
     this.#table = table;
     this.#behind = undefined;

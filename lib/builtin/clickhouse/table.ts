@@ -65,6 +65,19 @@ async function absence(server: ClickHouse, name: string): Promise<Error> {
     );
 }
 
+/** Undefined if the engine keeps no rows, or has rows that a repeat would replace. */
+export async function hasLastingRows(
+  server: ClickHouse,
+  { engine }: Table,
+): Promise<boolean | undefined> {
+  if (!/MergeTree|Log|Memory|Distributed/.test(engine)) return undefined;
+  const rows = await server.select(
+    "SELECT 1 FROM {database:Identifier}.{table:Identifier} LIMIT 1",
+  );
+  if (rows.length === 0) return false;
+  return engine.includes("Replacing") ? undefined : true;
+}
+
 /** Throws FailedPrecondition if the options give a value to a column that the server computes. */
 export function requireWritable(
   { name, columns }: Table,

@@ -9,9 +9,11 @@ import {
   type Entry,
   ReadSpans,
 } from "../../connector/files/read_spans.ts";
+import type { FileSettings } from "./definition.ts";
 import type { Bookmark } from "./file_cursor.ts";
 import { createdMsOf } from "./file_identity.ts";
 import type { FoundFile, Listing } from "./listing.ts";
+import { reportSecondRead } from "./second_reads.ts";
 
 type Content = Pick<FoundFile, "id" | "size" | "modifiedMs">;
 
@@ -58,16 +60,19 @@ export class ClosedFiles {
   }
 
   /** An earlier call has covered the `waiting` files. */
-  warnOfRepeats(
+  reportRepeats(
     fresh: readonly FoundFile[],
     waiting: Listing["files"],
+    settings: FileSettings,
     log: Log,
   ): void {
     const changed = fresh.filter((file) =>
       !waiting.has(file.id) && this.mayHaveHad(file)
     );
     if (changed.length === 0) return;
-    log.warn(
+    reportSecondRead(
+      settings,
+      log,
       "Closed files may have changed: reading them from the start, which can repeat lines",
       { file: changed[0]!.path, count: changed.length },
     );

@@ -34,6 +34,7 @@ import { gapOf, overrunGapOf } from "./losses.ts";
 import { type SourceFile, sourceFile } from "./open_binary_file.ts";
 import { stemOf } from "./path_pattern.ts";
 import { type HeldFile, QuickRotations } from "./quick_rotations.ts";
+import { reportSecondRead } from "./second_reads.ts";
 import {
   type Copy,
   findCopies,
@@ -146,7 +147,7 @@ export class FileFinder implements Disposable {
         : this.#isFirstScan || this.waiting.has(file.id) ||
           faultsBefore.has(file.path)
     );
-    this.closed.warnOfRepeats(fresh, this.waiting, stage.log);
+    this.closed.reportRepeats(fresh, this.waiting, this.#options, stage.log);
     this.waiting = new Map([...found, ...fresh].map((each) => [each.id, each]));
     for (const [id, { file }] of this.#held) {
       if (this.waiting.has(id)) continue;
@@ -412,10 +413,9 @@ export class FileFinder implements Disposable {
   #restart(file: SourceFile): FoundFile {
     const { id, generation, byte } = file.bookmark;
     const found = this.matching.get(id) ?? file.found;
-    this.#stage.log.warn(
-      "File truncated or overwritten: reading it from the start",
-      { file: found.path, bytesRead: byte },
-    );
+    const text = "File truncated or overwritten: reading it from the start";
+    const fields = { file: found.path, bytesRead: byte };
+    reportSecondRead(this.#options, this.#stage.log, text, fields);
     this.open.delete(id);
     this.#held.set(id, { found, file: file.handle });
     this.parked.set(id, { ...firstBookmark(id, generation + 1), isOwed: true });

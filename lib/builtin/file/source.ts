@@ -169,6 +169,7 @@ async function* read(
     const settings = {
       ...await settingsOf(options),
       wantsBlocks: await wantsBlocks(stage),
+      mustKeepKeys: (await stage.sinksBehind?.())?.countKeys,
     };
     if (options.start === "end" && spansOf(cursor) === "") {
       cursor = await endCursor(options, stage);

@@ -17,6 +17,7 @@ export function isServerError(error: unknown): error is ServerError {
 /** SQLSTATEs of connections, deadlocks, memory and statements that were ended. */
 const temporaryStates = /^(08|25|40|70|HY001)/;
 export const tooManyConnections: readonly number[] = [1040, 1203, 1226];
+export const noSuchDatabase = 1049;
 const temporaryNumbers = new Set([
   ...[1021, 1030, 1041, 1114, 1135], // No space, memory or thread
   ...tooManyConnections,

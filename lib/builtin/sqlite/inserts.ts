@@ -126,7 +126,7 @@ export class Inserts {
     if (end === 0) return null;
     const source = end < 0 ? cells.made : cells.batch, size = Math.abs(end);
     const first = source.view.getUint8(start);
-    if (first === char.n) return null;
+    if (first === char.n) return start === 0 ? null : "null";
     const flags = cells.flags[i]!, quotes = first === char.quote ? 1 : 0;
     const converted = column.chosen && isConverted(column.chosen.type)
       ? cellValue(

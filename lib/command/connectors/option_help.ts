@@ -51,7 +51,7 @@ function typeText(type: OptionType): string {
     case "flag":
       return "boolean";
     case "scalar":
-      return "text, number or boolean";
+      return type.takesFlag ? "text, number or boolean" : "text or number";
     case "part":
       return recordPart;
     case "integer": {

@@ -3,6 +3,7 @@
  *
  *   FROM                            TO has             so
  *   https://…/Gr%C3%B6%C3%9Fe.csv   gr_c3_b6_c3_9fe    that table gets the rows, and no "größe" is made
+ *   a.csv, with --table METERS      meters             that table gets the rows, as it would in PostgreSQL's SQL
  *   logs, and its child logs_2025   logs_2025          the child's rows go there, and not to "logs"
  *   https://…/health                a row of "status"  {"status":"error"} is data
  */
@@ -25,6 +26,13 @@ import { readTarget } from "./target_columns.ts";
 
 type Looking = CopyPlan & { readonly look: Look };
 
+const steps = [
+  withFormerName,
+  withFoldedName,
+  withOwnTables,
+  withTargetColumns,
+];
+
 /**
  * A look that fails changes nothing, because the run reports the fault. But a run can wait for a server. So `doubt` is
  * a warning for a run that succeeds anyway.
@@ -34,7 +42,7 @@ export async function fitToTarget(
 ): Promise<{ copy: Copy; doubt?: string }> {
   let { copy } = plan;
   try {
-    for (const step of [withFormerName, withOwnTables, withTargetColumns]) {
+    for (const step of steps) {
       copy = await step({ ...plan, copy });
     }
     return { copy };
@@ -61,10 +69,35 @@ async function withFormerName(plan: Looking): Promise<Copy> {
     tell([warning, "Warning"]);
     return copy;
   }
-  const table = [former];
+  return withTable(plan, [former]);
+}
+
+/** PostgreSQL reads a name without quotes in lower case. A table with exactly the given letters comes first. */
+async function withFoldedName(plan: Looking): Promise<Copy> {
+  const { to, given, copy } = plan, typed = given.into ?? given.table;
+  if (
+    !to.database?.foldsNames || given.tables || !typed || typed.includes('"')
+  ) return copy;
+  const exact = copy.table!;
+  const folded = exact.map((part) =>
+    part.replace(/[A-Z]/g, (it) => it.toLowerCase())
+  );
+  if (`${folded}` === `${exact}`) return copy;
+  const query = to.database.columnsQuery(exact.at(-1));
+  const sample = await readTarget(plan, { query }, catalogRowsMax);
+  const names = new Set(sample.rows<CatalogColumn>().flatMap(namesOf));
+  return names.has(folded.join(".")) && !names.has(exact.join("."))
+    ? withTable(plan, folded)
+    : copy;
+}
+
+function withTable(
+  { to, given, copy }: Looking,
+  table: readonly string[],
+): Copy {
   const options = {
     ...copy.sink.options,
-    table: given.write?.table ?? tableOption(database, table),
+    table: given.write?.table ?? tableOption(to.database!, table),
   };
   return { ...copy, table, sink: { ...copy.sink, options } };
 }

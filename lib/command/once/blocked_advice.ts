@@ -51,16 +51,14 @@ function repeatAdvice(run: StoppedRun, sink: PlannedStage): string | undefined {
   if (config.stageType !== StageType.Sink || written === 0) return undefined;
   const goesOn = dataDir !== undefined &&
     sourcesOf(plan, sink).every((source) => hasPosition(plan, source));
-  const takesRepeats = facts.totals
-    ? facts.totals.hasId || goesOn
-    : facts.appends === false || !!facts.replacesBy?.length;
+  const takesRepeats = facts.appends === false || !!facts.replacesBy?.length;
   if (takesRepeats || facts.table?.isReplaced) return undefined;
   const name = optionStyle() ? "the run" : `stage ${quote(shownId(config))}`;
   const count = written === 1 ? "1 record" : `${written} records`;
   const removal = goesOn
     ? `A new run with this data directory goes on at this record. If ${name} has written later ones, first remove these from the target`
     : `A new run starts at the beginning, and ${name} has written ${count}. First remove these from the target`;
-  if (!facts.table || facts.totals) {
+  if (!facts.table) {
     return `${removal}, unless that target skips repeats`;
   }
   if (goesOn || facts.prints) return removal;

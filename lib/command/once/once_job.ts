@@ -1,7 +1,6 @@
 /** The steps of `once` and `runOnce`. Only Deno can import this file. */
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError, messageOf } from "../../base/errors.ts";
-import type { Warn } from "../../base/log.ts";
 import { optionStyle } from "../../base/option_words.ts";
 import { removeTemporary } from "../../base/folders.ts";
 import type { CallOptions } from "../../net/transport.ts";
@@ -14,7 +13,6 @@ import { storedTypes } from "../../hosting/stages/replicated_memory.ts";
 import { announcedType } from "../../hosting/worker/stage_types.ts";
 import { BorrowedPlaces } from "../../once/borrowed_places.ts";
 import { checkEarlierData } from "../../once/earlier_data.ts";
-import { checkEarlierTotals } from "../../once/earlier_totals.ts";
 import { LocalRouter } from "../../once/local_router.ts";
 import { type OnceOptions, OnceRun } from "../../once/once_run.ts";
 import { ReplacedTables } from "../../once/replaced_tables.ts";
@@ -125,18 +123,16 @@ export async function runJob(
       for (const text of await places.remove()) warnings.add(text);
     });
   }
-  const advise: Warn = (text, problem) =>
-    warnings.add(onDirectory(dataDir, text), problem);
   const plan = await store(router, { config, refusal }, storing, (text) => {
     const reason = options.needsServers &&
       router.records.host.local!.unchecked[0];
     if (reason) throw new ConveyorError(Code.Unavailable, reason);
-    advise(text);
+    warnings.add(onDirectory(dataDir, text));
   });
   if (replayed === undefined) {
-    await checkEarlierTotals(plan, router.records.host, !isBorrowing);
+    const advised = (text: string) => onDirectory(dataDir, text);
     stack.defer(
-      await checkEarlierData(plan, router.records, !isBorrowing, advise),
+      await checkEarlierData(plan, router.records, !isBorrowing, advised),
     );
   }
   const run = new OnceRun(router, plan.running.pipeline!, options);

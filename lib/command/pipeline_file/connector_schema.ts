@@ -98,7 +98,9 @@ function typeSchema({ hasShorthand, ...type }: OptionType): JsonSchema {
     case "duration":
       return durationSchema;
     case "scalar":
-      return { type: ["string", "number", "boolean"] };
+      return {
+        type: ["string", "number", ...type.takesFlag ? ["boolean"] : []],
+      };
     case "part":
       return {
         type: "string",

@@ -75,7 +75,7 @@ export class FolderTypes {
     }
   }
 
-  /** With `isOptional`, a sink that refuses the columns may store a record without them. */
+  /** With `isOptional`, the columns are not added to a target that was there before. */
   columnsOf(pairs: Pairs, isOptional: boolean): FolderColumns {
     this.add(pairs);
     const columns = Array.from(pairs, ([name, value]): Column => {

@@ -7,7 +7,11 @@ import { basicType } from "../../table/basic_type.ts";
 import { type DataType, typeAt } from "../../table/data_type.ts";
 import type { StageContext } from "../contract.ts";
 import { withCellsRead } from "../schemas/cell_rows.ts";
-import { folderFieldsIn, without } from "../sink/folder_fields.ts";
+import {
+  folderFieldRefusal,
+  folderFieldsIn,
+  folderFieldsOf,
+} from "../sink/folder_fields.ts";
 import { FileMerger } from "./file_merger.ts";
 import { partitionFault, partitionsIn } from "./folder_form.ts";
 import { FolderRewrite } from "./folder_rewrite.ts";
@@ -17,7 +21,7 @@ import type { MergeOptions } from "./parquet_options.ts";
 import { foldersOf } from "./partitions.ts";
 import type { BatchFiles, SinkFiles } from "./sink_files.ts";
 import { Upkeep } from "./upkeep.ts";
-import { changed, ofSink } from "../../base/problem.ts";
+import { optionText } from "../../base/option_words.ts";
 
 export interface ParquetSettings extends FolderSettings {
   readonly merge: MergeOptions | undefined;
@@ -96,10 +100,13 @@ export class ParquetFolder implements SinkFiles {
     }
     const encoder = given ? givenEncoder(given) : schema.encoder(atSource);
     const partitions = partitionsIn(form, settings.partitions);
-    const own = given ? batch : this.#inOwnForm(batch);
+    const lacked = given ? [] : this.#lackedFolderFields(batch);
     let accepted: Promise<void> | undefined;
     const files: BatchFiles = {
-      row: (each, i, out) => encoder.row(each === batch ? own : each, i, out),
+      row(each, i, out) {
+        if (lacked.length > 0) refuseFolderFields(lacked, each, i);
+        return encoder.row(each, i, out);
+      },
       foldersOf: (batch, i) =>
         foldersOf(partitions, batch, i, infers ? encoder.type : undefined),
       async file(rows) {
@@ -107,7 +114,7 @@ export class ParquetFolder implements SinkFiles {
         return await encoder.file(rows, schema.styleOf(encoder.type));
       },
       async blockFile(rows) {
-        if (own !== batch || partitions.length > 0) return;
+        if (lacked.length > 0 || partitions.length > 0) return;
         const bytes = await encoder.blockFile?.(
           rows,
           (it) => schema.styleOf(it),
@@ -140,20 +147,11 @@ export class ParquetFolder implements SinkFiles {
   }
 
   /** The folders of a source add no column to files that must stay as they are. */
-  #inOwnForm(batch: BatchView): BatchView {
+  #lackedFolderFields(batch: BatchView): readonly string[] {
     const { form, rewrites, type } = this.#schema;
     const columns = "fields" in type ? type.fields.map(([name]) => name) : [];
-    if (form.isNew || rewrites || columns.length === 0) return batch;
-    const lacked = [...folderFieldsIn(batch).difference(new Set(columns))];
-    for (const field of lacked.filter((each) => !this.#warned.has(each))) {
-      this.#warned.add(field);
-      this.#stage.log.warn(
-        "Field of a folder is not stored, because the earlier files lack it",
-        { field },
-        changed(ofSink("To store it, set", "rewrite", true)),
-      );
-    }
-    return lacked.length > 0 ? without(lacked, batch) : batch;
+    if (form.isNew || rewrites || columns.length === 0) return [];
+    return [...folderFieldsIn(batch).difference(new Set(columns))];
   }
 
   /** Another router can have widened the schema after this router's last batch began. */
@@ -179,4 +177,15 @@ export class ParquetFolder implements SinkFiles {
     this.#warned.add(fault.column);
     this.#stage.log.warn(fault.warning, { column: fault.column });
   }
+}
+
+function refuseFolderFields(
+  lacked: readonly string[],
+  batch: BatchView,
+  i: number,
+): void {
+  const field = folderFieldsOf(batch, i).find((it) => lacked.includes(it));
+  if (field === undefined) return;
+  const step = `Set ${optionText("sink", "rewrite", true)}`;
+  throw folderFieldRefusal(field, "the earlier files", step);
 }

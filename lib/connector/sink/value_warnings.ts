@@ -12,12 +12,6 @@ export interface ValueWarning {
   readonly advice?: readonly Advice[];
 }
 
-export const unknownField: ValueWarning = {
-  kind: "unknown_field",
-  text: "Field has no column, so its values are not stored",
-  advice: [ofSink("Add the column, or set", "unknown_fields", "ignore")],
-};
-
 export const emptyColumn: ValueWarning = {
   kind: "empty_column",
   text: "No record has had a value for a column",

@@ -10,7 +10,6 @@ import type { SourceTables, StageName } from "../../connector/contract.ts";
 import { HostedFunction } from "../../function/hosted_function.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { type AddressStage, addressStages } from "../../plan/address_checks.ts";
-import { keyOrigins } from "../../plan/aggregate_checks.ts";
 import { ownSinks } from "../../plan/edge_checks.ts";
 import {
   holdsPort,
@@ -99,7 +98,6 @@ async function checkStage(
       source: await tablesFor(plan, stage, host),
       sinks: ownSinks(plan, stageId),
       behind: sinksBehind(plan, stageId),
-      origins: keyOrigins(plan, stageId),
       holdsPort: !!before && holdsPort(before, plan, stage),
     });
     const presence = host.peers && placingOf(plan, stageId).folder

@@ -74,10 +74,11 @@ export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
     nextStep:
       'Set "sheet" to the name of one, or to "*" for all. Then put the workbook there again, under another name',
   },
+  // No driver notes this kind, but a cluster can have stored it.
   vanished_column: {
-    endsWith: "repair",
+    endsWith: "progress",
     text:
-      "A column has vanished from the table, so the values of its field are not stored",
+      "A column has vanished from the table, so earlier values of its field were not stored",
     nextStep:
       'Add the column again, or rename the field in a function. If you do not need the values, set "unknown_fields: ignore"',
   },

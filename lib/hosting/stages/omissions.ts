@@ -75,7 +75,7 @@ export class Omissions {
       return;
     }
     const { news } = this.#watch(stage);
-    if (!isOver && isFull(news)) return;
+    if (!isOver && news.size >= warnedNamesMax) return;
     news.set(key, {
       kind,
       part,
@@ -184,12 +184,6 @@ export class Omissions {
     else if (hasPassed) cleanMs.getOrInsert(key, nowMs);
     return nowMs >= (cleanMs.get(key) ?? Infinity) + eventLastsMs;
   }
-}
-
-/** Repairs do not count, because a starting sink notes one for each complete table. */
-function isFull(news: Watched["news"]): boolean {
-  return news.size >= warnedNamesMax &&
-    [...news.values()].filter((it) => !it.isOver).length >= warnedNamesMax;
 }
 
 function keyOf({ kind, part = "" }: Omission): string {

@@ -1,4 +1,4 @@
-/** Refuses a reset to the beginning after which a sink with `aggregate` would count events again. A reset to a time keeps all keys. */
+/** Refuses a reset to the beginning after which a stored sink whose `aggregate` lacks `id` would count events again. A reset to a time keeps all keys. */
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { shellWord } from "../../base/option_words.ts";
 import { specOf } from "../../builtin/connectors.ts";

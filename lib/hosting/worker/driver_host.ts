@@ -38,7 +38,6 @@ import type { Connector } from "../../connector/definition.ts";
 import type { Inspector } from "../../connector/inspection.ts";
 import type { Lag } from "../../connector/lag.ts";
 import type { Move } from "../../cutover/move.ts";
-import { FolderFallback } from "../../connector/sink/folder_fallback.ts";
 import { KnownLease } from "./known_lease.ts";
 import { movedBytesMin } from "./limits.ts";
 import { Link, type LinkPort } from "./link.ts";
@@ -85,7 +84,6 @@ export class DriverHost implements DriverCalls {
   #loaded!: Loaded;
   #opening: Promise<Opened> | undefined;
   #reads: SourceReads | undefined;
-  #fallback: FolderFallback | undefined;
   #inspector: Promise<Inspector> | undefined;
   #move: Move | undefined;
   #isClosed = false;
@@ -114,18 +112,14 @@ export class DriverHost implements DriverCalls {
   }
 
   async check(
-    { source, sinks, holdsPort, behind, origins }: CheckRequest,
+    { source, sinks, holdsPort, behind }: CheckRequest,
   ): Promise<readonly string[]> {
     const { driver, options, setup, stage, hide } = this.#loaded;
     const { listens } = this.#definition[setup.role]!.facts(options, stage);
     const after = sinks.map((each) =>
       resolveDefined(this.#definition, { ...each, role: "sink" })
     );
-    const planned = {
-      ...stage,
-      sinksBehind: () => Promise.resolve(behind),
-      keyOrigins: () => Promise.resolve(origins),
-    };
+    const planned = { ...stage, sinksBehind: () => Promise.resolve(behind) };
     return [
       ...await driver.check?.(options, planned, source, after) ?? [],
       ...holdsPort ? [] : portWarnings(listens),
@@ -265,7 +259,7 @@ export class DriverHost implements DriverCalls {
       this.#router.notify("lostAnswer", { writeId: request.id, cause });
     const { pulse } = this.#loaded.stage;
     const call = { ...callOf(request, signal), checkLease, lostAnswer, pulse };
-    const failures = await this.#fallback!.write(writer, batch, call).catch(
+    const failures = await writer.write(batch, call).catch(
       (thrown) => {
         if (thrown instanceof ConveyorError) throw thrown;
         return [{
@@ -376,10 +370,7 @@ export class DriverHost implements DriverCalls {
   async #open(): Promise<Opened> {
     const { driver, options, stage, setup, hide } = this.#loaded;
     const open = await driver.open(options, stage);
-    if ("write" in open) {
-      this.#fallback = new FolderFallback(stage);
-      return open;
-    }
+    if ("write" in open) return open;
     if ("find" in open) {
       const { LookupCalls } = await import("./lookup_calls.ts");
       return new LookupCalls(open, setup.lookup!, hide);

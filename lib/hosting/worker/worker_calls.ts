@@ -133,9 +133,8 @@ export interface CheckRequest {
   readonly sinks: readonly ConnectorConfig[];
   /** True if the running version of the pipeline listens on the port of this stage. */
   readonly holdsPort: boolean;
-  /** Both are of the pipeline that is checked, which is not stored yet. */
+  /** Of the pipeline that is checked, which is not stored yet. */
   readonly behind: SinksBehind;
-  readonly origins: KeyOrigins | undefined;
 }
 
 /** The methods of all inspectors. A batch crosses as a serialized RecordBatch. */

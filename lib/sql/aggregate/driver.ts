@@ -6,7 +6,7 @@ import type { SinkDriver, StageContext } from "../../connector/contract.ts";
 import { aggregateSetupMs } from "../limits.ts";
 import { EmptyColumns } from "./empty_columns.ts";
 import type { AggregateOptions } from "./options.ts";
-import { originsOf, TotalsSession } from "./session.ts";
+import { TotalsSession } from "./session.ts";
 import { checkTables, hasRows } from "./setup.ts";
 import type { Store } from "./store.ts";
 
@@ -38,12 +38,7 @@ export function aggregateDriver<
   }
   return {
     async check(options, stage) {
-      const origins = await originsOf(options, stage);
-      await withStore(
-        options,
-        stage,
-        (it) => checkTables(it, options, origins),
-      );
+      await withStore(options, stage, (it) => checkTables(it, options));
       return [];
     },
     hasData: (options, stage) =>
@@ -58,7 +53,6 @@ export function aggregateDriver<
         sessions.getOrInsertComputed(each, newSession);
       return {
         write: sessionWrite(connections, sessionOn, Code.DeadlineExceeded),
-        needsAllFields: true,
         close: () => connections.close(),
       };
     },

@@ -45,7 +45,7 @@ export function headConflict(
     return `it has counted the records of ${quote(gone)}. Those of ${
       quote(added)
     } have other idempotency keys, so an event could count twice. ` +
-      'If this is a rename, keep the keys with "was". If no counted event can come again, set "id: idempotency_key" in "aggregate"';
+      'If no counted event can come again, set "id: idempotency_key" in "aggregate"';
   }
 }
 

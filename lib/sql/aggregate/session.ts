@@ -33,8 +33,8 @@ type Step = Changes & { readonly tally?: Tally };
 /** Adds up these records of the batch. */
 type Count = (indexes: readonly number[], known?: Known) => Tally;
 
-/** With `id`, the user has said what identifies an event, so the origins do not count. */
-export async function originsOf(
+/** The origins count only for a stored stage that lacks `id`. */
+async function originsOf(
   { aggregate }: AggregateOptions,
   stage: StageContext,
 ): Promise<KeyOrigins> {

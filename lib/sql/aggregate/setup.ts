@@ -3,7 +3,7 @@ import { quote } from "../../base/errors.ts";
 import type { KeyOrigins } from "../../connector/facts.ts";
 import { tableMisfit } from "../table.ts";
 import { definitionOf } from "./definition.ts";
-import { headConflict, rebuildAdvice } from "./head.ts";
+import { headConflict, noOrigins, rebuildAdvice } from "./head.ts";
 import type { AggregateOptions } from "./options.ts";
 import type { Store, Write } from "./store.ts";
 import { markConflict, tableMark } from "./table_mark.ts";
@@ -27,10 +27,9 @@ export type Target = Pick<Write, "tables" | "columns">;
 export async function checkTables(
   store: Store,
   options: AggregateOptions,
-  origins: KeyOrigins,
 ): Promise<void> {
   const found = await store.find();
-  await missingSteps(store, options, origins, found);
+  await missingSteps(store, options, noOrigins, found);
   const { tables, columns, hasLedger, hasHeads } = found;
   const hasTotals = columns.length > 0;
   await store.requireRights(tables, !hasTotals || !hasLedger || !hasHeads);

@@ -15,6 +15,7 @@ export interface LooseType {
   readonly kind: "mixed";
   readonly declared: DataType;
 }
+import type { JsonNulls } from "../json_nulls.ts";
 
 export interface Dialect {
   /** How patterns match the names of tables. */
@@ -134,6 +135,7 @@ export interface RowWriter {
   readonly batch: Pick<BatchBuilder, "payload" | "key">;
   /** Gets the value of the cursor column, if there is one. */
   readonly cursors: ByteWriter;
+  readonly jsonNulls: JsonNulls;
   end(): void;
 }
 
@@ -149,5 +151,6 @@ export interface LineWriter {
   readonly lines: ByteWriter;
   /** A session sets this for a line that makes the right record, but that a sink must not take as it is. */
   isDoubtful: boolean;
+  readonly jsonNulls: JsonNulls;
   end(): void;
 }

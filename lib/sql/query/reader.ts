@@ -28,6 +28,7 @@ import {
   whileHeld,
 } from "../../connector/source/held.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
+import { JsonNulls } from "../json_nulls.ts";
 import { orderOf, sourceOf } from "./check.ts";
 import type { Dialect, QuerySession } from "./dialect.ts";
 import { fromFloor, overlapOf, raised } from "./floor.ts";
@@ -179,7 +180,7 @@ export class QueryReader implements Reader {
       ...firstPosition(from.source),
       pass: this.#ownPass = crypto.randomUUID().slice(-12),
     };
-    const pass = this.#passFrom(session, start);
+    const pass = await this.#passFrom(session, start);
     let isNamed = start === from;
     for await (const records of pass.read("")) {
       // With the name of the pass, a repeat after a crash gets the same idempotency key.
@@ -217,7 +218,7 @@ export class QueryReader implements Reader {
         "A transaction stays open, so the overlap of the query grows until it ends",
       );
     }
-    const pass = this.#passFrom(session, { ...from, nextFloor });
+    const pass = await this.#passFrom(session, { ...from, nextFloor });
     const order = orderOf(session, options);
     const rest = (floor?: string) =>
       `where ${fromFloor(session, column, floor)}`;
@@ -253,12 +254,16 @@ export class QueryReader implements Reader {
     return { ...firstPosition(source), sent };
   }
 
-  #passFrom(session: QuerySession, start: Position): Pass {
+  async #passFrom(session: QuerySession, start: Position): Promise<Pass> {
     const stage = this.#stage, { pass } = start;
     const keyHead = sourceKey(stage, `0/query:${pass ?? ""}:`);
     return new Pass(start, {
       session,
-      rows: new RowBuffer(keyHead, pass !== undefined),
+      rows: new RowBuffer(
+        keyHead,
+        pass !== undefined,
+        await JsonNulls.of(stage),
+      ),
       spansMax: pass ? queryResultSpansMax : querySpansMax,
       announce: async (type) => {
         if (!pass) await this.#noteColumns(type, start);

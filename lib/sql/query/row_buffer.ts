@@ -5,13 +5,14 @@
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { BatchBuilder } from "../../data/batch_builder.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
+import type { JsonNulls } from "../json_nulls.ts";
 import type { RowWriter } from "./dialect.ts";
 import { queryCursorValueBytesMax } from "./limits.ts";
 import { RowHash } from "./row_hash.ts";
 import { RowHashes } from "./spans.ts";
 
 const decoder = new TextDecoder();
-const columns = ["idempotencyKey", "key", "payload"] as const;
+const columns = ["idempotencyKey", "key", "payload", "fields"] as const;
 
 /** What the cursors of some rows are made of. It has no payloads. */
 export class RowMarks {
@@ -61,7 +62,11 @@ export class RowBuffer implements RowWriter {
   #repeats = 0;
 
   /** With `isNumbered`, a key has the number of its row. Otherwise it has the hash of the row's own key. */
-  constructor(keyHead: Uint8Array, isNumbered: boolean) {
+  constructor(
+    keyHead: Uint8Array,
+    isNumbered: boolean,
+    readonly jsonNulls: JsonNulls,
+  ) {
     this.#keyHead = new ByteWriter().raw(keyHead);
     this.#isNumbered = isNumbered;
   }
@@ -82,6 +87,8 @@ export class RowBuffer implements RowWriter {
     hash.write(key);
     if (this.#isNumbered) key.decimal(marks.first + count);
     else hash.take(batch.key, borders[4 * count + 1]!).write(key);
+    const nulls = this.jsonNulls.take();
+    if (nulls) batch.fields.raw(nulls);
     batch.end();
   }
 

@@ -21,6 +21,7 @@ import { wantsBlocks } from "../../connector/source/blocks.ts";
 import { sourceKey } from "../../connector/source/source_key.ts";
 import type { TypedShape } from "../../table/block_types.ts";
 import { underTypes } from "../definitions/copied_table.ts";
+import { JsonNulls } from "../json_nulls.ts";
 import type {
   ChosenTable,
   Dialect,
@@ -180,14 +181,18 @@ export class SnapshotReader implements Reader {
   ): AsyncGenerator<SourceEvent> {
     const run = crypto.randomUUID().slice(-12);
     const head = sourceKey(this.#stage, `0/snapshot:${run}:`);
+    const jsonNulls = await JsonNulls.of(this.#stage);
     let fields: Uint8Array, sent = 0;
     const out = {
       batch: new BatchBuilder(),
       cursors: new ByteWriter(),
+      jsonNulls,
       end(): void {
         const { batch } = out;
         batch.idempotencyKey.raw(head).decimal(sent + batch.count);
         batch.fields.raw(fields);
+        const nulls = jsonNulls.take();
+        if (nulls) batch.fields.raw(nulls);
         batch.end();
       },
     };
@@ -229,7 +234,9 @@ export class SnapshotReader implements Reader {
       if ((readsRows || lines) && out.batch.count > 0) yield take(result);
       if (!lines) continue;
       const shape = { columns: lines.columns, keyStart, metadata };
-      for await (const block of blocksOf(lines, shape, builder, sent)) {
+      for await (
+        const block of blocksOf(lines, shape, builder, sent, jsonNulls)
+      ) {
         yield eventOf(block);
       }
     }
@@ -245,17 +252,41 @@ async function* blocksOf(
   shape: TypedShape,
   builder: BlockBuilder,
   first: number,
+  jsonNulls: JsonNulls,
 ): AsyncGenerator<Block | BatchBuilder> {
   let number = first;
-  const end = () => builder.end(number++);
-  const out = { lines: builder.lines, isDoubtful: false, end };
+  /** The further fields of rows, by their places in the block. */
+  const tails = new Map<number, Uint8Array>();
+  const end = () => {
+    const nulls = jsonNulls.take();
+    if (nulls) tails.set(number - first, nulls);
+    builder.end(number++);
+  };
+  const out = { lines: builder.lines, isDoubtful: false, jsonNulls, end };
   for (let hasMore = true; hasMore;) {
     hasMore = await lines.fetch(out);
     if (out.lines.length < (hasMore ? queryBlockBytes : 1)) continue;
     const block = builder.take(shape);
-    yield out.isDoubtful || !isUtf8(block.lines) ? recordsOf(block) : block;
+    const isPlain = !out.isDoubtful && tails.size === 0 && isUtf8(block.lines);
+    yield isPlain ? block : recordsWith(tails, block);
     out.isDoubtful = false;
+    tails.clear();
+    first = number;
   }
+}
+
+function recordsWith(
+  tails: ReadonlyMap<number, Uint8Array>,
+  block: Block,
+): BatchBuilder {
+  const batch = new BatchBuilder();
+  let from = 0;
+  for (const [row, tail] of tails) {
+    recordsOf(block.slice(from, row), undefined, batch);
+    from = row + 1;
+    recordsOf(block.slice(row, from), tail, batch);
+  }
+  return recordsOf(block.slice(from, block.count), undefined, batch);
 }
 
 function brokenBy(reason: string): Error {

@@ -17,6 +17,7 @@ const aggregate = {
   window: { size: "1m", time: "json.created" },
   by: { shop: "json.shop" },
   values: { orders: "count", revenue: "sum(json.amount)" },
+  id: "idempotency_key",
 };
 
 export async function totalsJob(total: number): Promise<Figures> {

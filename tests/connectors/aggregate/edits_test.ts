@@ -25,7 +25,12 @@ function totals(more: object = {}): object {
   const values = { orders: "count", revenue: "sum(json.total)" };
   const sqlite = { path: "sales.db", table: "sales", create: true };
   return {
-    connector: { sqlite: { ...sqlite, aggregate: { values, ...more } } },
+    connector: {
+      sqlite: {
+        ...sqlite,
+        aggregate: { values, id: "idempotency_key", ...more },
+      },
+    },
   };
 }
 
@@ -55,36 +60,29 @@ class Sales extends OnceFolder {
     );
   }
 
-  async assertRefused(words: string, flags = state): Promise<void> {
+  async assertRefused(
+    words: string,
+    flags = state,
+    expected = 78,
+  ): Promise<void> {
     const { code, stderr } = await this.run(`once p.yaml ${flags}`.trim());
     assertStringIncludes(stderr, words);
-    assertEquals(code, 78);
+    assertEquals(code, expected);
   }
 }
 
-Deno.test("a second run needs its state, an empty table, or an id", async () => {
-  using sales = new Sales().pipeline({ read, sum: totals() });
-  await sales.assertCounts(5, "");
-  await sales.assertRefused("Add --data-dir", "");
-  await sales.assertCounts(5);
-  rowsIn(sales.path, "delete from sales");
-  await sales.assertCounts(5, "");
-  rowsIn(sales.path, "delete from sales");
+Deno.test("with an id, a second run and a copy of the file count nothing twice", async () => {
+  using sales = new Sales().pipeline({ read, sum: totals({ id: undefined }) });
+  await sales.assertRefused("aggregate.id is missing", "", 64);
   sales.pipeline({ read, sum: totals({ id: "json.id" }) });
   await sales.assertCounts(4, "");
   await sales.write("copy.jsonl", orders).assertCounts(4, "");
 });
 
-Deno.test("an edit is refused only if it gives counted events new keys", async () => {
+Deno.test("keys survive a new data directory and a rename, and another pipeline counts too", async () => {
   const sum = totals();
   using sales = new Sales().pipeline({ read, sum });
   await sales.assertCounts(5);
-  await sales.pipeline({ input: read, sum }).assertRefused(
-    '"p/input" have other',
-  );
-  await sales.pipeline({ read, sum }, { id: "q" }).assertRefused('"q/read"');
-  await sales.pipeline({ read, sum: { ...sum, own_keys: true } })
-    .assertRefused("with the own keys");
   await sales.pipeline({ read, same, other: sum }).assertCounts(
     5,
     "--data-dir new",
@@ -95,36 +93,15 @@ Deno.test("an edit is refused only if it gives counted events new keys", async (
   });
   await sales.write("more.jsonl", "{}\n").assertCounts(6);
   const csv = { connector: { file: { path: "west.csv" } } };
-  sales.pipeline({ csv, sum: totals({ id: "idempotency_key" }) }, {
-    id: "west",
-  });
+  sales.pipeline({ csv, sum }, { id: "west" });
   await sales.write("west.csv", "id,total\n1,0.10\n2,\n").assertCounts(8);
   assertEquals(rowsIn(sales.path, "select revenue from sales"), "47.9");
 });
 
-Deno.test("the parts of a split record count, and their way must stay", async () => {
-  const sum = totals();
-  using sales = new Sales().pipeline({ read, twice, sum });
+Deno.test("the parts of a split record count once", async () => {
+  using sales = new Sales().pipeline({ read, twice, sum: totals() });
   await sales.assertCounts(10);
   await sales.assertCounts(10, "--data-dir new");
-  await sales.pipeline({ read, twice, other: sum }).assertRefused("-> other");
-  await sales.pipeline({ read, twice, same, sum }).assertRefused("-> same");
-});
-
-Deno.test("a URL needs an id for its second run, also with a data directory", async () => {
-  await using server = Deno.serve({
-    hostname: "127.0.0.1",
-    port: 0,
-    onListen() {},
-  }, () => new Response(orders));
-  const path =
-    `\${env:ORDERS_URL:-http://127.0.0.1:${server.addr.port}/orders.jsonl}`;
-  const url = { connector: { file: { path } } };
-  using sales = new Sales().pipeline({ url, sum: totals() });
-  await sales.assertCounts(5);
-  await sales.assertRefused('each run gives the records of "url" new');
-  await sales.pipeline({ url, sum: totals({ id: "idempotency_key" }) })
-    .assertCounts(10);
 });
 
 Deno.test("rows have the same groups and keys in blocks as in records", async () => {
@@ -284,7 +261,7 @@ Deno.test("at a router, a replay and a reset count once, and the page's steps re
   const hasOrders = (list: string) =>
     until(() => query("select orders from sales order by 1") === list);
   const run = (line: string) => outputOf(router, line);
-  const file = salesFile.replace(/ *id: json.id\n/, "");
+  const file = salesFile.replace("id: json.id", "id: idempotency_key");
   await Deno.writeTextFile(`${router.folder}/orders.jsonl`, orders);
   query("create table sales (_conveyor_group primary key, orders, shop)");
   query(`create trigger picky before insert on sales when new.shop = 'south'
@@ -386,51 +363,4 @@ Deno.test("with close_after, the page's steps restore and rebuild the totals, an
   await hasOrders(9);
   await followSteps(restore);
   await hasOrders(9);
-});
-
-Deno.test("a reset that would count an overwritten file again is refused, with two ways out", async () => {
-  using sales = new Sales().pipeline({ read, sum: totals() });
-  const reset = () =>
-    sales.run(`offsets reset p/read --to earliest --yes ${state}`);
-  await sales.assertCounts(5);
-  await sales.write("orders.jsonl", '{"total":1}\n').assertCounts(6);
-  assertMatch((await reset()).stderr, /overwritten.*"sum" would count them/);
-  await sales.assertCounts(6);
-  rowsIn(sales.path, "delete from sales");
-  assertEquals((await reset()).code, 0);
-  await sales.assertCounts(1);
-
-  sales.pipeline({ read, sum: totals({ id: "idempotency_key" }) });
-  await sales.write("orders.jsonl", "{}\n").assertCounts(2);
-  assertEquals((await reset()).code, 0);
-  await sales.write("orders.jsonl", orders).assertCounts(7);
-});
-
-Deno.test("at a router, the refusal of a reset names the steps that rebuild the table", async () => {
-  await using router = await HostedRouter.start();
-  const query = (text: string) => rowsIn(router.folder, text);
-  const hasOrders = (count: number) =>
-    until(() => query("select sum(orders) from sales") === `${count}`);
-  const write = (text: string) =>
-    Deno.writeTextFile(`${router.folder}/orders.jsonl`, text);
-  const run = (line: string) => router.ctl(...line.split(" "));
-  const reset = () => run("offsets reset sales/orders --to earliest --yes");
-  query("create table sales (_conveyor_group primary key, orders)");
-  await write(orders);
-  await router.apply(
-    salesFile.replace(/ *id: json.id\n/, "")
-      .replace("orders.jsonl", "orders.jsonl, follow: true"),
-  );
-  await hasOrders(5);
-  await write('{"at":"2026-03-02T10:00:00Z"}\n');
-  await hasOrders(6);
-  // The end of the read stores its cursor.
-  await run("disable sales --drain");
-  await run("enable sales");
-  const [, step] = /"conveyor (.+?)"/.exec((await reset()).stderr)!;
-  assertEquals((await run(step!)).code, 0);
-  query("delete from sales");
-  assertEquals((await reset()).code, 0);
-  await run("enable sales");
-  await hasOrders(1);
 });

@@ -80,7 +80,12 @@ function pipelineOf({ address }: KafkaServer, path: string): string {
     least: "min(json.total)",
     most: "max(json.total)",
   };
-  const aggregate = { window: sales.window, by: sales.by, values };
+  const aggregate = {
+    window: sales.window,
+    by: sales.by,
+    values,
+    id: "idempotency_key",
+  };
   const sinks = ["postgres", "mysql"].map((id) => {
     const url = `\${env:${id.toUpperCase()}}`;
     const options = { url, table: "sales", create: true, aggregate };

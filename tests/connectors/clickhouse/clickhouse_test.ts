@@ -385,14 +385,63 @@ testOrSkip(pythonMissing, "clickhouse", async ({ step }) => {
       '{"f":[0.1],"at":"2026-01-31T13:45:00.000Z","own":null}',
     ]);
     assertEquals(stage.logged, []);
-    await sink.write([
-      '{"f":[1,16777217],"at":"2026-01-31T13:45:00.5Z","n":null}',
-      '{"n":""}',
-    ]);
+    await sink.write(['{"f":[1,16777217],"at":"2026-01-31T13:45:00.5Z"}']);
     assertMatch(
       stage.logged.join(),
-      /precision.*"f".*precision.*"at".*not Nullable.*"n",\s+records: 2/s,
+      /precision.*"f".*precision.*"at"/s,
     );
+  });
+
+  await step("sink stores no 0 for a null", async () => {
+    await sql(
+      "CREATE TABLE strict_nulls (n Int8, s String, list Array(Int8), own Int8 DEFAULT 1, maybe Nullable(Int8)) ENGINE Memory",
+    );
+    await using sink = await openSink(
+      driver,
+      options("strict_nulls"),
+      stageOf(),
+    );
+    const results = await sink.write([
+      '{"n":null}',
+      '{"n":""}',
+      '{"n":1,"s":null}',
+      '{"n":1,"list":[1,null]}',
+      '{"n":2,"own":null,"maybe":null}',
+      '{"n":3,"own":"","maybe":""}',
+    ]);
+    assertMatch(
+      results.join("\n"),
+      /"n" needs a value, found null.*\n.*an empty text.*\n.*"s" needs.*\n.*must have no null.*\nok\nok$/,
+    );
+    assertEquals(
+      await sql(
+        "SELECT sum(n) * 10 + sum(own) + count(maybe) FROM strict_nulls",
+      ),
+      "52",
+    );
+    await sql("ALTER TABLE strict_nulls MODIFY COLUMN n Nullable(Int8)");
+    await using mended = await openSink(
+      driver,
+      options("strict_nulls"),
+      stageOf(),
+    );
+    assertEquals(await mended.write(['{"n":null}']), ["ok"]);
+    assertEquals(
+      await sql("SELECT count() FROM strict_nulls WHERE n IS NULL"),
+      "1",
+    );
+  });
+
+  await step("sink tells a run whether it would repeat rows", async () => {
+    const found = [];
+    for (const engine of ["MergeTree", "ReplacingMergeTree"]) {
+      const table = `earlier_${engine}`;
+      await sql(`CREATE TABLE ${table} (n Int8) ENGINE ${engine} ORDER BY n`);
+      found.push(await driver.hasData!(options(table), stageOf()));
+      await sql(`INSERT INTO ${table} VALUES (1)`);
+      found.push(await driver.hasData!(options(table), stageOf()));
+    }
+    assertEquals(found, [false, true, false, undefined]);
   });
 
   await step(

@@ -37,18 +37,9 @@ Deno.test("data that is left out is a problem", async (t) => {
   };
   const arrived = (where: string) =>
     until(() => db.values(`select 1 from t where ${where}`).length > 0);
-  const send = async (id: number): Promise<void> => {
-    append(`${folder}/a.jsonl`, `{"id":${id},"Note":"x","never":1}\n`);
-    await arrived(`id = ${id}`);
-  };
   Deno.mkdirSync(folder);
-  db.exec("create table t (id int, note text)");
+  db.exec("create table t (id int, remark text)");
   await apply({ file: files });
-
-  await t.step("but not a field that never had a column", async () => {
-    await send(1);
-    await openAre();
-  });
 
   await t.step("a compressed file, until it is unpacked", async () => {
     Deno.writeFileSync(`${folder}/b.jsonl.gz`, gzipSync('{"id":2}\n'));
@@ -61,31 +52,13 @@ Deno.test("data that is left out is a problem", async (t) => {
     await openAre();
   });
 
-  await t.step("a vanished column, until it is back", async () => {
-    db.exec("alter table t drop note");
-    await send(3);
-    assertMatch((await openAre("vanished_column"))[0]!.detail, /columns=note$/);
-    await router.restart();
-    assertMatch((await openAre("vanished_column"))[0]!.detail, /columns=note$/);
-    db.exec("alter table t add note text");
-    await send(4);
-    await arrived("id = 4 and note = 'x'");
-    await openAre();
-  });
-
   await t.step(
-    "also after a restart, and so are sheets, until an edit",
+    "sheets, until an edit",
     async () => {
-      db.exec("alter table t rename note to remark");
-      await router.restart();
-      await send(5);
-      await openAre("vanished_column");
       const sheets = { A: rowsXml(["id"], [6]), B: rowsXml(["id"], [7]) };
-      const ignore = { unknown_fields: "ignore" };
-      await apply({ file: files }, ignore);
       Deno.writeFileSync(`${folder}/c.xlsx`, workbookOf(sheets));
       await openAre("unread_sheets");
-      await apply({ file: { ...files, sheet: "*" } }, ignore);
+      await apply({ file: { ...files, sheet: "*" } });
       await openAre();
       Deno.writeFileSync(`${folder}/d.xlsx`, workbookOf(sheets));
       await arrived("id = 7");

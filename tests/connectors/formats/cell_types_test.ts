@@ -103,7 +103,7 @@ Deno.test("a Parquet column that becomes text warns of its spelling, and the adv
   const load = async (read: object): Promise<[string, unknown[]]> => {
     using folder = new OnceFolder().pipeline({
       read: file({ path: "in.csv", ...read }),
-      store: file({ path: "out.parquet" }),
+      store: file({ path: "out.parquet", require_empty: false }),
     });
     await folder.write("in.csv", "code\n1.50\n").once("");
     const { stderr } = await folder.write("in.csv", "code\nx\n")

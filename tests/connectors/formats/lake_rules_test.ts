@@ -29,7 +29,7 @@ Deno.test("once loads a table whose deletes it cannot apply, and fails", async (
   assertEquals(folder.lines("out.jsonl"), ['{"id":1}']);
 });
 
-Deno.test("a table that refuses further fields still gets the rows of a lake", async () => {
+Deno.test("a table without the columns of the folders refuses the rows of a lake", async () => {
   using folder = new OnceFolder();
   Deno.mkdirSync(`${folder.path}/in/year=2026`, { recursive: true });
   folder.write("in/year=2026/a.csv", "id\n1\n").write(
@@ -42,20 +42,17 @@ Deno.test("a table that refuses further fields still gets the rows of a lake", a
       read: { connector: { file: { path: "in", format: "csv", ...options } } },
       store: {
         connector: {
-          sqlite: {
-            path: "shop.db",
-            table: "orders",
-            unknown_fields: "dead_letter",
-          },
+          sqlite: { path: "shop.db", table: "orders" },
         },
       },
     }).once("", code);
-  await load({});
+  assertStringIncludes(
+    JSON.stringify((await load({}, 1)).reasons),
+    "folder_columns: false",
+  );
   await load({ folder_columns: true }, 1);
   await load({ folder_columns: false, all_files: true });
-  assertEquals(rowsIn(folder, "select id from orders order by 1"), [[1], [1], [
-    2,
-  ]]);
+  assertEquals(rowsIn(folder, "select id from orders order by 1"), [[1], [2]]);
 });
 
 Deno.test("folders add no column to an earlier table or Parquet folder, unless asked", async () => {
@@ -69,20 +66,31 @@ Deno.test("folders add no column to an earlier table or Parquet folder, unless a
   );
   using database = new DatabaseSync(`${folder.path}/shop.db`);
   database.exec("create table orders (id integer)");
-  const sqlite = { path: "shop.db", table: "orders", create: true };
-  const load = async (id: number, source: object) => {
+  const sqlite = {
+    path: "shop.db",
+    table: "orders",
+    create: true,
+    require_empty: false,
+  };
+  const load = async (id: number, source: object, code = 0) => {
     await folder.write("in/year=2026/a.csv", `id\n${id}\n`).pipeline({
       read: { connector: { file: { path: "in/", ...source } } },
       store: { connector: { sqlite } },
       write: {
-        connector: { file: { folder: "out", format: "parquet" } },
+        connector: {
+          file: { folder: "out", format: "parquet", require_empty: false },
+        },
       },
-    }, { edges: ["read -> store", "read -> write"] }).once();
+    }, { edges: ["read -> store", "read -> write"] }).once("", code);
     using files = new Follower(`${out}/*`);
     const row = database.prepare("select * from orders order by id desc").get();
     return [{ ...row }, (await files.read()).sort().at(-1)];
   };
-  assertEquals(await load(1, {}), [{ id: 1 }, '{"id":"1"}']);
+  assertEquals(await load(1, {}, 1), [{}, '{"id":"0"}']);
+  assertEquals(await load(1, { folder_columns: false }), [
+    { id: 1 },
+    '{"id":"1"}',
+  ]);
   assertEquals(await load(2, { folder_columns: true }), [
     { id: 2, year: 2026 },
     '{"id":"2","year":2026}',

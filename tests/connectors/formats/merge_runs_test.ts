@@ -80,7 +80,14 @@ Deno.test("a router finishes the merge of a crashed run, although no record come
   };
   const r = { connector: { file: { path: "in.jsonl" } } };
   const w = {
-    connector: { file: { folder: "out", format: "parquet", merge: {} } },
+    connector: {
+      file: {
+        folder: "out",
+        format: "parquet",
+        merge: {},
+        require_empty: false,
+      },
+    },
   };
   using folder = new OnceFolder().pipeline({ r, w });
   crash(folder.path);

@@ -25,7 +25,11 @@ testOrSkip(
     using folder = new OnceFolder().pipeline({
       read: { connector: { file: { path: "in.*" } } },
       pass: { function: "export default (record) => record;" },
-      write: { connector: { file: { folder: "out", format: "parquet" } } },
+      write: {
+        connector: {
+          file: { folder: "out", format: "parquet", require_empty: false },
+        },
+      },
     });
     const { path } = folder;
     await peers(path, "write");

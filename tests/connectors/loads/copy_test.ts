@@ -92,10 +92,8 @@ testOrSkip(
       .sql`create table docs (doc jsonb, n int generated always as (1) stored)`;
     folder.write("docs.csv", 'doc,n\n"{""a"":7}",1\n');
     const docs = 'conveyor copy docs.csv "$PG_URL" --replace';
-    await folder.sh(docs, 0, /generated.*field=n.*JSON document.*column=doc/s);
-    const mended = await folder.sh(
-      `${docs} --types 'doc: json' --write 'unknown_fields: ignore'`,
-    );
+    await folder.sh(docs, 1, /"n".*The table computes it/s);
+    const mended = await folder.sh(`${docs} --write 'unknown_fields: ignore'`);
     assert(!mended.stderr.includes("Warning"), mended.stderr);
     const [doc] = await server.sql`select doc ->> 'a' as a from docs`;
     assertEquals(doc, { a: "7" });

@@ -14,6 +14,7 @@ import { Code, ConveyorError } from "../../../lib/base/errors.ts";
 import { postgresSinkCopyRowsMin } from "../../../lib/builtin/postgres/limits.ts";
 import { postgresDialect } from "../../../lib/builtin/postgres/query/session.ts";
 import { copyIn } from "../../../lib/builtin/postgres/wire/copy_in.ts";
+import { JsonNulls } from "../../../lib/sql/json_nulls.ts";
 import { RowBuffer } from "../../../lib/sql/query/row_buffer.ts";
 import { optionsOf, stageOf } from "../../fixtures/drivers/direct_stage.ts";
 import { assertTrips } from "../../fixtures/net/link.ts";
@@ -169,7 +170,7 @@ testOrSkip(
           postgresDialect(options, stageOf().log).open(),
           (it) => it.close(),
         );
-        const rows = new RowBuffer(new Uint8Array(0), false);
+        const rows = new RowBuffer(new Uint8Array(0), false, new JsonNulls());
         const trips = await statementTrips(link, async () => {
           await session.describe();
           await session.select("");

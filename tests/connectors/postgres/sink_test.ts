@@ -38,6 +38,7 @@ testOrSkip(postgresMissing, "postgres sink", async (t) => {
       await using sink = await open({
         table: "orders",
         on_conflict: "nothing",
+        unknown_fields: "ignore",
       });
       const records = [
         '{"id":1,"tags":["a"],"doc":[1],"twice":0,"other":true}',

@@ -182,8 +182,8 @@ for (const flavor of flavors) {
         },
       );
       assertMatch(report, /0000-00-00.*odd.a.day.*0000-00-00.*odd.b.day/);
-      // MariaDB's JSON is a text, which stays as it is.
-      assertEquals(/null of JSON.*odd.b.doc/.test(report), flavor === "mysql");
+      using odd = new DatabaseSync(`${folder.path}/odd.db`);
+      assertEquals(odd.prepare("select doc from b").get()!.doc, "null");
     });
 
     await t.step("blocks stand for the same records", async () => {

@@ -127,8 +127,8 @@ const situations: Record<string, Situation> = {
     assertEquals(await server.count("d.Order Lines"), 2);
     const stores = from({ snapshot: ["shop.stores"] });
     assertMatch(
-      await copy(folder, stores, into(server, "d"), 1),
-      /^(?=.*adds to the rows).*Table ..shop.stores..: .*duplicate key/,
+      await copy(folder, stores, into(server, "d"), 78),
+      /stores.* has rows already/,
     );
   },
 

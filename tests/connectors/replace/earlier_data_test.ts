@@ -1,8 +1,9 @@
-/** Goal: a run says if it adds to earlier rows, or if the rows before a cursor are missing. Method: `once` on SQLite. */
+/** Goal: a run is refused if it would repeat earlier rows, or if the rows before a cursor are missing. Method: `once` on SQLite. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { AdminClient } from "../../../lib/apply/admin_client.ts";
 import { CheckpointClient } from "../../../clients/checkpoint_client.ts";
 import { readPipelines } from "../../../lib/apply/pipeline_file.ts";
+import { LoopbackApi } from "../../fixtures/mocks/loopback_api.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
@@ -10,7 +11,7 @@ import { startSqlite } from "./databases.ts";
 
 const ofSink = (warning: string) => !warning.startsWith('Stage "read"');
 
-Deno.test("a second run says what it does to the target", async (t) => {
+Deno.test("a second run neither repeats nor lacks rows", async (t) => {
   await using db = await startSqlite();
   using folder = new OnceFolder();
   folder.write("in.csv", "id,v\n1,a\n2,b\n");
@@ -25,42 +26,98 @@ Deno.test("a second run says what it does to the target", async (t) => {
     ((await folder.once(flags)).warnings as string[]).filter(ofSink).join("\n");
   const count = async (table: string) =>
     Number(await db.rows(`select count(*) from ${table}`));
-  const follow = async (warning: string) => {
-    const ended = await folder.shell(warning.split(": conveyor ")[1]!);
+  const refusal = async (flags = "") => {
+    const { code, stderr } = await folder.run(`once p.yaml ${flags}`.trim());
+    assertEquals(code, 78, stderr);
+    return stderr;
+  };
+  const follow = async (text: string) => {
+    const ended = await folder.shell(
+      /: conveyor (.*--data-dir .*)/.exec(text)![1]!,
+    );
     assertEquals(ended.code, 0, ended.stderr);
   };
 
-  await t.step("without a cursor, it adds rows", async () => {
-    folder.pipeline({ read: csv(), out: table("a") });
-    assertEquals(await said(), "");
-    assertMatch(await said(), /^Stage "out" adds to the rows/);
-    folder.pipeline({ read: csv(), out: table("a", { require_empty: false }) });
-    assertEquals([await said(), await count("a")], ["", 6]);
-    folder.pipeline({ read: csv(), out: table("a", { require_empty: true }) });
-    const { code, stderr } = await folder.run("once p.yaml");
-    assertMatch(stderr, /"a" has rows already/);
-    assertEquals([code, await count("a")], [78, 6]);
-    folder.pipeline({ read: csv(), out: table("b", upsert) });
-    assertEquals([await said(), await said()], ["", ""]);
-  });
+  await t.step(
+    "without a cursor, it adds rows only if it is asked to",
+    async () => {
+      folder.pipeline({ read: csv(), out: table("a") });
+      assertEquals(await said(), "");
+      assertMatch(
+        await refusal(),
+        /"out" has rows already.*require_empty: false/,
+      );
+      assertMatch(await refusal("--data-dir a"), /has rows already/);
+      folder.pipeline({
+        read: csv(),
+        out: table("a", { require_empty: false }),
+      });
+      assertEquals([await said(), await count("a")], ["", 4]);
+      folder.pipeline({
+        read: csv(),
+        out: table("a", { require_empty: true }),
+      });
+      const { code, stderr } = await folder.run("once p.yaml");
+      assertMatch(stderr, /"a" has rows already/);
+      assertEquals([code, await count("a")], [78, 4]);
+      folder.pipeline({ read: csv(), out: table("b", upsert) });
+      assertEquals([await said(), await said()], ["", ""]);
+    },
+  );
 
   const query = { query: "select * from b", cursor: "id", key: ["id"] };
   const rows = { connector: { sqlite: { ...db.options, ...query } } };
   for (const [name, read] of Object.entries({ csv: csv(), rows })) {
     await t.step(`the target changes behind a cursor of ${name}`, async () => {
       const flags = `--data-dir ${name}`,
-        lacks = /^[^\n]*lacks the earlier[^\n]*$/;
+        lacks = /lacks the earlier/;
       folder.pipeline({ read, out: table(name + 1, upsert) });
       assertEquals([await said(flags), await said(flags)], ["", ""]);
       await db.run(`drop table ${name}1`);
-      const warning = await said(flags);
-      assertMatch(warning, lacks);
-      await follow(warning);
+      const text = await refusal(flags);
+      assertMatch(text, lacks);
+      await follow(text);
       assertEquals([await said(flags), await count(name + 1)], ["", 2]);
       folder.pipeline({ read, out: table(name + 2, upsert) });
-      assertMatch(await said(flags), lacks);
+      assertMatch(await refusal(flags), lacks);
     });
   }
+
+  await t.step("a nightly job with new files is not refused", async () => {
+    const path = `${folder.path}/inbox`;
+    Deno.mkdirSync(path);
+    const files = (more = {}) => ({
+      connector: { file: { path: `${path}/*.csv`, ...more } },
+    });
+    folder.pipeline({ read: files(), out: table("nightly") });
+    await said("--data-dir nightly");
+    await db.run(
+      "create table if not exists nightly (id int); insert into nightly values (0)",
+    );
+    for (const id of [1, 2]) {
+      folder.write(`inbox/${id}.csv`, `id\n${id}\n`);
+      assertEquals([await said("--data-dir nightly"), await count("nightly")], [
+        "",
+        id + 1,
+      ]);
+    }
+    const when_done = { delete: true, after: "0s" };
+    folder.pipeline({ read: files({ when_done }), out: table("nightly") });
+    await said("--data-dir queue");
+    await db.run("delete from nightly");
+    folder.write("inbox/3.csv", "id\n3\n");
+    await said("--data-dir queue");
+    assertEquals(await count("nightly"), 1);
+  });
+
+  await t.step("a download has no cursor", async () => {
+    await using api = new LoopbackApi(() => new Response("id\n1\n"));
+    const read = { connector: { file: { path: `${api.url}/a.csv` } } };
+    folder.pipeline({ read, out: table("fetched") });
+    await said("--data-dir fetched");
+    assertMatch(await refusal("--data-dir fetched"), /has rows already/);
+    assertEquals(await count("fetched"), 1);
+  });
 
   await t.step("the query gets a column behind its cursor", async () => {
     const read = { sqlite: { ...rows.connector.sqlite, overlap: 0 } };

@@ -169,7 +169,7 @@ Deno.test("sqlite sink runs the file of its page, and stays in the granted folde
 Deno.test("sqlite sink finds the columns of long runs of records with other names", async () => {
   using file = new SqliteFile();
   file.exec("create table t (a text, b text)");
-  await using sink = await open(file);
+  await using sink = await open(file, { unknown_fields: "ignore" });
   const shapes = [
     (n: number) => `{"a":"a${n}","b":"b${n}"}`,
     (n: number) => `{"b":"b${n}","a":"a${n}"}`,

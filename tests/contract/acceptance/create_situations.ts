@@ -106,7 +106,7 @@ function push(trial: Trial, ...rows: readonly Row[]): Promise<void> {
 
 /** Other options give the stage a new driver, which knows only what the table shows. */
 async function restart(trial: Trial, options: object): Promise<void> {
-  await trial.apply({ ...options, unknown_fields: "warn" }, out);
+  await trial.apply({ ...options, keep_types: false }, out);
 }
 
 function logged(trial: Trial, words: RegExp): Promise<void> {

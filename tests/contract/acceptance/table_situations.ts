@@ -12,14 +12,15 @@ const out = { batch: { linger: "20ms" } };
 export const tableSituations = {
   /** A field finds its column in any case, unless a second field could be meant. */
   async "case of fields"(trial, { options, read }): Promise<void> {
-    await trial.apply({ ...options, unknown_fields: "warn" }, out);
+    await trial.apply(options, out);
     await push(trial, '{"N":1,"Price":1.25}', '{"n":2,"Price":1,"PRICE":2}');
-    assertEquals(await read(), ["1 1.25", "2 null"]);
-    await assertWarned(trial, "unknown_field", 2, /no column.*PRICE/);
+    assertEquals(await read(), ["1 1.25"]);
+    const [letter] = await trial.takeDeadLetters();
+    assertMatch(letter!.errorMessage, /"Price" has no column/);
   },
 
   async "unknown fields"(trial, { options, read }): Promise<void> {
-    for (const [n, rule] of ["ignore", "dead_letter", "warn"].entries()) {
+    for (const [n, rule] of ["ignore", "dead_letter", undefined].entries()) {
       await trial.apply({ ...options, unknown_fields: rule }, out);
       await push(trial, `{"n":${n},"colour":"red"}`, `{"n":${n},"price":1.25}`);
     }
@@ -28,12 +29,12 @@ export const tableSituations = {
       "0 null",
       "1 1.25",
       "2 1.25",
-      "2 null",
     ]);
     const letters = await trial.takeDeadLetters();
-    assertEquals(letters.length, 1);
-    assertMatch(letters[0]!.errorMessage, /"colour" has no column/);
-    await assertWarned(trial, "unknown_field", 1, /no column.*colour/);
+    assertEquals(letters.length, 2);
+    for (const { errorMessage } of letters) {
+      assertMatch(errorMessage, /"colour" has no column/);
+    }
   },
 
   async "path that no record has"(trial, { options }): Promise<void> {

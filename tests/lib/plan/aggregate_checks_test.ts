@@ -10,7 +10,8 @@ import {
 
 function totals(aggregate = "", more = "table: t"): string {
   const values = aggregate.includes("values") ? "" : "values: { n: count }, ";
-  return `connector: { sqlite: { path: a.db, ${more}, aggregate: { ${values}${aggregate} } } }`;
+  const id = /\bid:/.test(aggregate) ? "" : "id: idempotency_key, ";
+  return `connector: { sqlite: { path: a.db, ${more}, aggregate: { ${id}${values}${aggregate} } } }`;
 }
 
 function faultsOf(read: string, sum: string): string {
@@ -58,39 +59,21 @@ Deno.test("wrong options name their rule and the way out", () => {
   assertStringIncludes(faultsOf(generated, named), "no placeholder");
 });
 
-Deno.test("a source that renews its keys needs an id", () => {
-  const sources = [
-    postgres("query: select 1"),
-    postgres("query: select 1, cursor: at, key: [id]"),
-    postgres("tables: [orders], existing_rows: true"),
-    'function: { code: "export default () => []", every: 1m }',
-  ];
-  for (const source of sources) {
-    assertStringIncludes(faultsOf(source, totals()), 'count twice. Set "id"');
-    assertEquals(faultsOf(source, totals("id: json.id")), "");
-  }
-  assertEquals(faultsOf(postgres("tables: [orders]"), totals()), "");
+Deno.test("totals need an id", () => {
+  const sum = totals().replace("id: idempotency_key, ", "");
+  assertStringIncludes(faultsOf(generated, sum), "aggregate.id is missing");
+  assertEquals(
+    faultsOf(postgres("query: select 1"), totals("id: json.id")),
+    "",
+  );
 });
 
-Deno.test("the warnings end when their advice is taken", () => {
+Deno.test("the warning of the ledger ends when its advice is taken", () => {
   const closing = "window: { size: 1m, time: json.at, close_after: 1h }";
-  const warnings = (read: string, aggregate: string) =>
-    planFrom({ read, sum: totals(aggregate) }).warnings.join();
-  assertStringIncludes(warnings(generated, ""), "grows for good");
-  const risks = [
-    ["connector: { file: { path: a.jsonl } }", "an edit"],
-    ['connector: { http: { listen: "127.0.0.1:1" } }', "a retry"],
-    ["source: shop", "its producer"],
-    [generated, "its producer"],
-  ] as const;
-  for (const [read, risk] of risks) {
-    assertStringIncludes(
-      warnings(read, closing),
-      `counts an event twice after ${risk}`,
-    );
-    assertEquals(warnings(read, `${closing}, id: idempotency_key`), "");
-    assertEquals(warnings(read, `${closing}, id: json.id`), "");
-  }
+  const warnings = (aggregate: string) =>
+    planFrom({ read: generated, sum: totals(aggregate) }).warnings.join();
+  assertStringIncludes(warnings(""), "grows for good");
+  assertEquals(warnings(closing), "");
 });
 
 Deno.test("the origins of keys keep their stored form", () => {

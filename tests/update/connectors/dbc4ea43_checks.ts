@@ -16,7 +16,12 @@ import type { Update, UpdateChecks } from "./update_checks.ts";
 export async function totalChecks(update: Update): Promise<UpdateChecks> {
   const checks = await unaryChecks(update);
   const { routers, database: { sql, url }, applyLine } = update;
-  const postgres = { url, table: "totals", create: true, aggregate };
+  const postgres = {
+    url,
+    table: "totals",
+    create: true,
+    aggregate: { ...aggregate, id: "idempotency_key" },
+  };
   await applyLine("totals", [{ source: "totals" }, {
     connector: { postgres },
     on_error: "block",

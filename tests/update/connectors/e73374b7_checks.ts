@@ -1,6 +1,6 @@
 /**
  * The update from release e73374b7 has the checks of a257a774. After each restart, each router also takes a
- * unary `Push`, and misses a column that only the release has seen.
+ * unary `Push`, and lists the values that the release has left out.
  */
 import { assertEquals } from "@std/assert";
 import { AdminClient } from "@conveyor/grpc";
@@ -19,11 +19,11 @@ export async function unaryChecks(update: Update): Promise<UpdateChecks> {
   }]);
   const pushed: number[] = [];
 
-  async function pushToEach(): Promise<void> {
+  async function pushToEach(note?: string): Promise<void> {
     for (const router of routers.urls) {
       await using caller = await eventCaller(router);
       const n = pushed.length;
-      await caller.push({ text: JSON.stringify({ n, note: "a" }) });
+      await caller.push({ text: JSON.stringify({ n, note }) });
       pushed.push(n);
     }
   }
@@ -33,9 +33,9 @@ export async function unaryChecks(update: Update): Promise<UpdateChecks> {
 
     async atStart() {
       await checks.atStart?.();
-      await pushToEach();
+      await pushToEach("a");
       await sql`alter table unary_events drop note`;
-      await pushToEach();
+      await pushToEach("a");
     },
 
     async atEachStep() {

@@ -11,9 +11,16 @@ export interface Step {
 }
 
 function firstNight({ name, runs }: Case): Step[] {
-  return runs.map(({ command = "once p.yaml", ...sources }, at) => (
-    { label: `${name} ${at + 1}`, command, sources }
-  ));
+  let pipeline: Sources[string] = "";
+  return runs.map(({ command, ...sources }, at) => {
+    const isRepeat = !command && !sources["p.yaml"];
+    pipeline = sources["p.yaml"] ?? pipeline;
+    return {
+      label: `${name} ${at + 1}`,
+      command: command ?? "once p.yaml",
+      sources: { ...sources, ...isRepeat && { "p.yaml": adding(pipeline) } },
+    };
+  });
 }
 
 /** Runs with the same words and the same pipeline are one command. */
@@ -28,8 +35,21 @@ export function bothNights(given: Case): Step[] {
     second.getOrInsert(`${command} ${pipeline}`, {
       label: `${label} again`,
       command,
-      sources: { ...second.size === 0 && migration, "p.yaml": pipeline },
+      sources: {
+        ...second.size === 0 && migration,
+        "p.yaml": adding(pipeline),
+      },
     });
   }
   return [...first, ...second.values()];
+}
+
+/** A sink that gets all input again must say that it adds to its rows. The last release knows that option too. */
+function adding(pipeline: Sources[string]): string {
+  return `${pipeline}`.split("\n").map((line) =>
+    /id: read\b|replace: true|require_empty/.test(line) ? line : line.replace(
+      /connector: \{ (file|sqlite|postgres): \{/,
+      "$& require_empty: false,",
+    )
+  ).join("\n");
 }

@@ -65,7 +65,7 @@ export function dialectOf(options: Options, log: Log): Dialect {
 
 const lockWaitTimeout = 1205;
 const jsonNullWarning =
-  "The column has a null of JSON, which a sink stores as NULL. To keep them apart, select it with cast(… as char)";
+  "The column has a null of JSON, which only a table can tell from NULL. To keep them apart, select it with cast(… as char)";
 
 class Session implements QuerySession {
   readonly #connection: Connection;
@@ -239,11 +239,15 @@ class Session implements QuerySession {
   }
 
   /** A value that a record cannot have becomes null. */
-  #json(column: ResultColumn, value: Buffer): string {
+  #json(
+    column: ResultColumn,
+    value: Buffer,
+    { jsonNulls }: RowWriter | LineWriter,
+  ): string {
     const json = column.json(value);
     const warning = isZeroDate(column, json)
       ? zeroDateWarning
-      : json === "null" && jsonNullWarning;
+      : json === "null" && !jsonNulls.add(column.name) && jsonNullWarning;
     if (warning) this.warnOnce(warning, this.#prefix + column.name);
     return warning ? "null" : json;
   }
@@ -252,9 +256,9 @@ class Session implements QuerySession {
   lines(): TableLines | undefined {
     if (this.#taken < mysqlBlockRowsMin) return undefined;
     const columns = this.#columns.map(lineColumnOf);
-    const jsonOf = (n: number, value: Buffer) =>
-      this.#json(this.#columns[n]!, value);
     const fetch = async (out: LineWriter) => {
+      const jsonOf = (n: number, value: Buffer) =>
+        this.#json(this.#columns[n]!, value, out);
       const rows = await this.#take();
       for (const row of rows) writeLine(out, columns, row, jsonOf);
       return rows.length > 0;
@@ -273,7 +277,7 @@ class Session implements QuerySession {
       const members = columns.map((column, n) => {
         const value = row[n];
         if (n === cursor) out.cursors.text(value ? column.json(value) : "null");
-        return labels[n] + (value ? this.#json(column, value) : "null");
+        return labels[n] + (value ? this.#json(column, value, out) : "null");
       });
       out.batch.payload.text(`{${members}}`);
       if (key) out.batch.key.text(`{${key.map((n) => members[n])}}`);

@@ -1,8 +1,8 @@
 /** Lets `create: true` create a missing database, be it that of the URL or that of a table. */
-import { messageOf } from "../../../base/errors.ts";
 import type { SinkDriver } from "../../../connector/contract.ts";
 import { quoted, withConnection } from "../connection.ts";
 import type { SinkOptions } from "../definition.ts";
+import { isServerError, noSuchDatabase } from "../faults.ts";
 
 export function withDatabases(
   driver: SinkDriver<SinkOptions>,
@@ -44,11 +44,13 @@ export function withDatabases(
   };
 }
 
+/** Only the server's own message names the database, in quotes in each of its languages. */
 function missingIn(
   error: unknown,
   { create }: SinkOptions,
 ): string | undefined {
-  return create
-    ? /'(.+)'.* \(error 1049\)$/.exec(messageOf(error))?.[1]
+  const { cause } = Object(error);
+  return create && isServerError(cause) && cause.errno === noSuchDatabase
+    ? /'(.+)'/.exec(cause.message)?.[1]
     : undefined;
 }

@@ -3,6 +3,7 @@
  * values, so these are refused here.
  */
 import { Code, ConveyorError, quote } from "../../../base/errors.ts";
+import { utcMinute } from "../../../sql/times.ts";
 
 export type Literal = (json: string) => string;
 
@@ -125,9 +126,6 @@ function timeOf(text: string, toUtc: boolean): string | false {
   const isUtc = zone === "Z" ||
     /^.[0:]+$/.test(zone) && certainMinute.test(local);
   if (isUtc || !toUtc) return `'${local}${seconds}'`;
-  const minutes = zone.length > 3 ? zone.slice(-2) : "00";
-  const utc = new Date(`${local}${zone.slice(0, 3)}:${minutes}`).toJSON();
-  return new Date(`${local}Z`).toJSON()?.startsWith(local) && utc
-    ? `'${utc.slice(0, 16)}${seconds}'`
-    : false;
+  const utc = utcMinute(local, zone);
+  return utc !== undefined && `'${utc}${seconds}'`;
 }

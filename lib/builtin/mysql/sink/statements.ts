@@ -107,10 +107,10 @@ function valuesOf(
         start,
         Math.abs(end),
       );
-      const value = json === "null" ? json : column.literal(json);
+      const value = start === 0 ? json : column.literal(json);
       // The server could store the current time in place of this NULL.
       if (
-        json === "null" && table.isFollowed && column.isNotNull &&
+        start === 0 && table.isFollowed && column.isNotNull &&
         column.type.startsWith("timestamp")
       ) {
         throw new ConveyorError(

@@ -82,7 +82,9 @@ export async function readCatalog(
   ).catch((error) => {
     if (error.errno === noSuchTable) return [];
     if (!wrongNames.includes(error.errno)) throw error;
-    throw new WrongTarget(tableMisfit(options, wordsOf(error)).message);
+    throw new WrongTarget(tableMisfit(options, wordsOf(error)).message, {
+      cause: error,
+    });
   }) as [object[]?, Shown[]?, KeyPart[]?];
   if (!created) return undefined;
   const version = versionIn(created);

@@ -17,7 +17,7 @@ import {
 } from "../changes/row_json.ts";
 import type { ResultColumn } from "./result_stream.ts";
 
-/** A record cannot tell a null of JSON from NULL, nor the padding of `character` from spaces. */
+/** A file cannot tell a null of JSON from NULL, nor a record the padding of `character` from spaces. */
 export type Change = "null" | "padding";
 
 const typeId = { json: 114, character: 1042, timestamptz: 1184, numeric: 1700 };
@@ -124,15 +124,15 @@ export class ResultRows {
     writeRow(out.batch.payload, view, this.#all, tuple);
     if (this.#key) writeRow(out.batch.key, view, this.#key, tuple);
     if (cursor) writeCell(out.cursors, cursor.type, view, tuple[cursor.index]!);
-    out.end();
     for (let n = 0; n < this.#watched.length; n++) {
       const cell = tuple[n]!;
       if (cell === sqlNull || !this.#watched[n]) continue;
-      this.#hasChange(n, view, cell + 4, cell + 4 + view.getInt32(cell));
+      this.#hasChange(out, n, view, cell + 4, cell + 4 + view.getInt32(cell));
     }
+    out.end();
   }
 
-  /** A null of JSON becomes NULL, which gives the same record. With white space around it, it cannot. */
+  /** A null of JSON becomes NULL, which gives the same payload. With white space around it, it cannot. */
   writeLine(out: LineWriter, view: DataView, start: number, end: number): void {
     const watched = this.#watched, { lines } = out;
     let copied = start;
@@ -140,35 +140,41 @@ export class ResultRows {
       const cell = at;
       while (at < end - 1 && view.getUint8(at) !== char.tab) at++;
       if (!watched[n]) continue;
-      const hasChange = this.#hasChange(n, view, cell, at);
-      if (watched[n] !== "null") continue;
-      if (hasChange && at - cell === 4) {
+      const hasChange = this.#hasChange(out, n, view, cell, at);
+      if (!hasChange || watched[n] !== "null") continue;
+      if (at - cell === 4) {
         lines.range(view, copied, cell).text("\\N");
         copied = at;
-      } else out.isDoubtful ||= isSpacedNull(view, cell, at);
+      } else out.isDoubtful = true;
     }
     lines.range(view, copied, end);
     out.end();
   }
 
-  /** Reports the change of a watched cell. Of all JSON values, only null begins with "n". */
-  #hasChange(n: number, view: DataView, start: number, end: number): boolean {
-    const change = this.#watched[n]!;
-    const hasChange = end > start &&
-      (change === "null"
-        ? view.getUint8(start) === char.n
-        : view.getUint8(end - 1) === char.space);
-    if (hasChange) this.#onChange(this.#all[n]!.name, change);
+  /** Reports the change of a watched cell. */
+  #hasChange(
+    { jsonNulls }: RowWriter | LineWriter,
+    n: number,
+    view: DataView,
+    start: number,
+    end: number,
+  ): boolean {
+    const change = this.#watched[n]!, { name } = this.#all[n]!;
+    const hasChange = change === "null"
+      ? isJsonNull(view, start, end)
+      : end > start && view.getUint8(end - 1) === char.space;
+    const isKept = hasChange && change === "null" && jsonNulls.add(name);
+    if (hasChange && !isKept) this.#onChange(name, change);
     return hasChange;
   }
 }
 
-/** Skips spaces, and the escapes of other white space. */
-function isSpacedNull(view: DataView, start: number, end: number): boolean {
+/** Of all JSON values, only null begins with "n". Skips white space, and its escapes in a line. */
+function isJsonNull(view: DataView, start: number, end: number): boolean {
   for (let at = start; at < end; at++) {
     const byte = view.getUint8(at);
     if (byte === char.backslash) at++;
-    else if (byte !== char.space) return byte === char.n;
+    else if (byte > char.space) return byte === char.n;
   }
   return false;
 }

@@ -44,7 +44,8 @@ type Options = ServerOptions & QueryOptions;
 type OnChange = (column: string, change: Change, table?: ListedTable) => void;
 
 const changeTexts: Record<Change, string> = {
-  null: "a null of JSON, which a sink stores as NULL. To keep them apart",
+  null:
+    "a null of JSON, which only a table can tell from NULL. To keep them apart",
   padding:
     "the padding of its type, which a sink stores as spaces. To remove it",
 };

@@ -2,6 +2,7 @@
 import { keyMark } from "../../../sql/definitions/rules.ts";
 import type { Reference } from "../../../sql/replace/swap_steps.ts";
 import { type Sql, textParameter } from "../database.ts";
+import { type ColumnSequence, sequenceSql } from "../sink/sequences.ts";
 
 export interface Relation {
   /** Quoted for SQL. */
@@ -32,6 +33,7 @@ export interface RelationColumn {
   /** True if each new row gets another value by default, as from a sequence, and NULL is no value. */
   readonly isAutomatic: boolean;
   readonly isAlwaysIdentity: boolean;
+  readonly sequence: ColumnSequence | null;
   readonly isInView: boolean;
   /** Describes an object that needs the type of the column. A plain index or key takes any type. */
   readonly user: string | null;
@@ -72,6 +74,7 @@ const relationSql = `
           select from pg_attrdef, regexp_matches(adbin::text, ':funcid ([0-9]+)', 'g') called, pg_proc p
           where adrelid = c.oid and adnum = attnum and p.oid = called[1]::oid and provolatile = 'v'),
         'isAlwaysIdentity', attidentity = 'a',
+        'sequence', ${sequenceSql},
         'user', (
           select min(pg_describe_object(classid, objid, objsubid)) from pg_depend
           where refclassid = 'pg_class'::regclass and refobjid = c.oid and refobjsubid = attnum

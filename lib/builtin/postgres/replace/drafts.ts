@@ -9,6 +9,7 @@ import type { Log } from "../../../base/log.ts";
 import { pause } from "../../../base/pause.ts";
 import { answerOf } from "../../../connector/connection/session_writer.ts";
 import type { Draft } from "../../../connector/contract.ts";
+import { identifier } from "../../../sql/clauses.ts";
 import {
   type Drafts,
   lostDraft,
@@ -23,6 +24,7 @@ import {
 import type { TableOptions } from "../../../sql/options.ts";
 import type { DraftedTable } from "../../../sql/replace/swap_steps.ts";
 import { printSettings } from "../sink/column_types.ts";
+import { type Move, moveForDraft, moveSequences } from "../sink/sequences.ts";
 import { copyIn } from "../wire/copy_in.ts";
 import {
   connect,
@@ -175,14 +177,16 @@ class PostgresDrafts implements OpenDrafts {
       if (keys.length > 0) {
         await sql.unsafe(keys.map(({ drop }) => drop).join(";")).simple();
       }
+      const { tables, moves } = await this.#lockedTables(others);
       emptied = await swapRows(
-        await this.#lockedTables(others),
+        tables,
         (text, input) =>
           input
             ? copyIn(sql, text, this.#piecesOf(input)).then(() => [])
             : sql.unsafe(text),
         "overriding system value",
       );
+      await moveSequences(sql, moves);
       await sql.unsafe(
         [
           "set constraints all immediate",
@@ -277,14 +281,27 @@ class PostgresDrafts implements OpenDrafts {
   }
 
   /** Other writers wait from here on, and readers do not. */
-  async #lockedTables(all: readonly Draft[]): Promise<DraftedTable[]> {
-    if (all.length === 0) return [];
+  async #lockedTables(
+    all: readonly Draft[],
+  ): Promise<{ tables: DraftedTable[]; moves: Move[] }> {
+    if (all.length === 0) return { tables: [], moves: [] };
     const relations = (part: "table" | "name") =>
       Promise.all(all.map((draft) => this.#relation(draft[part])));
     const names = (await relations("table")).map(({ name }) => name);
     await this.#held.unsafe(`lock table ${names} in share row exclusive mode`);
     const tables = await relations("table"), drafts = await relations("name");
-    return all.map((draft, n) => draftedTable(tables[n]!, drafts[n]!, draft));
+    return {
+      tables: all.map((draft, n) =>
+        draftedTable(tables[n]!, drafts[n]!, draft)
+      ),
+      moves: tables.flatMap(({ name: table, columns }, n) =>
+        columns.flatMap(({ name, sequence }) =>
+          sequence
+            ? moveForDraft(sequence, identifier(name), table, drafts[n]!.name)
+            : []
+        )
+      ),
+    };
   }
 
   /** The rows of a query as COPY writes them. The held connection cannot read while it writes. */

@@ -41,6 +41,7 @@ import {
 import { connectionsOf, type PooledClient } from "../pool.ts";
 import { copyIn } from "../wire/copy_in.ts";
 import { linesFor } from "./array_cells.ts";
+import { moveSequences, movesForLines } from "./sequences.ts";
 import type { Column, PostgresColumn } from "./table.ts";
 import { openingOf, versionOf } from "./transaction.ts";
 
@@ -163,6 +164,7 @@ async function commit(
         if (found!.version !== table.version) throw new TableChanged();
       },
     );
+    await moveSequences(sql, movesForLines(columns, part));
     if (await before) throw new Error("An earlier part has failed");
     await call.checkLease?.();
     call.signal.throwIfAborted();

@@ -66,6 +66,10 @@ export class BatchCopy {
     }
   }
 
+  get parts(): readonly { rows: Rows; indexes: readonly number[] }[] {
+    return this.slices.map((rows) => ({ rows, indexes: rows.accepted }));
+  }
+
   get refusals(): (readonly [number, Error])[] {
     return this.slices.flatMap(({ refusals }, n) =>
       Array.from(refusals, ([i, why]) => [n * sliceRows + i, why] as const)
@@ -149,7 +153,7 @@ function writeLine(
     const view = signedEnd < 0 ? made.view : batch.view;
     const first = end === 0 ? char.n : view.getUint8(start);
     const quotes = first === char.quote ? 1 : 0;
-    if (first === char.n) out.byte(char.backslash).byte(0x4e).byte(tab);
+    if (start === 0) out.byte(char.backslash).byte(0x4e).byte(tab);
     else if (
       isJson || first === char.object || first === char.array ||
       hasEscapes && hasEscape(view, start, end)

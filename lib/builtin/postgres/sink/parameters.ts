@@ -51,7 +51,7 @@ function parameterOf(
       const text = fieldJson(json, start, end) as string;
       if (marks.test(text) || !text.isWellFormed()) return undefined;
       out.text(text).byte(separator);
-    } else if (first === char.n) out.byte(nullMark).byte(separator);
+    } else if (start === 0) out.byte(nullMark).byte(separator);
     else {
       out.reserve(end - start + 1);
       const at = copyRange(

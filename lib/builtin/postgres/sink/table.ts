@@ -25,6 +25,7 @@ import {
 } from "./column_types.ts";
 import { lockTimeoutOf, type Sql, textParameter } from "../database.ts";
 import type { SinkOptions } from "../definition.ts";
+import { type ColumnSequence, sequenceSql } from "./sequences.ts";
 
 export type Rows = AnyRows<PostgresColumn>;
 export type Table = Rows["table"];
@@ -66,6 +67,7 @@ interface CatalogColumn {
   readonly mayCopy: boolean;
   readonly isIdentity: boolean;
   readonly isAlwaysIdentity: boolean;
+  readonly sequence: ColumnSequence | null;
   readonly comment: string | null;
   /** True if COPY does the same as INSERT: for a table without rules and row security. */
   readonly takesCopy: boolean;
@@ -215,6 +217,7 @@ async function catalogEntry(
             and has_column_privilege(c.oid, attnum, 'insert'),
           'isIdentity', attidentity <> '',
           'isAlwaysIdentity', attidentity = 'a',
+          'sequence', ${sequenceSql},
           'takesCopy', relkind in ('r', 'p') and not relhasrules and not relrowsecurity,
           'showsOrder', exists(
               select from pg_trigger

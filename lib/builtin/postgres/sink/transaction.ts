@@ -11,6 +11,7 @@ import {
 import type { BatchCopy } from "./copied_rows.ts";
 import { argumentOf, insertOf, type Parameter } from "./inserts.ts";
 import { parametersOf } from "./parameters.ts";
+import { drawsIds, moveSequences, movesOf } from "./sequences.ts";
 import { type PostgresColumn, type Table, versionSql } from "./table.ts";
 
 type Query = ReturnType<Sql["unsafe"]>;
@@ -45,9 +46,17 @@ export async function commit(
   using sql = await client.reserve();
   let added: number;
   try {
+    const begin = openingOf(sql, call);
+    const moves = copy ? [] : movesOf(parts);
+    // A row without an id must not draw the id of another row.
+    const movesFirst = moves.length > 0 && parts.some(drawsIds);
+    if (movesFirst) {
+      await sql.batch(begin.splice(0));
+      await moveSequences(sql, moves.splice(0));
+    }
     // After an INSERT the transaction has the table's lock, so no change can follow the version.
     const opening = sql.batch([
-      ...openingOf(sql, call),
+      ...begin,
       ...queriesOf(
         client,
         parts,
@@ -55,7 +64,8 @@ export async function commit(
           insertOf(each, table, allRowsAreNew ? "error" : table.onConflict),
       ),
       ...parts.map(({ rows }) => versionOf(sql, rows.table)),
-    ]).then(([, , ...results]) => {
+    ]).then((all) => {
+      const results = all.slice(begin.length);
       for (const [n, [found]] of results.splice(-parts.length).entries()) {
         const { rows, indexes } = parts[n]!;
         if (found!.version !== rows.table.version) {
@@ -64,11 +74,15 @@ export async function commit(
       }
       return results.reduce((sum, { count }) => sum + count, 0);
     });
-    const copying = copy?.run(sql, opening);
-    await Promise.allSettled([opening, copying]);
+    const rest = copy
+      ? copy.run(sql, opening).then(() =>
+        moveSequences(sql, movesOf(copy.parts))
+      )
+      : moveSequences(sql, moves);
+    await Promise.allSettled([opening, rest]);
     added = await opening;
     freeParameters(client);
-    await copying;
+    await rest;
     // The rows are locked by now. If the lease ends before the commit, the next owner waits for it.
     if (call.checkLease) await call.checkLease();
   } catch (error) {

@@ -2,10 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { nextTurn } from "../../../../lib/base/pause.ts";
 import type { Omission } from "../../../../lib/base/problem.ts";
-import { warnedNamesMax } from "../../../../lib/connector/limits.ts";
 import { Omissions } from "../../../../lib/hosting/stages/omissions.ts";
-import { VanishedColumns } from "../../../../lib/sql/vanished_columns.ts";
-import { stageOf } from "../../../fixtures/drivers/direct_stage.ts";
 import { NotedMachine } from "../../../fixtures/state/noted_machine.ts";
 
 const stage = { pipelineId: "orders", stageId: "in" };
@@ -56,7 +53,9 @@ Deno.test("another router knows a lasting omission, and can end it", async () =>
   const first = new Router();
   await first.note("lost_buffer");
   await first.note("replaced_target", { part: "index" });
-  for (const part of ["a", "b"]) await first.note("vanished_column", { part });
+  for (const part of ["a", "b"]) {
+    await first.note("new_query_columns", { part });
+  }
   const next = new Router(first.cluster);
   await next.openAfter(dayMinutes);
   await next.pass();
@@ -64,7 +63,7 @@ Deno.test("another router knows a lasting omission, and can end it", async () =>
   assertEquals(await next.openAfter(dayMinutes), ["index", "a", "b"]);
   assertEquals(first.cluster.index, index);
   next.omissions.end(stage, "replaced_target");
-  await next.note("vanished_column", { part: "a", isOver: true });
+  await next.note("new_query_columns", { part: "a", isOver: true });
   assertEquals(await first.openAfter(0), ["b"]);
   first.cluster.edit();
   assertEquals(await first.openAfter(0), []);
@@ -88,16 +87,6 @@ Deno.test("unpublished tables store nothing in the cluster", async () => {
   assertEquals(router.cluster.index, index);
 });
 
-Deno.test("many complete tables do not hide an omission", async () => {
-  const router = new Router();
-  const kind = "vanished_column";
-  for (let table = 0; table < warnedNamesMax; table++) {
-    const end = { kind, part: `${table}`, isOver: true } as const;
-    router.omissions.note(router, stage, end, "");
-  }
-  assertEquals(await router.note(kind, { part: "a" }), ["a"]);
-});
-
 Deno.test("the last notes of a disabled pipeline open no problem", async () => {
   const router = new Router();
   router.cluster.run({ setPipelineEnabled: { pipelineId: "orders" } });
@@ -109,26 +98,4 @@ Deno.test("the problem of an archive lasts while its source cannot look", async 
   await router.note("compressed_file");
   assertEquals(await router.openAfter(dayMinutes), ["compressed_file"]);
   assertEquals(await router.note("compressed_file", { isOver: true }), []);
-});
-
-Deno.test("a vanished column is no omission once records lack its field", () => {
-  const time = new NotedMachine();
-  const sink = stageOf();
-  const columns = new VanishedColumns(sink, time.clock);
-  const table = {
-    name: "t",
-    names: ["id"],
-    matchesByName: true,
-    unknownFields: "warn",
-  } as const;
-  const writeAfter = (minutes: number, ...unknown: string[]) => {
-    time.atMs += minutes * 60_000;
-    columns.see(table, unknown);
-    return sink.omitted.at(-1);
-  };
-  columns.see({ ...table, names: ["id", "note"] });
-  assertEquals(writeAfter(0, "note"), "vanished_column");
-  assertEquals(writeAfter(0), "vanished_column");
-  assertEquals(writeAfter(dayMinutes), "vanished_column");
-  assertEquals(writeAfter(10), "end of vanished_column");
 });

@@ -4,7 +4,7 @@ import { openTotals } from "../../../connectors/aggregate/totals_sink.ts";
 import { startSqlite } from "../../../connectors/replace/databases.ts";
 import { bytesOf } from "../../../fixtures/drivers/direct_stage.ts";
 
-const byKey = { window: null, id: null };
+const byKey = { window: null, id: "idempotency_key" };
 
 Deno.test("a dead letter names the field, the rule and the value", async () => {
   await using db = await startSqlite();

@@ -44,7 +44,11 @@ async function send(db: Database, numbers: readonly number[]): Promise<void> {
     mean: "avg(json.total)",
     top: "max(json.total)",
   };
-  const ids = { keys: null, ids: "json.id", pairs: ["json.shop", "json.id"] };
+  const ids = {
+    keys: "idempotency_key",
+    ids: "json.id",
+    pairs: ["json.shop", "json.id"],
+  };
   for (const [table, id] of Object.entries(ids)) {
     await using sink = await openTotals(db, table, { id, values });
     assertEquals(new Set(await sink.write(records)), new Set(["ok"]));

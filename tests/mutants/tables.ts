@@ -1,0 +1,136 @@
+/** Bugs that let a table silently lose, change or repeat values. */
+import type { Mutant } from "./mutant.ts";
+
+const steps = "update/steps/tables";
+const values = "connectors/postgres/values";
+const stored = "stored/0e33c0539_tables";
+const clickHouse = "connectors/clickhouse/clickhouse";
+
+function mutant(
+  name: string,
+  job: string,
+  file: string,
+  from: string,
+  to: string,
+): Mutant {
+  return {
+    name: `tables: ${name}`,
+    job,
+    edits: [{ file: `lib/${file}`, from, to }],
+  };
+}
+
+export const tableMutants: readonly Mutant[] = [
+  mutant(
+    "a field without a column is dropped",
+    steps,
+    "sql/table.ts",
+    '(create ? "add" : "dead_letter")',
+    '(create ? "add" : "ignore")',
+  ),
+  mutant(
+    "a stored warn refuses records",
+    stored,
+    "sql/table.ts",
+    'return create ? "add" : "ignore"',
+    'return "dead_letter"',
+  ),
+  mutant(
+    "the server guesses the month",
+    values,
+    "sql/times.ts",
+    "if (hasTwoReadings(value))",
+    "if (false)",
+  ),
+  mutant(
+    "the server drops an offset",
+    values,
+    "sql/times.ts",
+    "if (utc !== undefined) return utc",
+    "if (utc !== undefined) return value",
+  ),
+  mutant(
+    "totals need no id",
+    steps,
+    "sql/aggregate/options.ts",
+    "if (faults.isStored) return",
+    "if (true) return",
+  ),
+  mutant(
+    "stored totals count an overwritten file again",
+    stored,
+    "builtin/file/second_reads.ts",
+    "if (!mustKeepKeys)",
+    "if (true)",
+  ),
+  mutant(
+    "a second run repeats its rows",
+    steps,
+    "once/earlier_data.ts",
+    "all.some(repeats)",
+    "false",
+  ),
+  mutant(
+    "a dropped table gets only the new rows",
+    steps,
+    "once/earlier_data.ts",
+    "await sink.hasData() === false",
+    "false",
+  ),
+  mutant(
+    "a sequence stays behind the ids of records",
+    values,
+    "builtin/postgres/sink/sequences.ts",
+    "parts.flatMap(movesOfPart)",
+    "[]",
+  ),
+  mutant(
+    "a sequence stays behind the ids of blocks",
+    steps,
+    "builtin/postgres/sink/copied_lines.ts",
+    "movesForLines(columns, part)",
+    "[]",
+  ),
+  mutant(
+    "a sequence stays behind after a replace",
+    steps,
+    "builtin/postgres/replace/drafts.ts",
+    "moveSequences(sql, moves)",
+    "moveSequences(sql, [])",
+  ),
+  mutant(
+    "a row draws the id of another row",
+    values,
+    "builtin/postgres/sink/transaction.ts",
+    "parts.some(drawsIds)",
+    "false",
+  ),
+  mutant(
+    "a null of JSON becomes NULL",
+    steps,
+    "sql/rows.ts",
+    "cells.setJsonNull(column, i)",
+    "cells.setNull(column, i)",
+  ),
+  mutant(
+    "the document of a cell becomes a string",
+    steps,
+    "sql/table_keeper.ts",
+    "rows.doubts.keys().some(isJsonColumn)",
+    "false",
+  ),
+  mutant(
+    "a name in capitals makes a second table",
+    steps,
+    "command/copy/existing_target.ts",
+    "withTable(plan, folded)",
+    "copy",
+  ),
+  mutant(
+    "ClickHouse stores 0 for null",
+    clickHouse,
+    "builtin/clickhouse/fits.ts",
+    "if (type === undefined) return;",
+    "return;",
+  ),
+];
