@@ -61,10 +61,7 @@ export function readerConflict(
   const pausing = changed.filter(({ pipelineId, enabled }) =>
     !enabled && before.pipelines.get(pipelineId)?.enabled
   );
-  // A new pipeline can always be added. The paused readers of its source then get a gap.
-  const enabled = changed.filter(({ pipelineId, enabled }) =>
-    enabled && before.pipelines.get(pipelineId)
-  );
+  const enabled = changed.filter(({ enabled }) => enabled);
   return pauseConflict(before, after, pausing) ??
     startConflict(before, after, enabled);
 }

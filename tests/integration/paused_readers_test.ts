@@ -129,7 +129,7 @@ test("a reader leaves at once, gets a gap for each pause, and holds nobody back"
   await load.assertWhole(["b", "c"]);
 });
 
-test("a reader is added freely, and counts only once it was enabled", async (site) => {
+test("a reader is added unless others wait, and counts only once it was enabled", async (site) => {
   const { load } = site;
   await load.apply([reader("a"), paused("x")]);
   await load.apply([{ ...paused("x"), name: "edited" }]);
@@ -144,8 +144,13 @@ test("a reader is added freely, and counts only once it was enabled", async (sit
   await load.run("disable", "a", "x", "y");
   await load.apply([paused("b")]);
   assertMatch(await command("enable", "b")(site), /"conveyor enable a b x y"/);
+  const told = await command("apply", "-f", load.file([reader("c")]))(site);
+  assertMatch(told, /Cannot start pipeline "c"/);
+  await load.run(...advised(told)[0]!);
   await load.apply([reader("c")]);
-  assertEquals(await gapsOf(site, "a"), ["pulled 1", "pushed 1"]);
+  await load.flowsTo(["c"]);
+  await load.assertWhole(["a"]);
+  assertEquals(await gapsOf(site, "a"), []);
 });
 
 test("a removed reader leaves, also a paused one", async (site) => {
