@@ -3,6 +3,7 @@
  * that may not run it, at two routers with a pipeline, dead letters, offsets and a snapshot.
  */
 import { assertEquals, assertMatch } from "@std/assert";
+import { SourceClient } from "@conveyor/grpc";
 import { type Role, roles } from "../../lib/net/access/roles.ts";
 import { LoopbackApi } from "../fixtures/mocks/loopback_api.ts";
 import { lines } from "../fixtures/net/command_roles.ts";
@@ -10,6 +11,7 @@ import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+import { numbers } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
 
 Deno.test("a command that is refused for its role changes nothing", (t) =>
@@ -53,7 +55,13 @@ Deno.test("a command that is refused for its role changes nothing", (t) =>
       return stdout;
     };
     await operate("apply -f p.json");
-    await operate("push in -f rows.jsonl");
+    {
+      const bearerToken = tokenOf("source");
+      await using source = await SourceClient.connect(cluster.urls[1]!, "in", {
+        bearerToken,
+      });
+      await source.push(numbers(2));
+    }
     await operate("backup create first");
     await operate("backup download first saved");
     await until(async () => /^0 +[1-9]/m.test(await operate("offsets in")));

@@ -182,6 +182,8 @@ Deno.test(
         // These records become dead letters of the other team.
         const push = "push shop-notes -f rows.jsonl --fail-on-dead-letters";
         await shown(teams, push, urls.join());
+        await teams.pushFirst("shop-source", "shop-notes");
+        await teams.pushFirst("shop-source", "shop-orders");
       });
 
       const before = await foreignState(teams);

@@ -217,6 +217,8 @@ function* writes(version: Version, draw: Draw): Iterable<unknown> {
       { ...stages[2] as SinkStage, extendsKeys },
       draw.below(2 ** 32) | 0,
       views,
+      // The keys of a producer with `replays` have no checksum.
+      ...version === present ? [{ checksumOf: () => 0 }] : [],
       ...draw.batch(version, views),
       { id: "archive", port, exactlyOnce: true },
     ).encode("batch").toHex();
