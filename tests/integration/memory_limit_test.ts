@@ -49,6 +49,7 @@ Deno.test("a router with a memory limit refuses senders before a dead sink, and 
       stages: [{ id: "in", ...source }, {
         id: "out",
         connector: { http: sink },
+        own_keys: true,
       }],
       edges: ["in -> out"],
     }));
