@@ -208,7 +208,7 @@ Deno.test("PipelineSupervisor applies changes that were made during its start", 
   const starting = supervisor.start();
   const { methods } = adminService;
   await calls.unary(methods.deletePipeline, { pipelineId: "p9", force: true });
-  await calls.unary(methods.disablePipeline, { pipelineId: "p8" });
+  await calls.unary(methods.disablePipeline, { pipelineId: "p8", leave: true });
   await calls.unary(methods.createPipeline, {
     config: pipelineConfig({ id: "later" }),
   });
@@ -234,7 +234,10 @@ Deno.test("PipelineSupervisor never runs a pipeline that was disabled or deleted
   const { methods } = adminService;
   const list = cluster.node(1).replicated.state.pipelines.list();
   const [disabled, deleted] = list.slice(-2).map((each) => each.pipelineId);
-  await calls.unary(methods.disablePipeline, { pipelineId: disabled! });
+  await calls.unary(methods.disablePipeline, {
+    pipelineId: disabled!,
+    leave: true,
+  });
   await calls.unary(methods.deletePipeline, {
     pipelineId: deleted!,
     force: true,
@@ -254,7 +257,10 @@ Deno.test("PipelineSupervisor stops a pipeline that is disabled while others sti
   const starting = supervisor.start().then(() => begins = false);
   const first = await until(() => told.find((each) => /^runs/.test(each)));
   const id = first.replace("runs ", "");
-  await calls.unary(adminService.methods.disablePipeline, { pipelineId: id });
+  await calls.unary(adminService.methods.disablePipeline, {
+    pipelineId: id,
+    leave: true,
+  });
   await until(() => told.includes(`stops ${id}`));
   assert(begins, "it had begun");
   await starting;

@@ -237,6 +237,7 @@ Deno.test("watchPipelineAssignments() returns the current assignments, and then 
         stage("in", "source"),
         stage("end", "sink", {
           serviceSelector: stage("out", "sink").serviceSelector,
+          ownKeys: false,
         }),
       ],
       edges: [edge("in", "end")],
