@@ -245,6 +245,7 @@ Deno.test("watchPipelineAssignments() returns the current assignments, and then 
   });
   await leader.calls.unary(adminService.methods.disablePipeline, {
     pipelineId: "orders",
+    leave: true,
   });
   assertEquals([await told(), await told(), await told()], [
     "Assigned more",
