@@ -117,13 +117,14 @@ Deno.test("publish: the export of the clients reaches no router, no driver and n
   );
 });
 
-Deno.test("publish: the export of the router reaches no driver, and six packages", () => {
+Deno.test("publish: the export of the router reaches no driver, and seven packages", () => {
   const reached = reachedFrom(["lib/router/mod.ts"], true);
   assertEquals(lateModules().filter((path) => reached.has(path)), []);
   assertEquals(
     packagesIn(reached).map((name) => name.replace(/@[\d.]+$/, "")),
     [
       "@dagrejs/dagre",
+      "@exodus/bytes",
       "@grpc/grpc-js",
       "@marcbachmann/cel-js",
       "re2js",
@@ -131,7 +132,7 @@ Deno.test("publish: the export of the router reaches no driver, and six packages
       "yaml",
     ],
   );
-  assertEquals(packagesIn(reachedFrom(["server.ts"], true)).length, 21);
+  assertEquals(packagesIn(reachedFrom(["server.ts"], true)).length, 22);
 });
 
 Deno.test("publish: every import is one that JSR and npm's tools read", () => {

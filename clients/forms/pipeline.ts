@@ -443,7 +443,7 @@ export type PipelineConnector = {
     } | undefined;
     /** For a URL: headers such as `Authorization`. No other origin gets them. Write this secret as `${env:NAME}` or `${file:PATH}`. */
     headers?: { [name: string]: string } | undefined;
-    /** For a URL: `all` also reads its next pages. Default: `all`, unless the URL chooses a page. */
+    /** For a URL: `all` also reads its next pages. Default: `all`, but the run fails if rows may be missing. */
     pages?: "all" | "first" | undefined;
     /** For a URL: the columns that an error in JSON must fit to be data, or `*` for any. `copy` sets them. */
     target_columns?: ReadonlyArray<string> | undefined;
@@ -463,7 +463,7 @@ export type PipelineConnector = {
     flatten?: boolean | undefined;
     /** The format of the files. With `auto`, their content decides. `container` reads the logs of containers. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | "container" | undefined;
-    /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
+    /** Such as `windows-1252`, `shift_jis` or `gb18030`. A byte order mark overrides it. Default: `utf-8`. */
     encoding?: string | undefined;
     /** Lines to skip at the start, such as a title above the header. @default 0 */
     skip_lines?: number | `\${${string}}` | undefined;
@@ -477,7 +477,7 @@ export type PipelineConnector = {
     short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
-    /** Gives cells real types: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    /** Gives cells real types: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: by the next stages. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -498,7 +498,7 @@ export type PipelineConnector = {
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
-    /** The sheet of a workbook. `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
+    /** The sheet of a workbook. `*` stands for any text, so `"*"` reads all sheets. Default: the only sheet with data. */
     sheet?: string | undefined;
     /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;
@@ -643,7 +643,7 @@ export type PipelineConnector = {
     collect?: boolean | undefined;
     /** With `raw`, the body is one record. With `json`, each value or element of an array is one. Default: by `Content-Type`. */
     format?: "raw" | "json" | "form" | "jsonl" | "csv" | "tsv" | "text" | undefined;
-    /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
+    /** Such as `windows-1252`, `shift_jis` or `gb18030`. A byte order mark overrides it. Default: `utf-8`. */
     encoding?: string | undefined;
     /** Lines to skip at the start, such as a title above the header. @default 0 */
     skip_lines?: number | `\${${string}}` | undefined;
@@ -657,7 +657,7 @@ export type PipelineConnector = {
     short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
-    /** Gives cells real types: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    /** Gives cells real types: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: by the next stages. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -1938,7 +1938,7 @@ export type PipelineConnector = {
     flatten?: boolean | undefined;
     /** The format of the files. With `auto`, their content decides. Default: by the name, or by the first bytes for `avro`, `parquet` and `xlsx`. */
     format?: "json" | "jsonl" | "csv" | "tsv" | "text" | "avro" | "parquet" | "xlsx" | "auto" | undefined;
-    /** Such as `windows-1252`, `shift_jis` or `gb18030`. UTF-16 and byte order marks are detected. Default: `utf-8`. */
+    /** Such as `windows-1252`, `shift_jis` or `gb18030`. A byte order mark overrides it. Default: `utf-8`. */
     encoding?: string | undefined;
     /** Lines to skip at the start, such as a title above the header. @default 0 */
     skip_lines?: number | `\${${string}}` | undefined;
@@ -1952,7 +1952,7 @@ export type PipelineConnector = {
     short_rows?: boolean | undefined;
     /** The array of records inside a JSON document, such as `data.items`. The format is then `json`. */
     records_at?: string | undefined;
-    /** Gives cells real types: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: cells are text. */
+    /** Gives cells real types: `auto`, `infer`, or a type for each column, such as `{ id: integer }`. Default: by the next stages. */
     types?: { [name: string]: {
       /** The type of the column. @default "infer" */
       type?: string | undefined;
@@ -1973,7 +1973,7 @@ export type PipelineConnector = {
       /** In a column of text, an empty cell without quotes is the empty text. Default: `false`. */
       keep_empty?: boolean | undefined;
     } | string } | string | undefined;
-    /** The sheet of a workbook. `*` stands for any text, so `"*"` reads all sheets. Default: the first sheet with data. */
+    /** The sheet of a workbook. `*` stands for any text, so `"*"` reads all sheets. Default: the only sheet with data. */
     sheet?: string | undefined;
     /** Patterns of the files in a zip to read, such as `["*.csv"]`. Default: all data files. */
     members?: ReadonlyArray<string> | undefined;

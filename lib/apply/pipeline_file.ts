@@ -20,7 +20,7 @@ import {
   invalidArgument,
   messageOf,
 } from "../base/errors.ts";
-import { withoutLoneCr } from "../base/typed_text.ts";
+import { namingOddSpaces, withoutLoneCr } from "../base/typed_text.ts";
 import { mayImportOnlyTypes, needsBundle } from "./function_imports.ts";
 import { type Plan, planOf } from "../plan/plan.ts";
 import type {
@@ -140,6 +140,14 @@ export function readPipelines(
   text: string,
   requireGrant?: RequireGrant,
 ): FilePipeline[] {
+  return namingOddSpaces(text, () => pipelinesIn(file, text, requireGrant));
+}
+
+function pipelinesIn(
+  file: string,
+  text: string,
+  requireGrant: RequireGrant | undefined,
+): FilePipeline[] {
   const lines = new LineCounter();
   const documents = parseAllDocuments(withoutLoneCr(text), {
     lineCounter: lines,
@@ -189,7 +197,7 @@ export function saysAll(config: PipelineConfig): boolean {
 /** A program can put white space into the JSON options of a connector. A file does not keep it. */
 function withPlainOptions(config: PipelineConfig): PipelineConfig {
   const plain = (connector: ConnectorConfig): ConnectorConfig => ({
-    ...connector,
+    name: connector.name,
     options: optionsText(JSON.parse(connector.options || "{}")),
   });
   return {
@@ -216,9 +224,7 @@ function rootsOf(
   const [error] = document.errors;
   if (error) {
     const [reason, ...shown] = error.message.split("\n");
-    const hint = shown.some((line) => line.includes("\u00a0"))
-      ? ", which has a no-break space: write a normal space"
-      : shown.some((line) => /:\s+[^\s"']*\{\{/.test(line))
+    const hint = shown.some((line) => /:\s+[^\s"']*\{\{/.test(line))
       ? ": a text with {{…}} needs quotes"
       : shown.some((line) =>
           /[:,[]\s*[^\s"']*\$\{/.test(line.replace(/"[^"]*"|'[^']*'/g, ""))

@@ -51,7 +51,6 @@ export interface Omission {
     | "shared_group"
     | "trimmed_entries"
     | "unpublished_tables"
-    | "unread_sheets"
     | "vanished_column";
   /** Tells apart the omissions of one kind that end on their own, such as those of two tables. */
   readonly part?: string;

@@ -188,8 +188,7 @@ export async function configured(
   const place = file === undefined ? configVariable : "--config";
   const bytes = await readBytes(named, place);
   const { decodeConfigFile } = await import("./config_file.ts");
-  const overridden = new Set([...flags.keys(), ...environment.keys()]);
-  const values = decodeConfigFile(settings, named, bytes, overridden);
+  const values = decodeConfigFile(settings, named, bytes);
   return new Configuration(settings, [flags, environment, values]);
 }
 

@@ -1,48 +1,33 @@
 /** Reads the settings of a configuration file. Only a server that has one loads YAML for it. */
 // The `yaml` package supports YAML 1.2 in full, has no dependencies, and can forbid aliases.
 import { type Document, parseAllDocuments } from "yaml";
-import { type ConveyorError, notAccepted, quote } from "../base/errors.ts";
+import { type ConveyorError, messageOf, notAccepted } from "../base/errors.ts";
 import { nearest } from "../base/nearest.ts";
-import { typedEncoding, typedText, withoutLoneCr } from "../base/typed_text.ts";
+import {
+  namingOddSpaces,
+  typedText,
+  withoutLoneCr,
+} from "../base/typed_text.ts";
 import type { PlacedValue, PlacedValues } from "./configuration.ts";
 import { hint } from "./flags.ts";
 import { placed } from "./resolve_config.ts";
 import type { Setting } from "./setting.ts";
 
-/** A decoder puts this character in the place of invalid bytes. */
-const replacement = "\ufffd";
-
-/**
- * Reads a configuration file in the encodings of a pipeline file. Invalid bytes are refused only in a value that
- * applies. They do no harm in a comment, or in a value whose key a flag or a variable has `overridden`.
- */
+/** Reads a configuration file in the encodings of a pipeline file. */
 export function decodeConfigFile(
   settings: readonly Setting[],
   file: string,
   bytes: Uint8Array,
-  overridden: ReadonlySet<string>,
 ): PlacedValues {
-  const encoding = typedEncoding(bytes);
-  const text = new TextDecoder(encoding).decode(bytes);
-  const values = readConfigFile(settings, file, text);
-  if (isValidText(bytes)) return values;
-  for (const [key, { value, place }] of values) {
-    if (overridden.has(key) || !`${value}`.includes(replacement)) continue;
-    throw notAccepted(
-      place,
-      `must be valid ${encoding} text, found ${quote(value)}. Save the file ` +
-        "as UTF-8. If an earlier start has made a folder of this name, rename it too",
-    );
-  }
-  return values;
+  const text = textOf(file, bytes);
+  return namingOddSpaces(text, () => readConfigFile(settings, file, text));
 }
 
-function isValidText(bytes: Uint8Array): boolean {
+function textOf(file: string, bytes: Uint8Array): string {
   try {
-    typedText(bytes);
-    return true;
-  } catch {
-    return false;
+    return typedText(bytes);
+  } catch (error) {
+    throw notAccepted(file, messageOf(error));
   }
 }
 

@@ -1,7 +1,7 @@
 /** Shows `TableDoubts` the rows of CSV that it needs. A few bytes rule out most rows, so they are never decoded. */
 import { CsvFields, type Dialect } from "./csv_fields.ts";
 import type { RowForm } from "./csv_row.ts";
-import { bytesIn, type Line } from "./line.ts";
+import type { Line } from "./line.ts";
 import type { ByteRange, RowOutput } from "./row.ts";
 import { TableDoubts, totalLabels } from "./table_doubts.ts";
 
@@ -13,7 +13,8 @@ const labelStarts = new Set(
 );
 
 export class CsvDoubts extends TableDoubts {
-  readonly #header: Uint8Array;
+  /** The start of the first name, as a line has it. */
+  readonly #firstName: Uint8Array;
 
   constructor(
     out: RowOutput,
@@ -22,7 +23,8 @@ export class CsvDoubts extends TableDoubts {
     fromByte: number,
   ) {
     super(out, names, !!header && fromByte < header.byte);
-    this.#header = header ? bytesIn(header.text).slice() : new Uint8Array(0);
+    const [start] = (names.find(Boolean) ?? "").split('"');
+    this.#firstName = encoder.encode(start);
   }
 
   /** Takes a row that `writeUsualRow` has accepted. */
@@ -33,8 +35,7 @@ export class CsvDoubts extends TableDoubts {
   ): void {
     const { text } = line;
     const isNeeded = this.needsRow || this.#mayBeTotal(text, delimiter) ||
-      hasEmptyEnd(text, delimiter, Math.max(1, required - 2)) ||
-      this.#mayBeHeader(text);
+      hasEmptyEnd(text, delimiter, Math.max(1, required - 2));
     if (!isNeeded) return;
     const fields = new CsvFields(dialect, "quote");
     fields.add(line.toString());
@@ -52,15 +53,21 @@ export class CsvDoubts extends TableDoubts {
       at + 3 <= end && labelStarts.has(startAt(view, at));
   }
 
-  /** Files that were joined can each begin with a byte order mark. */
-  #mayBeHeader({ view, start, end }: ByteRange): boolean {
-    const header = this.#header, from = end - header.length;
-    if (header.length === 0 || from !== start && from !== start + 3) {
-      return false;
+  /** True if the first field with a value begins as the first name does. Such a line can repeat the header. */
+  mayBeHeader({ view, start, end }: ByteRange, delimiter: number): boolean {
+    const name = this.#firstName;
+    let from = start;
+    for (; from < end; from++) {
+      const byte = view.getUint8(from);
+      if (byte !== delimiter && byte !== 0x22 && byte !== 0x20) break;
     }
-    let at = 0;
-    while (at < header.length && view.getUint8(from + at) === header[at]) at++;
-    return at === header.length;
+    if (end - from < name.length) return false;
+    for (let at = 0; at < name.length; at++) {
+      if (view.getUint8(from + at) !== name[at]) return false;
+    }
+    const next = from + name.length;
+    return next === end || view.getUint8(next) === delimiter ||
+      view.getUint8(next) <= 0x22;
   }
 }
 

@@ -38,7 +38,32 @@ export function shortFault(
   }`;
 }
 
-export function headerHint(names: Names, { titleLines }: ReadOptions): string {
+/** Says why a row with more fields than names may be shifted. `isUsual` is true if the first row has such fields too. */
+export function surplusFault(
+  names: Names,
+  fields: readonly string[],
+  isUsual: boolean,
+): string | undefined {
+  if (fields.length <= names.length) return undefined;
+  const isShifted = !isUsual ||
+    fields.some((field, at) => at > 0 && /^ \S/.test(field)) ||
+    fields.some((field, at) =>
+      field && !names[at] && at > names.findIndex(Boolean)
+    );
+  return isShifted
+    ? `has ${fields.length} fields for ${names.length} columns; put a cell with a delimiter in quotes, or remove the last delimiter`
+    : undefined;
+}
+
+export function unnamedFault(
+  names: Names,
+  at: number,
+  options: ReadOptions,
+): string {
+  return `has a field ${at + 1} without a name ${headerHint(names, options)}`;
+}
+
+function headerHint(names: Names, { titleLines }: ReadOptions): string {
   const skip = optionText("source", "skip_lines", titleLines);
   return inHeader(
     names,

@@ -13,11 +13,14 @@ import { ByteWriter } from "../data/byte_writer.ts";
 import { cellMark, type EmptyCell } from "../data/cell_marks.ts";
 import { CsvBlock } from "./csv_block.ts";
 import { CsvDoubts } from "./csv_doubts.ts";
-import { headerHint, shortFault, titleFault } from "./csv_faults.ts";
+import { shortFault, surplusFault, unnamedFault } from "./csv_faults.ts";
 import type { CsvFields, Dialect, QuoteEscape } from "./csv_fields.ts";
 import { CsvLines } from "./csv_lines.ts";
 import { type RowForm, writeUsualRow } from "./csv_row.ts";
+import { CsvTop } from "./csv_top.ts";
+import { zeroByteFault } from "./encoding.ts";
 import type { ReadOptions } from "./format.ts";
+import { repeatFault } from "./header_faults.ts";
 import { uniqueNames } from "./header_names.ts";
 import {
   csvNameCharsMax,
@@ -42,10 +45,10 @@ export class CsvParser implements LineParser {
   readonly #dialect: Dialect;
   /** Undefined if a broken row gets a second try. */
   readonly #escape: QuoteEscape | undefined;
-  /** True until the first row, if the header shows no delimiter. It may then be a title. */
-  #mayHaveTitle = false;
-  /** True if a blank line follows such a header. */
-  #isSetOff = false;
+  /** Set from the header until the first row. */
+  #top: CsvTop | undefined;
+  /** True if a row may have empty fields behind its last column. */
+  #hasSurplus = false;
   #isDelimiterGuessed = false;
   #names: readonly string[] | undefined;
   /** Each name as the start of a JSON member. */
@@ -86,7 +89,7 @@ export class CsvParser implements LineParser {
   }
 
   get needsHeader(): boolean {
-    return this.#lacksHeader || this.#mayHaveTitle;
+    return this.#lacksHeader || this.#top !== undefined;
   }
 
   get #lacksHeader(): boolean {
@@ -131,6 +134,7 @@ export class CsvParser implements LineParser {
 
   finish(): Position | void {
     const row = this.#row;
+    if (this.#top && !row) this.#judgeTop(this.#top);
     if (!row?.count) return;
     return this.#fail(row, openQuote, row.looksStray ? undefined : row.last);
   }
@@ -156,7 +160,7 @@ export class CsvParser implements LineParser {
 
   /** Skips blank lines, and the line in which Excel names the delimiter. */
   #skips(line: Line): boolean {
-    if (this.#mayHaveTitle && this.#skipsAfterTitle(line)) return true;
+    if (this.#top && this.#skipsBelowHeader(this.#top, line)) return true;
     if (line.fault !== undefined) return false;
     const { view, start, end } = line.text;
     if (!this.#lacksHeader) {
@@ -170,19 +174,26 @@ export class CsvParser implements LineParser {
     return named !== undefined || /^[\s,;]*$/.test(text);
   }
 
-  /** Checks the line after a header with one name. Returns true if it is blank, or was read before. */
-  #skipsAfterTitle(line: Line): boolean {
+  /** Checks the line after the header. Returns true if it is blank, or was read before. */
+  #skipsBelowHeader(top: CsvTop, line: Line): boolean {
     const text = line.toString();
-    if (text.trim() === "") return this.#isSetOff = true;
-    this.#mayHaveTitle = false;
-    this.#headerFault = titleFault(
-      this.#names!,
-      this.#isSetOff,
-      text,
-      this.#options,
-    );
-    if (this.#headerFault !== undefined) this.#form = undefined;
+    if (text.trim() === "") {
+      return top.isSetOff = this.#doubts!.isAfterGap = true;
+    }
+    this.#judgeTop(top, text);
     return line.byte <= this.#fromByte;
+  }
+
+  /** Without `text`, the input has ended for now. */
+  #judgeTop(top: CsvTop, text?: string): void {
+    const { fault, ofHeader, hasSurplus } = top
+      .verdict(text, this.#dialect, this.#options);
+    if (text === undefined && fault === undefined) return;
+    this.#top = undefined;
+    this.#hasSurplus = hasSurplus;
+    this.#headerFault = fault;
+    if (fault !== undefined) this.#form = undefined;
+    if (ofHeader) this.#refuseLine(ofHeader.line, ofHeader.fault);
   }
 
   /** True if a line has a field for each name, without regard to quotes. */
@@ -203,6 +214,9 @@ export class CsvParser implements LineParser {
     const hasEscapes = this.#tries > 0 ||
       this.#escape === "backslash" && bytesIn(line.text).includes(0x5c);
     if (hasEscapes) return false;
+    if (this.#doubts!.mayBeHeader(line.text, this.#form.delimiter)) {
+      return false;
+    }
     const { lines } = this.#out;
     if (lines instanceof CsvBlock && lines.addLine(line.text, this.#form)) {
       this.#doubts!.addUsual(line, this.#dialect, this.#form);
@@ -300,8 +314,7 @@ export class CsvParser implements LineParser {
     if (fields.some(({ length }) => length > csvNameCharsMax)) {
       return `has a name with more than ${csvNameCharsMax} characters`;
     }
-    this.#mayHaveTitle = fields.length === 1 && this.#isDelimiterGuessed &&
-      !/^[a-z]\w*$/.test(fields[0]!);
+    if (fields.some((name) => name.includes("\0"))) return zeroByteFault();
     this.#dialect.isSpaced = fields.length > 1 &&
       fields.slice(1).every((name) => name.startsWith(" "));
     const isOneLine = !/[\r\n]/.test(fields.join());
@@ -310,6 +323,8 @@ export class CsvParser implements LineParser {
       isOneLine ? `${end}` : quoted.join(this.#dialect.delimiter),
     );
     this.#setNames(fields.map((name) => name.trim()), end);
+    this.#top!.mayBeTitle = fields.length === 1 && this.#isDelimiterGuessed &&
+      !/^[a-z]\w*$/.test(fields[0]!);
     return undefined;
   }
 
@@ -328,28 +343,27 @@ export class CsvParser implements LineParser {
       }
       fields = [...fields, ...Array(lacking).fill("")];
     }
+    const unnamed = fields.findIndex((field, at) =>
+      field && at >= this.#required
+    );
+    if (unnamed >= 0) return unnamedFault(names, unnamed, this.#options);
+    const fault = repeatFault(names, fields) ??
+      surplusFault(names, fields, this.#hasSurplus);
+    if (fault !== undefined) return fault;
     const { lines } = this.#out;
     if (lines instanceof CsvBlock && lines.addFields(fields, emptyTexts)) {
       this.#doubts!.add(fields.map((field) => field.trim()), end.line);
       return void this.#out.endLine!(end);
     }
-    // A single name is rather a title, and a row with surplus fields may be shifted.
-    const mayHaveUnnamed = fields.length <= names.length &&
-      names.findIndex(Boolean) < this.#required - 1;
     let json = "";
     const empty: EmptyCell[] = [];
     for (let at = 0; at < fields.length; at++) {
       // Spreadsheets save empty columns, so a column without a name needs a value.
-      if (names[at] || fields[at] && (at < this.#required || mayHaveUnnamed)) {
-        json += (json && ",") + this.#members[at] + JSON.stringify(fields[at]);
-        if (fields[at]) continue;
-        const name = JSON.parse(this.#members[at]!.slice(0, -1));
-        empty.push([name, !emptyTexts.has(at)]);
-      } else if (fields[at]) {
-        return `has a field ${at + 1} without a name ${
-          headerHint(names, this.#options)
-        }`;
-      }
+      if (!names[at] && !fields[at]) continue;
+      json += (json && ",") + this.#members[at] + JSON.stringify(fields[at]);
+      if (fields[at]) continue;
+      const name = JSON.parse(this.#members[at]!.slice(0, -1));
+      empty.push([name, !emptyTexts.has(at)]);
     }
     this.#doubts!.add(fields.map((field) => field.trim()), end.line);
     this.#out.payload.text(`{${json}}`);
@@ -359,6 +373,7 @@ export class CsvParser implements LineParser {
 
   #setNames(names: readonly string[], header?: Line): void {
     this.#names = names;
+    this.#top = new CsvTop(names, header);
     this.#members = uniqueNames(names).map((name) =>
       `${JSON.stringify(name)}:`
     );

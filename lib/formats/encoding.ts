@@ -1,21 +1,8 @@
-/** Tells from the first bytes of an input whether it is text, and in which encoding. */
+/** Tells from the first bytes of an input whether it is text. */
 import { Buffer } from "node:buffer";
+import { optionText } from "../base/option_words.ts";
+import { decoderFor } from "../base/typed_text.ts";
 import { binarySampleBytes } from "./limits.ts";
-
-/** A byte order mark overrides `label`. */
-export function encodingOf(
-  bytes: Uint8Array,
-  label: string | undefined,
-): string {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return "utf-16le";
-  if (first === 0xfe && second === 0xff) return "utf-16be";
-  if (first === 0xef && second === 0xbb) return "utf-8";
-  if (label !== undefined) return label;
-  // UTF-16 without a mark is often valid UTF-8, so it would be misread without an error.
-  if (first && second === 0) return "utf-16le";
-  return first === 0 && second ? "utf-16be" : "utf-8";
-}
 
 /** Each pattern has a byte that a text does not have there, or is too long to be an accident. */
 const signatures: readonly (readonly [string, RegExp])[] = Object.entries({
@@ -49,6 +36,10 @@ export function binaryFault(
       "save a workbook as .xlsx without a password, or leave the file out of the input";
   }
   const name = signatures.find(([, pattern]) => pattern.test(latin))?.[0];
+  const first = startText(sample.subarray(0, 4), label);
+  if (name === undefined && /^\0?[^\0]\0[^\0]/.test(first)) {
+    return `its start ${zeroByteFault()}`;
+  }
   if (name === undefined && !isNoise(sample, label)) return undefined;
   return `it is a binary file${name ? ` (${name})` : ""}; ` +
     "convert it to JSON, CSV or text, or leave it out of the input";
@@ -57,23 +48,23 @@ export function binaryFault(
 /** A text can have invalid bytes or many control characters, but hardly both. */
 function isNoise(sample: Uint8Array, label: string | undefined): boolean {
   // A log that was truncated under its writer begins with zeros.
-  const text = new TextDecoder(encodingOf(sample, label))
-    .decode(sample, { stream: true }).replace(/^\0+/, "");
+  const text = startText(sample, label).replace(/^\0+/, "");
   const controls = text.match(/[^\P{Cc}\t-\r]/gu)?.length ?? 0;
   return text.includes("\ufffd") && controls >= Math.max(8, text.length / 20);
 }
 
-/**
- * A word beyond ASCII, if the bytes look like Windows-1252, in which Excel saves CSV in the West. Other
- * scripts have longer runs of such bytes, and damaged UTF-8 has valid ones too.
- */
-export function westernWord(start: Uint8Array): string | undefined {
-  if (encodingOf(start, undefined) !== "utf-8") return undefined;
-  const text = new TextDecoder("utf-8", { ignoreBOM: true })
+/** UTF-16 without a byte order mark is often valid UTF-8, so it would be misread without an error. */
+export function zeroByteFault(): string {
+  return `has a zero byte; if the input is UTF-16, set ${
+    optionText("source", "encoding", "utf-16le")
+  }`;
+}
+
+/** For a look at the first bytes, which can end inside a character. */
+export function startText(
+  start: Uint8Array,
+  label: string | undefined,
+): string {
+  return decoderFor(start, label, { fatal: false })
     .decode(start, { stream: true });
-  const at = text.indexOf("\ufffd");
-  if (at < 0 || /[\x80-\ufffc]|\ufffd{3}/.test(text)) return undefined;
-  const around = start.subarray(Math.max(0, at - 20), at + 20);
-  return /\w*[^\p{ASCII}][\p{L}\d]*/u
-    .exec(new TextDecoder("windows-1252").decode(around))?.[0];
 }

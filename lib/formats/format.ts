@@ -1,4 +1,5 @@
 /** The formats of files, objects and requests, with their names and their options. */
+import { MIMEType } from "node:util";
 import type { BinaryName } from "./binary_format.ts";
 import type { QuoteEscape } from "./csv_fields.ts";
 import type { GivenTypes } from "./cells/given_types.ts";
@@ -11,9 +12,9 @@ export const readFormats = ["json", ...formats] as const;
 export type ReadFormat = typeof readFormats[number];
 
 export interface ReadOptions {
-  /** With `auto`, the first bytes override the format of the name, and show the encoding. */
+  /** With `auto`, the first bytes override the format of the name. */
   readonly format?: string | undefined;
-  /** A byte order mark overrides it. @default UTF-8 or UTF-16, by the first bytes */
+  /** A byte order mark overrides it. @default UTF-8 */
   readonly encoding?: string | undefined;
   readonly skip_lines: number;
   /** For CSV. @default by the header */
@@ -32,7 +33,7 @@ export interface ReadOptions {
   readonly records_at?: string | undefined;
   /** The output of a reader applies them. */
   readonly types?: GivenTypes | undefined;
-  /** For a workbook: a pattern for the names of its sheets. @default the first sheet with data */
+  /** For a workbook: a pattern for the names of its sheets. @default the only sheet with data */
   readonly sheet?: string | undefined;
   /** For Avro: as `base64` of a schema. */
   readonly avro_base64?: boolean | undefined;
@@ -91,7 +92,12 @@ export function isEncoding(label: string): boolean {
 
 /** The label in a header `Content-Type`. It can be unknown. */
 export function charsetOf(contentType: string): string | undefined {
-  return /charset="?([\w-]+)/i.exec(contentType)?.[1];
+  if (!contentType.includes(";")) return undefined;
+  try {
+    return new MIMEType(contentType).params.get("charset") || undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 export function isMemberPath(path: string): boolean {

@@ -8,7 +8,7 @@
  *
  * An input that is no single object has no members, and is not read any further.
  */
-import { encodingOf } from "./encoding.ts";
+import { decoderFor } from "../base/typed_text.ts";
 import {
   jsonDepthMax,
   outlineLinkCharsMax,
@@ -73,7 +73,7 @@ export class JsonOutline {
 
   push(bytes: Uint8Array): void {
     if (this.hasEnded) return;
-    this.#decoder ??= new TextDecoder(encodingOf(bytes, this.#encoding));
+    this.#decoder ??= decoderFor(bytes, this.#encoding, { fatal: false });
     const text = this.#decoder.decode(bytes, { stream: true });
     for (let at = 0; at < text.length && !this.hasEnded; at++) {
       const char = text[at]!;

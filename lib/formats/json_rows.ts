@@ -4,10 +4,10 @@
  */
 import { Buffer } from "node:buffer";
 import { optionText } from "../base/option_words.ts";
+import { decoderFor } from "../base/typed_text.ts";
 import { ByteWriter, viewOf } from "../data/byte_writer.ts";
 import { syntaxFault } from "../data/json_reader.ts";
 import { JsonFlag, scanJson } from "../data/json_scan.ts";
-import { encodingOf } from "./encoding.ts";
 import type { ReadOptions } from "./format.ts";
 import { withQuotedNonFinite } from "./json_non_finite.ts";
 import { JsonSplitter, type Pieces } from "./json_splitter.ts";
@@ -28,7 +28,7 @@ export class JsonRows implements FormatReader, Pieces {
   /** The bytes that are being scanned, and the position of the first one. */
   #chunk = nothing;
   #chunkStart = 0;
-  /** The first byte of the input, or half of a UTF-16 unit. */
+  /** The first bytes of the input, or half of a UTF-16 unit. */
   #undecided = none;
   /** The bytes of the present piece from earlier chunks, up to the limit. */
   #part: ByteWriter | undefined;
@@ -57,7 +57,7 @@ export class JsonRows implements FormatReader, Pieces {
   push(chunk: Uint8Array): void {
     const held = this.#undecided;
     const bytes = held.length > 0 ? Buffer.concat([held, chunk]) : chunk;
-    if (!this.#splitter && bytes.length < 2) {
+    if (!this.#splitter && bytes.length < (bytes[0] === 0xef ? 3 : 2)) {
       this.#undecided = new Uint8Array(bytes);
     } else this.#scan(bytes, this.#encodingOf(bytes).startsWith("utf-16"));
   }
@@ -123,9 +123,7 @@ export class JsonRows implements FormatReader, Pieces {
   #encodingOf(bytes: Uint8Array): string {
     if (this.#splitter) return this.#encoding;
     const { encoding, records_at: path, skip_lines: skip } = this.#options;
-    this.#decoder = new TextDecoder(encodingOf(bytes, encoding), {
-      fatal: true,
-    });
+    this.#decoder = decoderFor(bytes, encoding);
     this.#encoding = this.#decoder.encoding;
     const width = this.#encoding.startsWith("utf-16") ? 2 : 1;
     this.#splitter = new JsonSplitter(this, path, skip, width);

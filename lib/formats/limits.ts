@@ -24,8 +24,6 @@ export const outputRows = 2_000;
 export const outputBytes = 512 * 1024;
 /** Bytes at the start of a file that `types: auto` and `infer` look at. A later cell of another type stays text. */
 export const typeSampleBytes = 512 * 1024;
-/** Bytes of rows in which a stage looks for columns that need `types`. Later rows get no such warning. */
-export const unaskedSampleBytes = 4 * 1024 * 1024;
 /** Different cells that show whether a column can have numbers or times. Otherwise it is text. */
 export const readingTrialCells = 100;
 /** Odd cells of a column that a warning offers as `nulls`. With more, it offers none. */

@@ -2,6 +2,7 @@
  * Reads the formats that are made of lines. To continue in the middle, it first reads the start
  * again, which has the byte order mark and the header.
  */
+import { optionText } from "../base/option_words.ts";
 import { syntaxFault } from "../data/json_reader.ts";
 import { JsonFlag, JsonParts, scanJson } from "../data/json_scan.ts";
 import { layoutDocumentBytesMax } from "../data/limits.ts";
@@ -168,8 +169,7 @@ function addJson(
       payload.raw(mended.written);
       return out.endRow(line);
     }
-    const reason = syntaxFault(line.toString().trim());
-    return refuse(line, `is not JSON: ${reason}`.toWellFormed());
+    return refuse(line, jsonFault(line.toString().trim()));
   }
   out.endRow(
     line,
@@ -177,4 +177,13 @@ function addJson(
     undefined,
     flags & JsonFlag.Object ? members : undefined,
   );
+}
+
+function jsonFault(text: string): string {
+  const isOfDocument = /^[[\]]|^[{}]$|,$/.test(text);
+  const format = optionText("source", "format", "json");
+  const hint = isOfDocument
+    ? `; for an array or for indented JSON, set ${format}`
+    : "";
+  return `is not JSON: ${syntaxFault(text)}${hint}`.toWellFormed();
 }

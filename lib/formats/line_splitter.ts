@@ -4,8 +4,8 @@
  */
 import { Buffer, isUtf8 } from "node:buffer";
 import { optionText } from "../base/option_words.ts";
+import { decoderFor } from "../base/typed_text.ts";
 import { ByteWriter, viewOf } from "../data/byte_writer.ts";
-import { encodingOf } from "./encoding.ts";
 import { lineBytesMax } from "./limits.ts";
 import { bytesIn, Line } from "./line.ts";
 import type { ByteRange, Position } from "./row.ts";
@@ -80,13 +80,11 @@ export class LineSplitter {
     const held = this.#undecided;
     if (!this.#decoder && held.length === 0) chunk = this.#afterHole(chunk);
     const bytes = held.length > 0 ? Buffer.concat([held, chunk]) : chunk;
-    if (!this.#decoder && bytes.length < (isLast ? 1 : 2)) {
+    if (!this.#decoder && !showsEncoding(bytes, isLast)) {
       this.#undecided = new Uint8Array(bytes);
       return;
     }
-    this.#decoder ??= new TextDecoder(encodingOf(bytes, this.#label), {
-      fatal: true,
-    });
+    this.#decoder ??= decoderFor(bytes, this.#label);
     this.#line.encoding = this.#decoder.encoding;
     this.#undecided = this.#split(bytes, this.#decoder.encoding, isLast);
     this.#decoded = undefined;
@@ -207,6 +205,11 @@ export class LineSplitter {
     }
     point(line.text, decoded.view, 0, decoded.length);
   }
+}
+
+/** False if the next byte can complete a byte order mark. */
+function showsEncoding(bytes: Uint8Array, isLast: boolean): boolean {
+  return bytes.length >= (isLast ? 1 : bytes[0] === 0xef ? 3 : 2);
 }
 
 function point(

@@ -1,5 +1,6 @@
 /** Collects rows as objects, for commands and requests. */
 import { ByteWriter } from "../data/byte_writer.ts";
+import { requireTypes } from "./cells/given_types.ts";
 import type { RowTyping } from "./cells/row_typing.ts";
 import { outputBytes, outputRows } from "./limits.ts";
 import type { Part, PartOutput, Position, RowEnd } from "./row.ts";
@@ -53,6 +54,10 @@ export class RowList implements PartOutput {
 
   header(text: string): void {
     this.#typing?.header(text);
+  }
+
+  columns(): void {
+    requireTypes(this.#typing?.types);
   }
 
   enter(part: Part): void {

@@ -1,7 +1,7 @@
 /** Reads the rows of one file, object or request, from its start or from a position in it. */
 import { hasBackslashes } from "./csv_escape.ts";
 import { delimiterBelow, titleLines } from "./csv_title.ts";
-import { binaryFault, westernWord } from "./encoding.ts";
+import { binaryFault } from "./encoding.ts";
 import { FirstRows } from "./first_rows.ts";
 import {
   DamagedFile,
@@ -35,7 +35,7 @@ export class RowReader {
   #rows: FormatReader;
   /** Returns the reader for an input with these first bytes. */
   #probe: ((start: Uint8Array) => FormatReader) | undefined;
-  readonly #first: FirstRows | undefined;
+  #first: FirstRows | undefined;
   readonly #encoding: string | undefined;
   readonly #parser: LineParser | undefined;
 
@@ -65,15 +65,14 @@ export class RowReader {
       : new LineRows(this.#parser ?? "text", options, out, from);
     if (typeof named !== "string") return;
     this.#probe = (start) => {
-      const given = options.format === "auto"
-        ? withEncoding(start, options, out)
-        : options;
       const found = options.format === "auto" && !options.records_at
-        ? formatOfContent(start, named, given)
+        ? formatOfContent(start, named, options)
         : named;
-      const isJudged = found.startsWith("json") && out.json?.();
-      if (isJudged && this.#first) this.#first.isJson = true;
-      return readerOf(found, start, given, out, from);
+      if (found.startsWith("json")) {
+        if (!out.json?.()) this.#first = undefined;
+        else if (this.#first) this.#first.isJson = true;
+      }
+      return readerOf(found, start, options, out, from);
     };
   }
 
@@ -220,21 +219,6 @@ function outlined(
 function withTitle(start: Uint8Array, options: ReadOptions): ReadOptions {
   if (options.columns) return options;
   return { ...options, titleLines: titleLines(start, options) };
-}
-
-function withEncoding(
-  start: Uint8Array,
-  options: ReadOptions,
-  out: RowOutput,
-): ReadOptions {
-  const example = options.encoding ? undefined : westernWord(start);
-  if (example === undefined) return options;
-  out.warn?.(
-    "The file is not UTF-8, and is read as windows-1252",
-    { example },
-    guess(ofSource("If the example looks wrong, set", "encoding")),
-  );
-  return { ...options, encoding: "windows-1252" };
 }
 
 /** Adds what the first bytes of a CSV file show. */

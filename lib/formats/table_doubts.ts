@@ -10,22 +10,19 @@ import { type Advice, guess, ofSource } from "../base/problem.ts";
 
 const dropIt = "is read as data: delete it, or drop it with a function";
 const messages = {
-  data: "The header looks like a row of data",
   second: "The first row looks like a part of the header, and is read as data",
-  repeated: `A row that repeats the header ${dropIt}`,
   below:
     "A row looks like the header of a second table, which is joined to the first. Save each table by itself",
   beside:
     "An empty column seems to part two tables, which are read as one. Save each table by itself",
   unnamed:
-    "A value has no name in the header, so its column is named by its number. In CSV, a stray delimiter may have shifted the row: put that cell in quotes",
+    "A value has no name in the header, so its column is named by its number",
   serial:
     "A column of dates has a spreadsheet's numbers of days. Format it as dates, and save the file again",
   total: `A row that looks like a total ${dropIt}`,
   note: `A row that looks like a note ${dropIt}`,
 };
 const advice: Partial<Record<keyof typeof messages, Advice[]>> = {
-  data: [ofSource("If the table has no header, set", "columns")],
   second: [
     ofSource("If it is none, set", "skip_lines"),
     ofSource("Also set", "columns"),
@@ -38,7 +35,7 @@ export const totalLabels: readonly string[] =
     "insgesamt,total général,total general,totale,totaal,razem,итого,всего,合計,合计,总计,합계")
     .split(",");
 
-const totalLabel = new RegExp(
+export const totalLabel = new RegExp(
   `^(${totalLabels.join("|")})( ?:| \\(.*\\))?$`,
   "i",
 );
@@ -96,11 +93,6 @@ export class TableDoubts {
     return this.#rows < summedRowsMax || this.isAfterGap;
   }
 
-  /** True if this first cell of a row can begin a total or the header. */
-  isLabel(cell: string): boolean {
-    return totalLabel.test(cell) || this.#names.includes(cell);
-  }
-
   /** True if each row so far has begun in the first column. */
   get hasKey(): boolean {
     return this.#isFull(0);
@@ -114,7 +106,7 @@ export class TableDoubts {
     const kind = hasSum ? "total" : this.#kindOf(cells, isApart);
     if (kind) this.#warn(kind, cells, line);
     else if (this.#top) this.#checkTop(this.#top, cells, line);
-    if (!kind && this.#mayBeShifted(cells)) this.#warn("unnamed", cells, line);
+    if (!kind && this.#hasUnnamed(cells)) this.#warn("unnamed", cells, line);
     [this.isAfterGap, this.#wasAfterGap] = [false, isAfterGap];
     if (kind || this.#rows >= summedRowsMax) return;
     this.#rows++;
@@ -127,21 +119,13 @@ export class TableDoubts {
     });
   }
 
-  /** True for a value behind the last name, or below a gap in the names if the row is too long. */
-  #mayBeShifted(cells: Cells): boolean {
-    const names = this.#names;
-    const from = cells.length > names.length
-      ? names.findIndex(Boolean)
-      : this.#named;
-    return cells.some((cell, at) => at >= from && cell && !names[at]);
+  /** True for a value behind the last name. In CSV, such a row is unreadable. */
+  #hasUnnamed(cells: Cells): boolean {
+    return cells.findLastIndex(Boolean) >= this.#named;
   }
 
   #kindOf(cells: Cells, isApart: boolean): keyof typeof messages | undefined {
     const filled = cells.filter(Boolean), first = filled[0]!;
-    if (
-      this.#named > 1 &&
-      this.#names.every((name, at) => name === (cells[at] ?? ""))
-    ) return "repeated";
     if (this.#rows === 0) return undefined;
     const hasHole = this.#columns.some((_, at) =>
       !cells[at] && this.#isFull(at)
@@ -204,8 +188,7 @@ export class TableDoubts {
   ): void {
     const names = this.#names, first = top[0];
     if (top.push({ cells, line }) === 3) this.#top = undefined;
-    if (!first && isData(names, cells)) this.#warn("data", names, line - 1);
-    else if (!first && namesGroups(names, cells)) {
+    if (!first && namesGroups(names, cells)) {
       this.#warn("second", cells, line);
     } else if (top.length === 3) {
       const dates = names.filter((name, at) =>
@@ -248,11 +231,11 @@ export class TableDoubts {
   }
 }
 
-function isValue(cell: string): boolean {
+export function isValue(cell: string): boolean {
   return numberOrDate.test(cell);
 }
 
-function isWord(cell: string): boolean {
+export function isWord(cell: string): boolean {
   return !noValue.test(cell) && !isValue(cell);
 }
 
@@ -267,22 +250,6 @@ function amountOf(cell: string): number {
       ? plain.replaceAll(".", "").replace(",", ".")
       : plain.replaceAll(",", ""),
   ) || 0;
-}
-
-/** Names can be numbers too, if they are years above other values, or a scale such as 0, 1, 2. */
-function isData(names: Cells, below: Cells): boolean {
-  if (names.some((name) => /^\S+@\S+\.\w+$/.test(name))) return true;
-  const from = names.findIndex(isValue), values = names.filter(isValue);
-  if (from < 0 || !isValue(below[from] ?? "")) return false;
-  if (arePeriods(values)) return arePeriods([below[from]!]);
-  const steps = values.map((value) => parseFloat(value)).map((value, at, all) =>
-    value - all[at - 1]!
-  ).slice(1);
-  const isScale = values.every((value, at) => names[from + at] === value) &&
-    (`${values}` === "0,1" ||
-      steps.length > 1 && steps.every((step) => step > 0) &&
-        (steps.length > 3 || new Set(steps).size === 1));
-  return !isScale;
 }
 
 /** True for years, or for names, below a name that spans several columns. */

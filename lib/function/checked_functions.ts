@@ -36,14 +36,6 @@ export class CheckedFunctions {
 
 /** A data directory can hold an older version of the stage, with other code. */
 function keyOf(name: string, settings: FunctionSettings): string {
-  const { code, timeoutMs, memoryMib, secrets, network, lacksTypes } = settings;
-  return JSON.stringify([
-    name,
-    code,
-    timeoutMs,
-    memoryMib,
-    secrets,
-    network,
-    lacksTypes,
-  ]);
+  const { code, timeoutMs, memoryMib, secrets, network } = settings;
+  return JSON.stringify([name, code, timeoutMs, memoryMib, secrets, network]);
 }

@@ -26,7 +26,6 @@ import { FunctionConsole } from "./function_console.ts";
 import { FunctionProcess } from "./function_process.ts";
 import type { NetworkSetup } from "./network_protocol.ts";
 import type { FunctionSecrets } from "./sandbox/protocol.ts";
-import { TextCells } from "./text_cells.ts";
 import { runOneByOne } from "./crash_search.ts";
 import { callOrder } from "./call_order.ts";
 
@@ -67,7 +66,6 @@ export class HostedFunction implements TransformPort {
   readonly #name: string;
   readonly #settings: FunctionSettings;
   readonly #console: FunctionConsole;
-  readonly #cells: TextCells | undefined;
   readonly #runners: readonly Runner[];
   readonly #idleMs: number;
   readonly #grants: FunctionHost["grants"];
@@ -95,7 +93,6 @@ export class HostedFunction implements TransformPort {
     this.#name = name;
     this.#settings = settings;
     this.#console = new FunctionConsole(name);
-    if (settings.lacksTypes) this.#cells = new TextCells(name, settings.code);
     // The rate and the concurrency of requests hold for the whole stage.
     const processesMax = settings.network ? 1 : functionProcessesMax;
     this.#runners = Array.from(
@@ -116,7 +113,6 @@ export class HostedFunction implements TransformPort {
    * slow batch is answered in part.
    */
   async call(request: Uint8Array, limits: CallLimits): Promise<Uint8Array> {
-    this.#cells?.look(request);
     const runner = this.#runners.reduce((least, other) =>
       other.pending < least.pending ? other : least
     );

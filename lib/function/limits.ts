@@ -27,9 +27,5 @@ export const functionBundleMsMax = 300_000;
 export const functionRequestsMsMax = 3_600_000;
 /** The pause after failed polls grows up to this time, or to the interval of the source if that is shorter. */
 export const functionPollBackoffMsMax = 30_000;
-/** The search for numbers in text cells reads the first batches, and then one of so many. */
-export const hintBatchesFirst = 8;
-export const hintBatchesEvery = 256;
-/** Records of a batch that the search reads, and the names that the hints of one function have. */
-export const hintRecordsMax = 100;
+/** The hints of one function. */
 export const hintNamesMax = 10;

@@ -10,7 +10,7 @@ import { checkout, readSource } from "./package_files.ts";
 
 /** Most commands load these. Other libraries load from `node_modules`. */
 const bundledLibraries =
-  /^(@grpc\/grpc-js|@marcbachmann\/cel-js|postgres|re2js|sorted-btree|yaml)(\/|$)/;
+  /^(@exodus\/bytes|@grpc\/grpc-js|@marcbachmann\/cel-js|postgres|re2js|sorted-btree|yaml)(\/|$)/;
 
 /** Finds the folder of a file's package, in `node_modules` or in Deno's cache. */
 const packageFolder =

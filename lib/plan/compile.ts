@@ -3,24 +3,19 @@ import type { BatchPolicy, Stage } from "../../proto/messages/router.ts";
 import { codecNamed } from "../../proto/schema.ts";
 import { commitName } from "../data/table_change.ts";
 import { isMirror } from "../mirror/options.ts";
-import {
-  readerSuffix,
-  writerSuffix,
-} from "../records/pipeline/buffer_stages.ts";
+import { writerSuffix } from "../records/pipeline/buffer_stages.ts";
 import {
   allOf,
   always,
   type Condition,
 } from "../records/pipeline/condition.ts";
-import { reachable } from "../records/pipeline/graph.ts";
 import {
   compilePipeline,
   type PipelineResult,
   withStages,
 } from "../records/pipeline/pipeline.ts";
-import { targetsOf } from "../records/pipeline/route.ts";
 import { assumedKey, guessedKey } from "../records/pipeline/assumed_key.ts";
-import type { CompiledStage, StageRoutes } from "../records/pipeline/types.ts";
+import type { StageRoutes } from "../records/pipeline/types.ts";
 import { connectorBatch } from "./batch_checks.ts";
 import { blockBatch } from "./block_paths.ts";
 import { commitStages, mirrorStages, needsWholeRows } from "./mirror_paths.ts";
@@ -40,7 +35,6 @@ export function compileWithFacts(
   };
   const result = compilePipeline(batched, isStored);
   if (result.kind === "invalid") return result;
-  const untyped = untypedStages(result.pipeline.stages, stages);
   const pipeline = withStages(result.pipeline, (stage) => {
     const { selector } = stage, { hosted } = selector;
     const planned = stages[stage.index]!, { facts } = planned;
@@ -54,7 +48,6 @@ export function compileWithFacts(
           ...selector,
           hosted: {
             ...hosted,
-            ...untyped.has(stage.index) && { lacksTypes: true },
             ...stage.onError && { onError: stage.onError },
             // An edit must read rotated secrets again.
             ...hosted.network && !hosted.secrets &&
@@ -77,22 +70,6 @@ export function compileWithFacts(
   }
   const deadLetter = { ...pipeline.deadLetter, worksBetweenWrites: true };
   return { kind: "valid", pipeline: { ...pipeline, deadLetter } };
-}
-
-/** The stages from each source without `types` up to the first function. A buffer counts as its source. */
-function untypedStages(
-  stages: readonly CompiledStage[],
-  planned: readonly PlannedStage[],
-): ReadonlySet<number> {
-  const typed = planned.filter(({ options }) => Object(options).types)
-    .flatMap(({ id }) => [id, id + readerSuffix]);
-  return reachable(
-    stages.map(({ selector, routes }) =>
-      selector.hosted?.kind === "function" ? [] : targetsOf(routes)
-    ),
-    stages.filter(({ id, kind }) => kind === "source" && !typed.includes(id))
-      .map(({ index }) => index),
-  );
 }
 
 /** The graph that a router runs. The stages before and at a mirror stop at a record that fails. */

@@ -12,6 +12,11 @@ import { addressFaults } from "./address_checks.ts";
 import { aggregateFaults, aggregateWarnings } from "./aggregate_checks.ts";
 import { batchWarnings } from "./batch_checks.ts";
 import { bufferFaults, bufferWarnings } from "./buffer_checks.ts";
+import {
+  cellFaults,
+  withImpliedOptions,
+  withoutImpliedOptions,
+} from "./cell_paths.ts";
 import { compileWithFacts } from "./compile.ts";
 import { edgeFaults, edgeWarnings } from "./edge_checks.ts";
 import { letterSinkFaults } from "./letter_checks.ts";
@@ -32,7 +37,8 @@ import { scheduleWarnings } from "./schedule_checks.ts";
 /** The plan of a pipeline as a user wrote it. */
 export function planOf(written: PipelineConfig): Plan {
   const form = longForm(written);
-  return new Plan(form.config, form);
+  const stages = form.config.stages.map(withoutImpliedOptions);
+  return withImpliedOptions(new Plan({ ...form.config, stages }, form));
 }
 
 export class Plan {
@@ -118,6 +124,7 @@ export class Plan {
       ...letterSinkFaults(this),
       ...secretFaults(this),
       ...addressFaults(this),
+      ...this.#written ? cellFaults(this) : [],
       ...this.#written ? pullFaults(this.config) : [],
       ...this.#written ? wasFaults(this.config) : [],
     ];

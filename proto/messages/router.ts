@@ -350,6 +350,12 @@ export interface ConnectorConfig {
    * ${env:NAME} and ${file:PATH}. The hosting router resolves them.
    */
   options: string;
+  /**
+   * Options that follow from the stages behind a source, in the same form. They
+   * override `options`. A router works them out when it stores the pipeline,
+   * and files cannot write them.
+   */
+  impliedOptions?: string | undefined;
 }
 
 /**

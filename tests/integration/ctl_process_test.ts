@@ -192,7 +192,10 @@ Deno.test("ctl refuses input that is not UTF-8, too large, or a folder without p
     const dry = ["apply", "--dry-run", "-f"];
     for (
       const [file, says] of [
-        ["latin1", 'Cannot read "latin1": It is not valid UTF-8 text\n'],
+        [
+          "latin1",
+          'Cannot read "latin1": It is not valid UTF-8 text. Save the file as UTF-8\n',
+        ],
         [
           "/dev/zero",
           'Cannot read "/dev/zero": It is larger than 16777216 bytes\n',

@@ -94,7 +94,9 @@ function stockFolder(): OnceFolder {
   return new OnceFolder()
     .write("in.csv", "name,stock\nchair,3\nlamp,\ntable,40\n")
     .pipeline({
-      read: fileAt("in.csv"),
+      read: {
+        connector: { file: { path: "in.csv", types: { name: "text" } } },
+      },
       all: fileAt("all.csv"),
       out: fileAt("out.csv"),
     }, {

@@ -46,34 +46,12 @@ const trials: readonly Trial[] = [{
   arrived: ['{"a":"x\\\\\\\\y","b":1}'],
 }, {
   kind: "guess",
-  option: "sheet",
-  files: {
-    "in.xlsx": workbookOf({
-      a: rowsXml(["n"], ["x"]),
-      b: rowsXml(["n"], ["y"]),
-    }),
-  },
-  copy: "in.xlsx out.jsonl",
-  flag: "--sheet",
-  arrived: ['{"n":"x"}', '{"n":"y"}'],
-}, {
-  kind: "guess",
   option: "records_at",
   files: { "in.json": '{"count":2,"data":{"towns":[{"n":1},{"n":2}]}}\n' },
   copy: "in.json out.jsonl",
   chosen: "data.towns",
   flag: "--records-at",
   arrived: ['{"n":1}', '{"n":2}'],
-}, {
-  kind: "guess",
-  option: "encoding",
-  files: {
-    "in.csv": Uint8Array.from(Buffer.from("town,n\nPlze\xf2,1\n", "latin1")),
-  },
-  copy: "in.csv out.jsonl",
-  chosen: "windows-1250",
-  flag: "--encoding",
-  arrived: ['{"town":"Plzeň","n":1}'],
 }, {
   kind: "guess",
   option: "skip_lines",

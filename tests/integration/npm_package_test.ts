@@ -324,7 +324,7 @@ END
   const book = workbookOf({ a: rowsXml(["word"], ["tack"]) }).toBase64();
   assertStringIncludes(
     await user.output(`echo ${book} | base64 -d > in.xlsx
-      sed 's/generate: { template: tick }/file: { path: in.xlsx }/; s/connector: log/connector: stdout/' logged.yaml > book.yaml
+      sed 's/generate: { template: tick }/file: { path: in.xlsx, types: auto }/; s/connector: log/connector: stdout/' logged.yaml > book.yaml
       ${ctl} once book.yaml`),
     "TACK",
   );

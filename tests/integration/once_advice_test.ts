@@ -4,7 +4,7 @@ import { freePort } from "../fixtures/process/free_ports.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import type { Ended } from "../fixtures/process/server_process.ts";
 
-const read = { connector: { file: { path: "in.csv" } } };
+const read = { connector: { file: { path: "in.csv", types: "text" } } };
 const fileAt = (path: string) => ({ connector: { file: { path } } });
 const out = fileAt("out.jsonl");
 const strict = {
@@ -69,7 +69,9 @@ for (const [name, place] of Object.entries(places)) {
       }, {
         edges: [where("read", "same", "!= 50"), where("same", "out", "> 1000")],
       });
-    const first = await write({}).shell(`once p.yaml ${place}`);
+    const first = await write({ types: { id: "text" } }).shell(
+      `once p.yaml ${place}`,
+    );
     assertMatch(first.stderr, /^2 dead letters[^]*is text.*"types: infer"/m);
     await write({ types: "infer" }).follow(first, "replay them");
     assertEquals(folder.lines("out.jsonl"), ['{"id":"8","total":2000}']);
@@ -79,7 +81,9 @@ for (const [name, place] of Object.entries(places)) {
     using folder = new OnceFolder();
     Deno.mkdirSync(`${folder.path}/in/year=2026`, { recursive: true });
     folder.write("in/year=2026/a.csv", 'cents;day\n6;n/a\n7\n9\n8;"wed\n');
-    const read = fileAt("in/**/*.csv"), cents = centsWith("day + year");
+    const source = { path: "in/**/*.csv", types: "text" };
+    const read = { connector: { file: source } },
+      cents = centsWith("day + year");
     folder.pipeline({ read, cents, strict, out });
     const first = await folder.shell(`once p.yaml ${place}`);
     const file = fileIn(place ? await folder.follow(first, "correct") : first);

@@ -5,7 +5,7 @@ import { Code, ConveyorError, runOnce } from "@conveyor/grpc";
 import { serveTransform } from "@conveyor/grpc/connector";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 
-const read = { connector: { file: { path: "in.csv" } } };
+const read = { connector: { file: { path: "in.csv", types: "text" } } };
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
 
 /** A folder whose stage "price" throws at the third of five rows, until it is mended. */

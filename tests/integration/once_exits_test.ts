@@ -5,7 +5,7 @@ import { OnceFolder } from "../fixtures/process/once_folder.ts";
 import { smallDisk, unmount } from "../fixtures/process/small_disk.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
 
-const read = { connector: { file: { path: "*.csv" } } };
+const read = { connector: { file: { path: "*.csv", types: "text" } } };
 const table = (table: string) => ({
   connector: { sqlite: { path: "shop.db", table } },
 });

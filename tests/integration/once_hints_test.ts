@@ -11,33 +11,6 @@ const fileAt = (path: string, more: object = {}) => ({
 const orders =
   "zip,total,paid,phone\n01067,19.90,true,+49 1\n04109,2500,false,\n";
 
-Deno.test("the first function that gets numbers as text has a warning, until the source has types", async () => {
-  using folder = new OnceFolder().write("in.csv", orders);
-  const ship = {
-    function:
-      "export default ({ json: { phone, ...json } }) => ({ json: { ...json, due: json.total + 5 } });",
-  };
-  const same = { function: "export default (record) => record;" };
-  const run = async (path: string, more?: object) => {
-    folder.pipeline({ read: read(more), ship, same, out: fileAt(path) });
-    return (await folder.once())["warnings"] as string[];
-  };
-  assertMatch(
-    (await run("a.csv")).join("\n"),
-    /^Function gets .*"types: auto".*p\/ship.*=total, paid$/,
-  );
-  assertEquals(await run("b.csv", { types: { total: "decimal" } }), []);
-  assertEquals(await run("c.csv", { types: "auto" }), []);
-  ship.function = ship.function.replace("json.total", "Number(json.total)");
-  assertEquals(await run("d.csv"), []);
-  assertEquals(folder.lines("d.csv"), folder.lines("c.csv"));
-  assertEquals(folder.lines("c.csv"), [
-    "zip,total,paid,due",
-    "01067,19.90,true,24.9",
-    "04109,2500,false,2505",
-  ]);
-});
-
 Deno.test("a function that reads a record as a condition does gets a hint for each name", async () => {
   using folder = new OnceFolder().write("in.csv", orders);
   const mark = {

@@ -26,7 +26,7 @@ const sqlite = {
   on_conflict: "nothing",
 };
 folder.write("in.csv", "id,text\n").pipeline({
-  read: { connector: { file: { path: "in.csv" } } },
+  read: { connector: { file: { path: "in.csv", types: "auto" } } },
   f: {
     function: `export default (record) => {
       if (record.json.id % ${badEvery} === 0) throw new Error("bad");

@@ -9,7 +9,7 @@ import {
 import { freePort } from "../fixtures/process/free_ports.ts";
 import { OnceFolder } from "../fixtures/process/once_folder.ts";
 
-const read = { connector: { file: { path: "in.csv" } } };
+const read = { connector: { file: { path: "in.csv", types: "text" } } };
 const out = { connector: { file: { path: "out.jsonl" } } };
 const picky = {
   function: `export default (record) => {

@@ -69,9 +69,9 @@ export const conditionInputMutants: readonly Mutant[] = [{
 }, {
   name: "inputs: settings in UTF-16 are refused",
   edits: [{
-    file: settings,
-    from: "TextDecoder(encoding)",
-    to: "TextDecoder()",
+    file: "lib/base/typed_text.ts",
+    from: "getBOMEncoding(start) ?? ",
+    to: "",
   }],
   job: settingsJob,
 }, {
@@ -80,7 +80,11 @@ export const conditionInputMutants: readonly Mutant[] = [{
   job: settingsJob,
 }, {
   name: "inputs: a setting in Windows-1252 names another folder",
-  edits: [{ file: settings, from: "if (isValidText(bytes))", to: "if (true)" }],
+  edits: [{
+    file: settings,
+    from: "typedText(bytes)",
+    to: "new TextDecoder().decode(bytes)",
+  }],
   job: settingsJob,
 }, {
   name: "iceberg: the sink expires snapshots against the table's own rule",

@@ -133,12 +133,12 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
-  name: "csv stores a shifted row without a warning",
+  name: "csv stores a shifted row",
   job: "lib/formats/table_doubts",
   filter: "stray comma",
   edits: [{
-    file: "lib/formats/table_doubts.ts",
-    from: "cells.length > names.length",
+    file: "lib/formats/csv_faults.ts",
+    from: "!isUsual",
     to: "false",
   }],
 }, {

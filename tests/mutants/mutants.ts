@@ -35,6 +35,7 @@ import { refusalMutants } from "./refusals.ts";
 import { recordMutants } from "./records.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replicas.ts";
+import { fileMutants } from "./files.ts";
 import { groupMutants } from "./groups.ts";
 import { answerMutants } from "./answers.ts";
 import { blameMutants } from "./blame.ts";
@@ -83,6 +84,7 @@ export const mutants: readonly Mutant[] = [
   ...conditionMutants,
   ...conditionInputMutants,
   ...connectorMutants,
+  ...fileMutants,
   ...mirrorMutants,
   ...cornerMutants,
   ...counterMutants,

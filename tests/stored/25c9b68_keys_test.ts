@@ -32,7 +32,7 @@ const shop = { id: "shop", source: "shop" };
 
 /** Runs `work` with a new router of the release, and then of this version. The results must be equal. */
 function assertSame(
-  work: (router: WatchedRouter) => Promise<unknown>,
+  work: (router: WatchedRouter, isPresent: boolean) => Promise<unknown>,
 ): Promise<void> {
   return withVersions("25c9b68", async ({ folder, released, present }) => {
     const results: unknown[] = [];
@@ -41,7 +41,7 @@ function assertSame(
         await Deno.remove(`${folder}/data`, { recursive: true });
       }
       await using router = await WatchedRouter.start(version);
-      results.push(await work(router));
+      results.push(await work(router, version === present));
     }
     assertEquals(results[1], results[0]);
   });
@@ -51,8 +51,9 @@ testOrSkip(
   missing,
   "a webhook becomes the same records as in release 25c9b68",
   () =>
-    assertSame(async (router) => {
+    assertSame(async (router, isPresent) => {
       const listen = `127.0.0.1:${freePort()}`;
+      const types = isPresent ? { types: { n: "text" } } : {};
       await router.apply({
         id: "hooks",
         enabled: true,
@@ -60,7 +61,12 @@ testOrSkip(
           {
             id: "in",
             connector: {
-              http: { listen, keep_headers: ["X-City"], record_type: "größe" },
+              http: {
+                listen,
+                keep_headers: ["X-City"],
+                record_type: "größe",
+                ...types,
+              },
             },
           },
           { id: "whole", sink: "whole" },

@@ -120,10 +120,9 @@ testOrSkip(
         await push(router, "events", 1, { n: 1 });
       }
       await using router = await HostedRouter.start(present);
-      await push(router, "events", 2, { n: 2 });
       await router.apply(into("new.jsonl.gz"));
       await push(router, "events", 3, { n: 3 });
-      assertEquals(linesOf(`${folder}/old.jsonl.gz`), ['{"n":1}', '{"n":2}']);
+      assertEquals(linesOf(`${folder}/old.jsonl.gz`), ['{"n":1}']);
       const packed = await Deno.readFile(`${folder}/new.jsonl.gz`);
       assertEquals(gunzipSync(packed).toString(), '{"n":3}\n');
     }),

@@ -3,5 +3,5 @@ cases:
     input: orders-monday.csv
     sinks:
       write:
-        - json.id: "1"
-        - json.id: "2"
+        - json.id: 1
+        - json.id: 2

@@ -3,8 +3,8 @@ cases:
     input: orders.csv
     lookups:
       customer:
-        - { when: { json.customer: "7" }, found: { name: Ann } }
+        - { when: { json.customer: 7 }, found: { name: Ann } }
     sinks:
       store:
         - metadata.customer.name: Ann
-        - json.id: "2"
+        - json.id: 2

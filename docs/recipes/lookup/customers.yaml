@@ -1,7 +1,7 @@
 id: customers
 stages:
   - id: orders
-    connector: { file: { path: orders.csv } }
+    connector: { file: { path: orders.csv, types: auto } }
   - id: customer
     connector:
       postgres:

@@ -37,13 +37,14 @@ export async function append(
   const info = file.statSync();
   if (!info.isFile) throw new Error("it is not a file");
   const size = members?.wholeSize(file, info.size) ?? info.size;
+  if (members && size > 0) requireCompressed(file, members.compression);
   if (size < info.size) await file.truncate(size);
   const fault = header && faultOfHeader(file, header, members);
   if (fault) throw new Error(fault);
   // A crash can leave half a line, which must not run into the next record.
   const isTorn = size > 0 && readAt(file, size - 1, 1)[0] !== 10;
   let start = size === 0 ? head : new Uint8Array(isTorn ? [10] : []);
-  if (members && !isPlain(file, members.compression)) {
+  if (members) {
     if (size === 0) member = await members.memberOf(withHead(head, rows));
     [start, rows] = [new Uint8Array(0), member!(size)];
   }
@@ -77,10 +78,15 @@ export async function membersFor(path: string): Promise<Members | undefined> {
     new (await import("./compressed_members.ts")).Members(compression);
 }
 
-/** An existing file named `.gz` or `.zst` can have plain text. Such a file goes on as it is. */
-export function isPlain(file: Deno.FsFile, compression: Compression): boolean {
-  const start = readAt(file, 0, magicBytes);
-  return start.length > 0 && compressionOf(start) !== compression;
+/** Throws if a file named `.gz` or `.zst` has something else. */
+export function requireCompressed(
+  file: Deno.FsFile,
+  compression: Compression,
+): void {
+  if (compressionOf(readAt(file, 0, magicBytes)) === compression) return;
+  throw new Error(
+    `it is not compressed with ${compression}, as its name says. Compress it, or move it away`,
+  );
 }
 
 export function faultOfHeader(

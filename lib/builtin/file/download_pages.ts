@@ -4,14 +4,14 @@
  *   the user's URL      the answer says                             without the option `pages`
  *   /towns?size=50      Link: </towns?size=50&page=2>; rel="next"   page 2 is read too
  *   /towns?size=50      {"next": "/towns?page=2", "results": […]}   the same, with `records_at`
- *   /towns?page=7       Link: </towns?page=8>; rel="next"           a warning, because the user has chosen a page
- *   /towns              {"has_more": true, "data": […]}             a warning, because there is no address
+ *   /towns?page=7       Link: </towns?page=8>; rel="next"           a failure, because the user may want only that page
+ *   /towns              {"has_more": true, "data": […]}             a failure, because there is no address
  *
- * Some servers name a next page forever, so empty pages end a download. One is not enough, because a server that
+ * Some servers name a next page forever, so the number of empty pages has a bound. One is not enough, because a server that
  * filters each page can have rows behind an empty one.
  */
 import type { Log } from "../../base/log.ts";
-import { guess, ofSource } from "../../base/problem.ts";
+import { advised, guess, ofSource } from "../../base/problem.ts";
 import type { FileSourceOptions } from "./definition.ts";
 import {
   downloadEmptyPagesMax,
@@ -75,7 +75,7 @@ type PageOptions = Pick<FileSourceOptions, "path" | "pages">;
 
 const onePage = ofSource("If one page is enough, set", "pages", "first");
 
-/** Follows the pages of one download, and tells the user if rows may be missing. */
+/** Follows the pages of one download, and fails if rows may be missing. */
 export class PageTrail {
   readonly #options: PageOptions;
   readonly #log: Log;
@@ -93,7 +93,7 @@ export class PageTrail {
     this.#file = streamName(options.path);
   }
 
-  /** Takes a page that was read, and returns the next one. Throws if the pages would never end. */
+  /** Takes a page that was read, and returns the next one. Throws if the pages would never end, or if rows may be missing. */
   after(page: ReadPage): URL | undefined {
     if (this.#options.pages === "first") return;
     this.#count(page);
@@ -110,12 +110,10 @@ export class PageTrail {
     const mayGoOn = this.#options.pages === "all" || signs.length > 0 ||
       hasNewToken(page.url, next);
     if (this.#emptyPages >= downloadEmptyPagesMax && !mayGoOn) {
-      this.#log.warn(
-        `The download ends after ${this.#emptyPages} empty pages, although the server names a next one`,
-        { file: this.#file },
-        guess(ofSource("If rows can follow, set", "pages", "all")),
-      );
-      return void this.end(page);
+      throw new Error(advised(
+        `${this.#emptyPages} pages in a row are empty, but the server names a next one`,
+        [ofSource("To try more, and then end, set", "pages", "all")],
+      ));
     }
     if (this.#emptyPages >= downloadEmptyTokensMax) {
       if (signs.length > 0 && this.#mayHaveLaterRows(page)) {
@@ -125,11 +123,11 @@ export class PageTrail {
           }`,
         );
       }
-      return void this.#warnOfMore(
+      return void this.#refuseMore(
         `a next page after ${this.#emptyPages} empty ones`,
       );
     }
-    if (this.#counts.pages === 1 && !this.#leavesFirstPage(next)) return;
+    if (this.#counts.pages === 1) this.#leaveFirstPage(next);
     this.#requireProgress(page, next);
     return next;
   }
@@ -137,7 +135,7 @@ export class PageTrail {
   /** Says what stands beside the rows of the last page, if the server may have more. */
   end({ facts, rows }: ReadPage): void {
     const signs = signsOfMore(facts, this.#counts, rows === 0);
-    if (signs.length > 0) return this.#warnOfMore(factsText(signs));
+    if (signs.length > 0) return this.#refuseMore(factsText(signs));
     const others = facts.filter(({ value }) => value);
     if (others.length === 0 || !mayBeFullPage(facts, this.#counts)) return;
     this.#log.info(
@@ -171,22 +169,21 @@ export class PageTrail {
       this.#seen.has(withoutFragment(next));
   }
 
-  /** Says what happens, unless the user has decided it. */
-  #leavesFirstPage(next: URL): boolean {
+  /** Says what happens, unless the user has decided it. Throws if the URL chooses a page. */
+  #leaveFirstPage(next: URL): void {
     const { path, pages } = this.#options;
-    const file = this.#file;
-    if (pages) return true;
-    if (!choosesPage(new URL(path), next)) {
-      const advice = ofSource("For one page, set", "pages", "first");
-      this.#log.info("The next pages are read too", { file }, guess(advice));
-      return true;
+    if (pages) return;
+    const forOne = ofSource("For one page, set", "pages", "first");
+    if (choosesPage(new URL(path), next)) {
+      throw new Error(
+        advised("the URL chooses a page, and a further one follows", [
+          ofSource("For all from there on, set", "pages", "all"),
+          forOne,
+        ]),
+      );
     }
-    this.#log.warn(
-      "The next page is not read, because the URL chooses a page",
-      { file },
-      guess(ofSource("Set", "pages", "all"), ofSource("or", "pages", "first")),
-    );
-    return false;
+    const file = this.#file;
+    this.#log.info("The next pages are read too", { file }, guess(forOne));
   }
 
   #requireProgress({ rows }: ReadPage, next: URL): void {
@@ -201,12 +198,15 @@ export class PageTrail {
     }
   }
 
-  #warnOfMore(signs: string): void {
+  /** `pages: all` accepts the end of the server's links, but not an answer without any link. */
+  #refuseMore(signs: string): void {
     const { pages, rows } = this.#counts;
-    this.#log.warn(
-      `The server may have more rows than these ${rows}, because its answer has ${signs}. Copy each further page by its own URL`,
-      { file: this.#file },
-      pages === 1 ? guess(onePage) : guess(),
-    );
+    if (pages > 1 && this.#options.pages === "all") return;
+    const text =
+      `the server may have more rows than these ${rows}, because its answer has ${signs}. Ask for larger pages, or copy each page by its own URL`;
+    const advice = pages === 1
+      ? onePage
+      : ofSource("If the linked pages are enough, set", "pages", "all");
+    throw new Error(advised(text, [advice]));
   }
 }

@@ -401,7 +401,9 @@ export class FileFinder implements Disposable {
   }
 
   async #listing(): Promise<Listing> {
-    return asKnown(await this.lake.listing(), this.#recognizer());
+    const listing = await this.lake.listing();
+    this.lake.requireRows();
+    return asKnown(listing, this.#recognizer());
   }
 
   #recognizer(): Recognizer {

@@ -137,10 +137,10 @@ export class FileSet implements Disposable {
     await this.#done?.removeLast(open, matching, start);
   }
 
-  /** Describes the files that cannot be read, applied or removed now. */
+  /** Describes the files that cannot be read or removed now. */
   get skipped(): string | undefined {
     const [first] = this.#loggedFaults;
-    if (first === undefined) return this.#done?.fault ?? this.#files.lake.fault;
+    if (first === undefined) return this.#done?.fault;
     return `Files skipped: ${this.#faultCount}. Cannot read ${
       JSON.stringify(first[0])
     }: ${first[1]}`;

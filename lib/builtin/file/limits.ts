@@ -98,7 +98,7 @@ export const downloadFirstPauseMsMax = 60_000;
 export const downloadHeldPageBytes = 16 * 1024 * 1024;
 /** Empty pages in a row that end a download, if only a number changes in their addresses. */
 export const downloadEmptyPagesMax = 5;
-/** The same if each address has a new token. The run then warns, or fails if the server states rows beyond these pages. */
+/** The same if each address has a new token. The run then fails, unless it has `pages: all` and the server states no rows beyond these pages. */
 export const downloadEmptyTokensMax = 100;
 /** Members beside the rows that a message names. It counts the others. */
 export const downloadShownFactsMax = 10;
@@ -106,8 +106,6 @@ export const downloadShownFactsMax = 10;
 export const downloadEqualPagesMax = 10;
 /** Cookies that a download keeps. A further one drops the oldest. */
 export const downloadCookiesMax = 100;
-/** Bytes of ASCII after which the charset of a download counts without a check against its content. */
-export const charsetSampleBytes: number = 16 * 1024 * 1024;
 /** Layers of gzip and zstd that are taken off a stream before its format is found. */
 export const streamPackingsMax = 2;
 /** Time without new bytes after which the rows of a stream go on without a full batch. */

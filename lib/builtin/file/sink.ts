@@ -3,7 +3,11 @@ import { Buffer } from "node:buffer";
 import { systemClock } from "../../base/clock.ts";
 import { Code, ConveyorError } from "../../base/errors.ts";
 import { type BinaryName, isBinary } from "../../formats/binary_format.ts";
-import { compressed, compressionOf } from "../../formats/compression.ts";
+import {
+  compressed,
+  compressionOf,
+  magicBytes,
+} from "../../formats/compression.ts";
 import {
   compressionOfName,
   extensionOf,
@@ -46,8 +50,8 @@ import { draftOption } from "../../sql/replace/options.ts";
 import {
   append,
   faultOfHeader,
-  isPlain,
   membersFor,
+  requireCompressed,
   startOf,
 } from "./append.ts";
 import { type FileSinkOptions, sinkFormat } from "./definition.ts";
@@ -78,6 +82,12 @@ export const driver: SinkDriver<FileSinkOptions> = {
         return [];
       }
       if (path === undefined) return [];
+      const compression = compressionOfName(path);
+      using file = compression && ifFound(() => Deno.openSync(path));
+      // A crash can leave less than the first mark.
+      if (file && found!.size >= magicBytes) {
+        requireCompressed(file, compression);
+      }
       const fault = await faultOfFile(options, format);
       if (fault) throw new Error(fault);
       return nameWarnings(path, format, options);
@@ -287,20 +297,19 @@ const binaryName =
   /\.(7z|arrow|avro|bz2|duckdb|feather|lz4|ods|orc|parquet|pq|sqlite3?|tar|xls[bmx]?|xz|zip)(\.gz|\.zstd?)?$/i;
 
 /**
- * An existing file can have text under any name, or commas under the name `.tsv`. Such a file goes on as
- * it is. Throws if a new file would not be what its name says.
+ * An existing file can have commas under the name `.tsv`. Such a file goes on as it is. Throws if the name
+ * promises a binary format, and the file would get text.
  */
 async function writtenFormat(
   options: FileSinkOptions,
 ): Promise<Format | BinaryName> {
   const format = sinkFormat(options), { path } = options;
-  if (
-    path && (format === "parquet" || !options.format) && binaryName.test(path)
-  ) {
-    if (!options.format && hasText(path)) return "text";
-    if (format === "parquet") return format;
+  if (path && format === "parquet" && hasText(path)) {
+    throw new Error("it has text, and not Parquet. Rename it, or move it away");
+  }
+  if (path && format !== "parquet" && binaryName.test(path)) {
     throw new WrongName(
-      `the sink cannot write the format of this name. Name the file ".csv", ".jsonl" or ".parquet", or use "folder" with a "format"`,
+      `the sink would append text to a file whose name promises another format. Name the file ".csv", ".jsonl" or ".parquet", or use "folder" with a "format"`,
     );
   }
   const hasCommas = format === "tsv" && options.format === undefined &&
@@ -322,18 +331,13 @@ function nameWarnings(
   format: Format,
   options: FileSinkOptions,
 ): readonly string[] {
-  const compression = compressionOfName(path);
-  using file = compression && ifFound(() => Deno.openSync(path));
-  if (file && isPlain(file, compression)) {
-    return [`"${path}" is not compressed, and stays so; move it away first`];
-  }
   if (/\.json(\.gz|\.zstd?)?$/i.test(path) && format === "jsonl") {
     return [`"${path}" gets JSON lines, not one document; name it ".jsonl"`];
   }
   const named = sinkFormat({ format: undefined, path });
-  const isMisnamed = binaryName.test(path) ||
-    options.format !== undefined && named !== format && named !== "text" &&
-      format !== "text";
+  const isMisnamed = options.format !== undefined && named !== format &&
+    named !== "text" &&
+    format !== "text";
   if (isMisnamed) {
     return [
       `"${path}" gets the format ${format}; name it "${extensionOf(format)}"`,

@@ -131,6 +131,7 @@ async function warningsOf(
   const { path, follow } = options;
   const lake = new FileLake(options, stage);
   const { files, faults: ofNames } = await lake.listing(openFilesMax);
+  lake.requireRows();
   if (files.size + ofNames.size === 0) {
     const mayBeEmpty = follow || options.when_done || path.includes("*");
     const failsLater = stage.run && (options.require_files ?? !mayBeEmpty);
@@ -147,7 +148,6 @@ async function warningsOf(
   const warnings = [...faults].slice(0, fileFaultsLoggedMax).map((
     [file, error],
   ) => `${quote(file)} is skipped until it can be read: ${error}`);
-  warnings.push(...lake.warnings.slice(0, fileFaultsLoggedMax));
   return follow && compressionOfName(path)
     ? [
       ...warnings,

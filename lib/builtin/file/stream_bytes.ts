@@ -1,5 +1,5 @@
 /** The bytes of a stream: from a pipe, unpacked, and in the forms that the readers of formats need. */
-import { Buffer, isAscii } from "node:buffer";
+import { Buffer } from "node:buffer";
 import { nextTurn, pause } from "../../base/pause.ts";
 import type { BinaryInput } from "../../formats/binary_format.ts";
 import {
@@ -7,15 +7,10 @@ import {
   decompressed,
   magicBytes,
 } from "../../formats/compression.ts";
-import { encodingOf } from "../../formats/encoding.ts";
-import { charsetOf, DamagedFile, isEncoding } from "../../formats/format.ts";
+import { DamagedFile } from "../../formats/format.ts";
 import { readChunkBytes } from "../../formats/limits.ts";
 import { readAt, writeAll } from "./disk.ts";
-import {
-  charsetSampleBytes,
-  emptyPipePauseMs,
-  streamPackingsMax,
-} from "./limits.ts";
+import { emptyPipePauseMs, streamPackingsMax } from "./limits.ts";
 import type { PageFact } from "./page_facts.ts";
 import type { Labels } from "./stream_format.ts";
 import { isStandardInput } from "./stream_path.ts";
@@ -95,25 +90,6 @@ export class StreamBytes {
       size += chunk.length;
     }
     return this.#held = Buffer.concat(chunks);
-  }
-
-  /**
-   * The charset of `mediaType`, unless the bytes speak against it. Many servers name one charset for all their
-   * files, so it reads ahead to the first byte beyond ASCII.
-   */
-  async encodingBy(mediaType: string): Promise<string | undefined> {
-    const label = charsetOf(mediaType) ?? "utf-8";
-    const name = isEncoding(label) ? new TextDecoder(label).encoding : "utf-8";
-    if (name === "utf-8") return undefined;
-    let size = readChunkBytes, start = await this.start(size);
-    if (name.startsWith("utf-16")) return start.includes(0) ? name : undefined;
-    if (encodingOf(start, undefined) !== "utf-8") return undefined;
-    while (!this.#hasEnded && isAscii(start.subarray(0, size - 1_024))) {
-      if (size >= charsetSampleBytes) return name;
-      start = await this.start(size *= 4);
-    }
-    const text = new TextDecoder().decode(start, { stream: !this.#hasEnded });
-    return isAscii(start) || text.includes("\ufffd") ? name : undefined;
   }
 
   /** As `ReadAt`, but it cannot go back. */

@@ -1,11 +1,14 @@
 /** Says what the labels of a stream of text make of its format. With `format: auto`, its content can override that. */
+import { quote } from "../../base/errors.ts";
 import { optionText } from "../../base/option_words.ts";
 import { binaryNameOf } from "../../formats/binary_format.ts";
-import { encodingOf } from "../../formats/encoding.ts";
+import { startText } from "../../formats/encoding.ts";
 import {
+  charsetOf,
   DamagedFile,
   formatOfName,
   type InputFormat,
+  isEncoding,
 } from "../../formats/format.ts";
 import { type FileSourceOptions, sourceFormat } from "./definition.ts";
 import { requireData, type TakesError } from "./download_check.ts";
@@ -29,8 +32,7 @@ export function streamFormat(
   options: FileSourceOptions,
   takesError?: TakesError,
 ): InputFormat {
-  const text = new TextDecoder(encodingOf(start, options.encoding))
-    .decode(start).trimStart();
+  const text = startText(start, options.encoding).trimStart();
   const isPage = webPage.test(text) ||
     mediaType.includes("html") && /^<[^\n]*(<\/|xml)/.test(text);
   if (isPage && options.format !== "text") {
@@ -47,6 +49,19 @@ export function streamFormat(
   const format = sourceFormat(options, name ?? names.at(-1)!);
   // Only the server or the options can tell one column from lines of text.
   const isTable = mediaType.includes("csv") ||
-    options.types !== undefined && oneName.test(text);
+    !!options.types?.size && oneName.test(text);
   return format === "unknown" && isTable ? "csv" : format;
+}
+
+/** The charset that a server states. Throws DamagedFile if it is unknown. */
+export function statedEncoding({ mediaType }: Labels): string | undefined {
+  const label = charsetOf(mediaType);
+  // The program `file` says "binary" for a compressed text.
+  if (label === undefined || label === "binary") return undefined;
+  if (isEncoding(label)) return label;
+  throw new DamagedFile(
+    `the server states the unknown charset ${quote(label)}; set ${
+      optionText("source", "encoding")
+    }`,
+  );
 }

@@ -40,7 +40,7 @@ import {
 } from "./page_facts.ts";
 import { firstPage, laterPage } from "./page_request.ts";
 import { openPipe, type Stream, StreamBytes } from "./stream_bytes.ts";
-import { streamFormat } from "./stream_format.ts";
+import { statedEncoding, streamFormat } from "./stream_format.ts";
 import { isUrl, streamName } from "./stream_path.ts";
 
 /** The name of the stage's text with the id of the last run that has begun to read. */
@@ -127,15 +127,18 @@ export class StreamReader implements Reader {
       }
       // Another run can have other rows at the same positions, and a sink must not take them for repeats.
       const keys = { name: number > 1 ? `${id}.${number}` : id };
-      const own = empty ? 0 : yield* this.#records(stream, bytes, keys);
-      if (!page) return;
-      const rows = table ? Math.max(own, longestTable(outline.tables)) : own;
+      const own = empty ? undefined : yield* this.#records(stream, bytes, keys);
+      if (!page) return yield* own?.rest ?? [];
+      const ofTables = table ? longestTable(outline.tables) : 0;
+      const rows = Math.max(own?.count ?? 0, ofTables);
       const facts = [
         ...memberFacts(outline.members, records_at),
         ...page.facts,
       ];
       const last = { ...page, facts, rows, checksum };
+      // If that fails, a page that fits into one batch has written nothing.
       const next = trail.after(last);
+      yield* own?.rest ?? [];
       if (!next) return;
       this.#name = `${name} (page ${number + 1})`;
       try {
@@ -167,12 +170,15 @@ export class StreamReader implements Reader {
     return isEmpty ? outline : undefined;
   }
 
-  /** Returns the number of readable rows. */
+  /** Returns the number of readable rows, and the events of the last batch. */
   async *#records(
     stream: Stream,
     bytes: StreamBytes,
     keys: RowKeys,
-  ): AsyncGenerator<SourceEvent, number> {
+  ): AsyncGenerator<
+    SourceEvent,
+    { count: number; rest: readonly SourceEvent[] }
+  > {
     using stack = new DisposableStack();
     const stage = this.#stage, name = this.#name;
     let options = this.#options;
@@ -188,11 +194,10 @@ export class StreamReader implements Reader {
     // The pieces in which the bytes arrive must not change what is guessed from the first ones.
     const guesses = !events && !/^(jsonl|text)$/.test(options.format!);
     const start = await bytes.start(guesses ? readChunkBytes : magicBytes);
-    if (start.length === 0) return 0;
+    if (start.length === 0) return { count: 0, rest: [] };
     const binary = binaryNameOf(start, name, options);
     if (!binary && !options.encoding) {
-      const encoding = await bytes.encodingBy(stream.mediaType);
-      options = { ...options, encoding };
+      options = { ...options, encoding: statedEncoding(stream) };
     }
     // A web page is refused also in place of a binary format.
     const format = streamFormat(
@@ -214,19 +219,20 @@ export class StreamReader implements Reader {
         reached,
       ))[Symbol.asyncIterator]();
     stack.defer(() => void steps.return?.().catch(() => {}));
+    const lingers = !binary && !options.records_at;
     try {
       for (let isDone = false; !isDone;) {
         const step = steps.next();
         // The rows of a slow writer do not wait for a full batch.
-        if (!binary && !await inTime(streamLingerMs, step)) yield* take();
+        if (lingers && !await inTime(streamLingerMs, step)) yield* take();
         isDone = (await step).done!;
-        if (isDone || records.isFull) yield* take();
+        if (records.isFull) yield* take();
       }
     } catch (error) {
       yield* take();
       throw error;
     }
-    return records.readableRows;
+    return { rest: take(), count: records.readableRows };
   }
 
   /** An error is never data in place of a later page, which has another name. */

@@ -77,7 +77,9 @@ async function foundOnDisk(
 ): Promise<Found> {
   const options = withFolderPath(given, stage), { path } = options;
   try {
-    const { files, faults } = await new FileLake(options, stage).listing();
+    const lake = new FileLake(options, stage);
+    const { files, faults } = await lake.listing();
+    lake.requireRows();
     failOn(faults);
     const all = [...files.values()];
     if (all[0] && path.includes("*")) {

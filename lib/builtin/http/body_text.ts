@@ -1,8 +1,9 @@
 /** Turns a body into UTF-8, by the option `encoding` or by its stated charset. */
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import { Buffer } from "node:buffer";
 import { quote } from "../../base/errors.ts";
+import { decoderFor } from "../../base/typed_text.ts";
 import { RefusedRequest } from "../../connector/http/refused_request.ts";
-import { encodingOf } from "../../formats/encoding.ts";
 import { isEncoding } from "../../formats/format.ts";
 
 /** XML is left out, because it names its encoding in its own bytes. */
@@ -13,14 +14,14 @@ export function isTextType(mediaType: string): boolean {
 }
 
 /** Refuses the request if `label` is unknown. */
-export function decoderFor(
+export function bodyDecoder(
   body: Uint8Array,
   label: string | undefined,
 ): TextDecoder {
   if (label !== undefined && !isEncoding(label)) {
     throw new RefusedRequest(415, `The charset ${quote(label)} is unknown`);
   }
-  return new TextDecoder(encodingOf(body, label), { fatal: true });
+  return decoderFor(body, label);
 }
 
 /** A body in UTF-8 is not checked here, because its reader names the faulty line. */
@@ -28,8 +29,9 @@ export function asUtf8(
   body: Uint8Array,
   label: string | undefined,
 ): Uint8Array {
-  if (encodingOf(body, label?.toLowerCase()) === "utf-8") return body;
-  const decoder = decoderFor(body, label);
+  const name = getBOMEncoding(body) ?? label?.toLowerCase() ?? "utf-8";
+  if (name === "utf-8") return body;
+  const decoder = bodyDecoder(body, label);
   if (decoder.encoding === "utf-8") return body;
   try {
     return Buffer.from(decoder.decode(body));

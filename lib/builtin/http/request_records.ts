@@ -21,7 +21,7 @@ import { digest } from "../../connector/digest.ts";
 import { requestBytesMax } from "../../connector/http/limits.ts";
 import { RefusedRequest } from "../../connector/http/refused_request.ts";
 import { recordsAtOnceMax } from "../../kit/limits.ts";
-import { asUtf8, decoderFor, isTextType } from "./body_text.ts";
+import { asUtf8, bodyDecoder, isTextType } from "./body_text.ts";
 import type { HttpSourceOptions } from "./definition.ts";
 import { formJson, queryMetadata } from "./form_fields.ts";
 import type { SignedId } from "./signatures.ts";
@@ -111,7 +111,7 @@ function rowsIn(
   }
   const label = options.encoding ?? charsetOf(contentType);
   if (format === "form") {
-    return [{ payload: formJson(body, decoderFor(body, label)) }];
+    return [{ payload: formJson(body, bodyDecoder(body, label)) }];
   }
   const text = asUtf8(body, label);
   if (format === "raw") return [{ payload: withoutMark(text) }];

@@ -1,7 +1,11 @@
 /** Applies the option `types` to the records of requests. Each request is its own sample. */
 import type { MessageInit } from "../../../proto/codec.ts";
 import type { Record } from "../../../proto/messages/common.ts";
-import type { GivenTypes } from "../../formats/cells/given_types.ts";
+import { messageOf } from "../../base/errors.ts";
+import {
+  type GivenTypes,
+  requireTypes,
+} from "../../formats/cells/given_types.ts";
 import { RowTyping } from "../../formats/cells/row_typing.ts";
 import { Misfit } from "../../formats/misfit.ts";
 import type { StageContext } from "../../connector/contract.ts";
@@ -14,15 +18,19 @@ type Records = readonly MessageInit<Record>[];
 export class RequestTyping {
   readonly #types: GivenTypes;
   readonly #stage: StageContext;
+  readonly #keepsJson: boolean;
   #hasWarned = false;
 
   constructor(types: GivenTypes, stage: StageContext) {
     this.#types = types;
     this.#stage = stage;
+    this.#keepsJson = new RowTyping(types).isAllAuto;
   }
 
   /** Announces the types. Refuses the whole request if a value does not fit. */
   async typed(records: Records, path: string): Promise<Records> {
+    if (records.some(({ cells }) => cells)) this.#requireTypes();
+    else if (this.#keepsJson) return records;
     const log = ReadingLog.of(this.#stage.log, this.#types);
     const typing = new RowTyping(
       this.#types,
@@ -47,5 +55,14 @@ export class RequestTyping {
     }
     await this.#stage.types?.announce(typing.typeOver());
     return typed;
+  }
+
+  #requireTypes(): void {
+    try {
+      requireTypes(this.#types);
+    } catch (error) {
+      const text = `Cannot read the body: ${messageOf(error)}`;
+      throw new RefusedRequest(415, text);
+    }
   }
 }

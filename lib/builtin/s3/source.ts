@@ -134,7 +134,7 @@ class ObjectReader implements Reader {
 
   skipped(): string | undefined {
     const [first] = this.#refusals;
-    if (first === undefined) return this.#lake.fault;
+    if (first === undefined) return undefined;
     return `Objects skipped: ${this.#refusals.size}. Allow the source to read them, or remove them. ${first}`;
   }
 
@@ -185,6 +185,7 @@ class ObjectReader implements Reader {
       }
       if (lake.adopt(leftovers) || !wasExact) continue;
       lake.report(leftovers);
+      lake.requireRows();
       if (until && objects.length < objectsListedMax) {
         subfolders.report(this.#stage.log);
       }

@@ -3,6 +3,7 @@ import { dirname, isAbsolute, join } from "node:path";
 import { type Document, LineCounter, parseDocument, visit } from "yaml";
 import { Code, ConveyorError, messageOf, quote } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
+import { namingOddSpaces } from "../../base/typed_text.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
 import type { CompiledPipeline } from "../../records/pipeline/types.ts";
 import { readText } from "../../apply/files.ts";
@@ -21,20 +22,25 @@ export interface Case extends CaseForm {
 /** InvalidArgument lists every fault. */
 export async function readCases(file: string): Promise<readonly Case[]> {
   const lines = new LineCounter();
-  const { form, nodes } = parsed(file, await readText(file), lines);
+  const text = await readText(file);
+  const { form, nodes } = namingOddSpaces(
+    text,
+    () => parsed(file, text, lines),
+  );
   const placeOf = (path: string): string =>
     `${file}:${lines.linePos(nodes.offsetOf(path)).line}`;
   const faults = new Faults();
-  const refuseFaults = (): void => {
-    if (faults.none) return;
-    const told = faults.list().map(({ field, description }) =>
-      `\n  ${placeOf(field)}: ${`${field} ${description}`.trimStart()}`
-    );
-    throw new ConveyorError(
-      Code.InvalidArgument,
-      `Cannot accept the cases:${told.join("")}`,
-    );
-  };
+  const refuseFaults = (): void =>
+    namingOddSpaces(text, () => {
+      if (faults.none) return;
+      const told = faults.list().map(({ field, description }) =>
+        `\n  ${placeOf(field)}: ${`${field} ${description}`.trimStart()}`
+      );
+      throw new ConveyorError(
+        Code.InvalidArgument,
+        `Cannot accept the cases:${told.join("")}`,
+      );
+    });
   const beside = (path: string): string =>
     isAbsolute(path) ? path : join(dirname(file), path);
   const read = new CaseReader(faults, beside);

@@ -8,7 +8,7 @@ export const formatFlags: readonly Flag[] = [
     value: "FORMAT",
     help: "json, jsonl, csv, tsv, text, avro, parquet, xlsx or whole",
   },
-  { name: "encoding", value: "NAME", help: "encoding, if not UTF-8 or UTF-16" },
+  { name: "encoding", value: "NAME", help: "encoding, if not UTF-8" },
   {
     name: "delimiter",
     value: "CHAR",
@@ -61,6 +61,12 @@ export const addressFlags: readonly Flag[] = [
 
 export const inputFlags: readonly Flag[] = [
   ...formatFlags,
+  {
+    name: "types",
+    value: "YAML",
+    repeated: true,
+    help: "types of cells: auto, text, or such as 'zip: text'",
+  },
   { name: "type", value: "TYPE", help: "type of the records" },
   {
     name: "key",

@@ -27,7 +27,7 @@ export interface CopyOptions
   readonly connections?: number | undefined;
   /** The format of the target if its name has none, and else of the source. */
   readonly format?: string | undefined;
-  /** The encoding of the source, if it is not UTF-8 or UTF-16. */
+  /** The encoding of the source, if it is not UTF-8 and has no byte order mark. */
   readonly encoding?: string | undefined;
   /** The delimiter of a CSV source. @default found in the header */
   readonly delimiter?: string | undefined;
@@ -37,7 +37,7 @@ export interface CopyOptions
   readonly columns?: readonly string[] | undefined;
   /** The path of the array of records inside a JSON document. */
   readonly recordsAt?: string | undefined;
-  /** The sheet of a workbook, or `"*"` for all. @default the first */
+  /** The sheet of a workbook, or `"*"` for all. @default the only one with data */
   readonly sheet?: string | undefined;
   /** The type of all columns, or of some, as `{ zip: "text" }`. @default "auto" */
   readonly types?: string | { readonly [column: string]: unknown } | undefined;

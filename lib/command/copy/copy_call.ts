@@ -51,6 +51,7 @@ export function copyCall(
           onProgress: (now) => callBack(() => onProgress?.(now)),
         }, {
           variables: manner.variables,
+          abandoned: manner.abandoned,
           needsServers: waitMs === undefined,
           onWarning: (text) => tell([text, "Warning"]),
         }, job);

@@ -11,6 +11,7 @@ import { CopyNotes } from "./copy_notes.ts";
 import { kindOf } from "./copy_pipeline.ts";
 import { type CopyPlan, formOf } from "./copy_plan.ts";
 import { fitToTarget } from "./existing_target.ts";
+import { LateTexts } from "./late_texts.ts";
 import { typeNotes } from "./lost_types.ts";
 import {
   mergeWarning,
@@ -42,13 +43,16 @@ export async function runCopy<Result>(
     pipeline = await loadGiven(formOf(await withTargetTypes(target, from)));
   } else if (copy !== plan.copy) pipeline = await loadGiven(formOf(copy));
   const notes = new CopyNotes(!given.append && !given.key);
+  const late = new LateTexts(plan);
   const stop = onLine((line) => {
+    late.see(line);
     const note = notes.noteOf(line);
     if (note) tell(note);
   });
   try {
     return await run(pipeline, {
       variables,
+      abandoned: late.signal,
       letterStep: (result) => letterStep(result, given),
       columns: async (outcome, job) => {
         if (!isWritten(outcome)) return;
@@ -60,10 +64,17 @@ export async function runCopy<Result>(
         );
       },
     });
+  } catch (error) {
+    if (!late.signal.aborted || error !== late.signal.reason) throw error;
+    notes.last.length = 0;
   } finally {
     stop();
     for (const note of notes.last) tell(note);
   }
+  tell(["The input is read again, so that this text keeps its spelling"]);
+  const again = { ...plan, copy: late.mended(plan.copy) };
+  const mended = await loadGiven(formOf(again.copy));
+  return await runCopy(again, mended, timeoutMs, run);
 }
 
 function isWritten(

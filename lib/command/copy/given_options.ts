@@ -53,7 +53,7 @@ function headerIn(line: string): string[] {
 }
 
 /** The flag also takes the whole line that a warning advises. */
-function typesOf(flags: Flags): CopyOptions["types"] {
+export function typesOf(flags: Flags): CopyOptions["types"] {
   const texts = flags.texts("types").map((text) =>
     text.replace(/^types:\s*(?=\{)/, "")
   );

@@ -16,7 +16,7 @@ export function readingOptions(given: CopyOptions, from?: Address): Options {
     columns,
     records_at: given.recordsAt,
     sheet,
-    types: typeof types === "object" ? { "*": "auto", ...types } : types,
+    types: withOtherColumns(types),
     headers,
   }).filter(([, value]) => value !== undefined);
   return {
@@ -25,6 +25,13 @@ export function readingOptions(given: CopyOptions, from?: Address): Options {
     ...Object.fromEntries(named),
     ...given.read,
   };
+}
+
+/** The columns that `--types` does not name get `auto`. */
+export function withOtherColumns(
+  types: CopyOptions["types"],
+): CopyOptions["types"] {
+  return typeof types === "object" ? { "*": "auto", ...types } : types;
 }
 
 /** The tables of a set of files. `table` names one only with `choosesTable`, because for a database as TO it names the target. */

@@ -77,8 +77,8 @@ export const templates: readonly Template[] = [
     "title": "Enrich from a table",
     "steps": "export PG_URL=postgres://ada@localhost/shop\nconveyor once customers.yaml",
     "files": {
-      "customers.test.yaml": "cases:\n  - name: adds the name of a known customer\n    input: orders.csv\n    lookups:\n      customer:\n        - { when: { json.customer: \"7\" }, found: { name: Ann } }\n    sinks:\n      store:\n        - metadata.customer.name: Ann\n        - json.id: \"2\"\n",
-      "customers.yaml": "id: customers\nstages:\n  - id: orders\n    connector: { file: { path: orders.csv } }\n  - id: customer\n    connector:\n      postgres:\n        url: \"${env:PG_URL}\"\n        query: select name, zip from customers where id = $1\n    lookup:\n      key_fields: [json.customer]\n      output_prefix: \"customer.\"\n      on_miss: pass_through\n      cache_ttl: 1m\n      cache_entries: 10000\n  - id: store\n    connector:\n      sqlite:\n        path: orders.db\n        table: orders\n        create: true\n        columns:\n          id: json.id\n          name: metadata.customer.name\n          zip: metadata.customer.zip\nedges: [orders -> customer -> store]\n",
+      "customers.test.yaml": "cases:\n  - name: adds the name of a known customer\n    input: orders.csv\n    lookups:\n      customer:\n        - { when: { json.customer: 7 }, found: { name: Ann } }\n    sinks:\n      store:\n        - metadata.customer.name: Ann\n        - json.id: 2\n",
+      "customers.yaml": "id: customers\nstages:\n  - id: orders\n    connector: { file: { path: orders.csv, types: auto } }\n  - id: customer\n    connector:\n      postgres:\n        url: \"${env:PG_URL}\"\n        query: select name, zip from customers where id = $1\n    lookup:\n      key_fields: [json.customer]\n      output_prefix: \"customer.\"\n      on_miss: pass_through\n      cache_ttl: 1m\n      cache_entries: 10000\n  - id: store\n    connector:\n      sqlite:\n        path: orders.db\n        table: orders\n        create: true\n        columns:\n          id: json.id\n          name: metadata.customer.name\n          zip: metadata.customer.zip\nedges: [orders -> customer -> store]\n",
       "orders.csv": "id,customer\n1,7\n2,8\n"
     }
   },
@@ -118,8 +118,8 @@ export const templates: readonly Template[] = [
     "title": "Drop duplicates",
     "steps": "conveyor once new.yaml --data-dir state\nprintf 'id,total\\n2,5\\n3,7\\n' > orders-tuesday.csv\nconveyor once new.yaml --data-dir state\ncat new.jsonl",
     "files": {
-      "new.test.yaml": "cases:\n  - name: keeps the first row of each order\n    input: orders-monday.csv\n    sinks:\n      write:\n        - json.id: \"1\"\n        - json.id: \"2\"\n",
-      "new.yaml": "id: new-orders\nstages:\n  - { id: read, connector: { file: { path: \"orders-*.csv\" } } }\n  - { id: new, dedupe: { key: json.id, within: 7d } }\n  - { id: write, connector: { file: { path: new.jsonl } } }\nedges: [read -> new -> write]\n",
+      "new.test.yaml": "cases:\n  - name: keeps the first row of each order\n    input: orders-monday.csv\n    sinks:\n      write:\n        - json.id: 1\n        - json.id: 2\n",
+      "new.yaml": "id: new-orders\nstages:\n  - { id: read, connector: { file: { path: \"orders-*.csv\", types: auto } } }\n  - { id: new, dedupe: { key: json.id, within: 7d } }\n  - { id: write, connector: { file: { path: new.jsonl } } }\nedges: [read -> new -> write]\n",
       "orders-monday.csv": "id,total\n1,9\n2,5\n1,9\n"
     }
   },

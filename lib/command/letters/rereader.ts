@@ -21,6 +21,7 @@ import { Misfit } from "../../formats/misfit.ts";
 import { type Row, RowList } from "../../formats/row_list.ts";
 import { RowReader } from "../../formats/row_reader.ts";
 import type { PlannedStage } from "../../plan/reading.ts";
+import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import type { TypesOptions } from "../../sql/query/options.ts";
 import { type DataType, unknownType } from "../../table/data_type.ts";
 import type { Record } from "../../../proto/messages/common.ts";
@@ -38,7 +39,8 @@ export class Rereader {
   /** The other rows of the file may have decided what `auto` cannot decide by the dead letters. */
   #doubt: string | undefined;
 
-  constructor({ config: { connector }, options }: PlannedStage) {
+  constructor({ config, options }: PlannedStage) {
+    const connector = config.connector && connectorOf(config);
     this.#reading = connector && sourceReading(connector);
     const { types, keep_values } = options as TypesOptions ?? {};
     const add: ReadingReport["add"] = (readings) => {
@@ -47,8 +49,9 @@ export class Rereader {
           `needs a rule in "types" for ${quote(name)}, because ${doubt.cause}`;
       }
     };
-    this.#typing = types && new RowTyping(types, { add });
-    if (!types || keep_values) return;
+    if (!types?.size) return;
+    this.#typing = new RowTyping(types, { add });
+    if (keep_values) return;
     this.#ofJson = new RowTyping(types, { add });
     this.#ofJson.judgeValues();
   }

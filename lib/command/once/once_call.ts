@@ -12,7 +12,10 @@ import type { RunOnceOptions } from "./run_once.ts";
 export async function runCall(
   pipeline: FilePipeline,
   options: RunOnceOptions,
-  more: Pick<Job, "onWarning" | "own" | "variables" | "needsServers">,
+  more: Pick<
+    Job,
+    "onWarning" | "own" | "variables" | "needsServers" | "abandoned"
+  >,
   stack: AsyncDisposableStack,
 ): Promise<Outcome> {
   const {

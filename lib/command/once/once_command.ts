@@ -43,6 +43,7 @@ export async function onceCommand(
     borrowed,
     needsServers: manner.needsServers,
     variables: manner.variables,
+    abandoned: manner.abandoned,
     storing: session.patient,
     signal,
     progress: (now) => {

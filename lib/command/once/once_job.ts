@@ -44,12 +44,15 @@ export interface Job
   readonly onWarning: (warning: string) => void;
   /** Called when no record is in flight any longer, before the sinks finish their targets. */
   readonly onSettled?: () => void;
+  /** If it has aborted when all records are in drafts, the job drops these, and throws its reason. */
+  readonly abandoned?: AbortSignal | undefined;
   /** Gets the names of all that a killed process would leave behind. */
   readonly borrowed?: string[];
 }
 
 /** What `copy` does differently. */
-export interface Manner extends Pick<Job, "needsServers" | "variables"> {
+export interface Manner
+  extends Pick<Job, "needsServers" | "variables" | "abandoned"> {
   /** True if a long run names its limit, and logs its progress without a terminal. */
   readonly notesProgress?: boolean;
   /** Replaces the advice for dead letters, which needs the file of a pipeline. */
@@ -158,6 +161,9 @@ export async function runJob(
   const admin = new AdminClient(router.transport);
   const gaps = async () => (await admin.getPipeline(config.id))!.status.gaps;
   const failure = await working
+    .then(() => {
+      if (tables.results.length > 0) options.abandoned?.throwIfAborted();
+    })
     .then(options.onSettled)
     .then(() => run.watch(router.records.finishSinks(waitMs)))
     .then(async () => {
@@ -169,6 +175,7 @@ export async function runJob(
     })
     .then(() => undefined, (error) => error);
   router.failed.throwIfAborted();
+  if (failure && failure === options.abandoned?.reason) throw failure;
   return await outcomeOf({
     plan,
     dataDir,

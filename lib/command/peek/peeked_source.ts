@@ -8,6 +8,7 @@ import { readOptions } from "../../builtin/connector_options.ts";
 import type { NamedConnector } from "../../connector/defined_options.ts";
 import { peekRecordsMax } from "../../connector/limits.ts";
 import { Faults } from "../../records/pipeline/faults.ts";
+import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import { StageType } from "../../../proto/messages/router.ts";
 import type { Call } from "../command.ts";
 import { optionsOf } from "../copy/given_options.ts";
@@ -104,11 +105,13 @@ async function stageIn(call: Call): Promise<Source> {
     "../pipeline_file/chosen_pipeline.ts"
   );
   const { stages } = (await chosenPipeline(call)).config;
-  const { id, connector } = chosen(
+  const stage = chosen(
     call.flags,
     "source",
     stages.filter(({ stageType }) => stageType === StageType.Source),
   );
+  const { id } = stage;
+  const connector = stage.connector && connectorOf(stage);
   const peek = connector && connectorNamed(connector.name)?.peek;
   if (!connector || !peek) {
     const names = connectors.filter(({ peek }) => peek).map(({ name }) => name);

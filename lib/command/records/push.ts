@@ -4,6 +4,8 @@ import { abortable } from "../../base/abortable.ts";
 import { asConveyorError, Code, ConveyorError } from "../../base/errors.ts";
 import { runInDeno } from "../../cli/deno_launcher.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
+import type { CellUse } from "../../plan/cell_paths.ts";
+import { connectorOf } from "../../records/pipeline/hosted_settings.ts";
 import type { Stage } from "../../../proto/messages/router.ts";
 import { AckStatus } from "../../../proto/messages/source.ts";
 import { ackWaitsOf } from "../../../clients/ack_waits.ts";
@@ -22,12 +24,14 @@ export async function push(call: Call): Promise<void> {
   const { words, flags, session, say, fail } = call;
   const path = flags.text("file") ?? "-";
   if (await needsDeno(path, flags)) process.exit(await runInDeno());
-  const { connector } = await stageOf(session, words[0]!) ?? {};
+  const stage = await stageOf(session, words[0]!);
+  const connector = stage?.connector && connectorOf(stage);
   const input = readRecords(
     path,
     flags,
     connector && sourceReading(connector),
     call.note,
+    await cellUseOf(call, path),
   );
   await using source = await session.source(words[0]!);
   const letters = await PushedLetters.start(session);
@@ -115,6 +119,21 @@ async function stageOf(
   return pipelines.flatMap(({ id, stages }) =>
     stages.filter((stage) => hostedName(id, stage.id) === sourceId)
   )[0];
+}
+
+/** What the pipelines of the source need, as far as the caller may know. Only an input that can have cells asks. */
+async function cellUseOf(
+  { words: [sourceId], flags, session }: Call,
+  path: string,
+): Promise<CellUse> {
+  const mayHaveCells = /(^|\.)([ct]sv|xls[xm]|zip|txt)\b/i
+    .test(flags.text("format") ?? path);
+  if (!mayHaveCells || flags.texts("types").length > 0) return "text";
+  const { cellUseOfSource } = await import("../../plan/cell_paths.ts");
+  const { Plan } = await import("../../plan/plan.ts");
+  await using admin = await session.admin();
+  const pipelines = await admin.listPipelines(true).catch(noneIfDenied);
+  return cellUseOfSource(pipelines.map((each) => new Plan(each)), sourceId!);
 }
 
 function noneIfDenied(error: unknown): readonly never[] {

@@ -41,11 +41,13 @@ import { RowList } from "../../formats/row_list.ts";
 import { RowReader } from "../../formats/row_reader.ts";
 import { readWholeFile } from "../../formats/whole_file.ts";
 import { messageBytesMax } from "../../net/limits.ts";
+import type { CellUse } from "../../plan/cell_paths.ts";
 import type { Record } from "../../../proto/messages/common.ts";
 import { pushBatchRecords } from "../../../clients/limits.ts";
 import type { Call } from "../command.ts";
 import { isRegularFile, openSeekable, readBytes } from "../../apply/files.ts";
 import { integerFlag } from "../integer_flag.ts";
+import { inputTypes } from "./input_types.ts";
 import { shownFormat, type SourceReading } from "./source_reading.ts";
 
 export interface InputRecord {
@@ -73,12 +75,14 @@ interface InputRow {
  * Checks the flags at once, and yields records as their bytes arrive. At a line that cannot be
  * read, it yields all records before that line, and then throws InvalidArgument. For a source of
  * files it yields an unreadable record instead, as that source does. Flags override its options.
+ * `cellUse` counts if neither gives types.
  */
 export function readRecords(
   path: string,
   flags: Flags,
   source: SourceReading | undefined,
   note: Call["note"],
+  cellUse: CellUse = "text",
 ): AsyncGenerator<readonly InputRecord[]> {
   const named = shownFormat(path);
   const ofSource = source?.format ?? source?.namedFormat;
@@ -97,6 +101,7 @@ export function readRecords(
   const options = readOptions(
     flags,
     format === (ofSource ?? format) ? source?.options : undefined,
+    cellUse,
   );
   const isSet = format === (flags.text("format") ?? source?.format);
   const known = format as ReadFormat;
@@ -253,7 +258,11 @@ async function* oneRow(
   yield [{ end: { line: 1 }, payload: Buffer.concat(parts) }];
 }
 
-function readOptions(flags: Flags, base: ReadOptions | undefined): ReadOptions {
+function readOptions(
+  flags: Flags,
+  base: ReadOptions | undefined,
+  cellUse: CellUse,
+): ReadOptions {
   const encoding = flags.text("encoding");
   if (encoding !== undefined && !isEncoding(encoding)) {
     throw invalidArgument(
@@ -285,7 +294,7 @@ function readOptions(flags: Flags, base: ReadOptions | undefined): ReadOptions {
     skip_lines: integerFlag(flags, "skip-lines", 0) ?? base?.skip_lines ?? 0,
     columns: flags.text("columns")?.split(",") ?? base?.columns,
     records_at: path ?? base?.records_at,
-    types: base?.types,
+    types: inputTypes(flags, base?.types, cellUse),
     sheet: flags.text("sheet") ?? base?.sheet,
     members: base?.members,
   };

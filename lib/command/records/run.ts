@@ -1,6 +1,7 @@
 /** `run`: tries the functions and conditions of a pipeline on a file, without a router. */
 import { Code, ConveyorError, invalidArgument } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
+import { cellUse } from "../../plan/cell_paths.ts";
 import type { Call } from "../command.ts";
 import { chosen, chosenPipeline } from "../pipeline_file/chosen_pipeline.ts";
 import { readRecords } from "./record_input.ts";
@@ -19,7 +20,8 @@ export async function run(call: Call): Promise<void> {
     );
   }
   const lineOf = recordLine(flags);
-  const { config, plan: { pipeline } } = await chosenPipeline(call);
+  const { config, plan } = await chosenPipeline(call);
+  const { pipeline } = plan;
   invariant(pipeline !== undefined, "a checked pipeline does not compile");
   const source = chosen(flags, "source", pipeline.sources);
   const { hosted } = source.selector;
@@ -28,6 +30,7 @@ export async function run(call: Call): Promise<void> {
     flags,
     hosted?.kind === "connector" ? sourceReading(hosted) : undefined,
     note,
+    cellUse(plan, source.id),
   );
   const sourceId = source.selector.serviceName || source.id;
   const { PipelineTrial } = await import(

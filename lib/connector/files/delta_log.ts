@@ -45,14 +45,10 @@ export class DeltaLog {
     this.folder = `${root}_delta_log`;
   }
 
-  get hasDeletionVectors(): boolean {
-    return this.#files.values().some(Boolean);
-  }
-
   /** Says why the files do not give the rows of the table. */
   get doubt(): string | undefined {
     if (this.#fault) return `its log is unreadable: ${this.#fault}`;
-    if (this.hasDeletionVectors) return "it has deletion vectors";
+    if (this.#files.values().some(Boolean)) return "it has deletion vectors";
     return this.#mapsColumns ? "it maps its columns to other names" : undefined;
   }
 

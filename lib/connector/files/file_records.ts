@@ -12,7 +12,10 @@ import type { BlockShape } from "../../data/block.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
 import type { JsonParts } from "../../data/json_scan.ts";
 import { flatRow } from "../../formats/cells/flat_row.ts";
-import type { GivenTypes } from "../../formats/cells/given_types.ts";
+import {
+  type GivenTypes,
+  requireTypes,
+} from "../../formats/cells/given_types.ts";
 import { RowTyping } from "../../formats/cells/row_typing.ts";
 import { csvBlockOf } from "../../formats/csv_block.ts";
 import type { InputFormat } from "../../formats/format.ts";
@@ -30,7 +33,6 @@ import { type DataType, unknownType } from "../../table/data_type.ts";
 import { joined } from "../../table/widening.ts";
 import type { ReadRecords, ReadRows, StageContext } from "../contract.ts";
 import { sourceKey } from "../source/source_key.ts";
-import { CellWatch } from "./cell_watch.ts";
 import { noteDocument } from "./document_note.ts";
 import { EarlierReadings } from "./earlier_readings.ts";
 import {
@@ -88,14 +90,10 @@ export class FileRecords implements PartOutput {
   #offered: LineMaker | undefined;
   #faults = 0;
   #typing: RowTyping | undefined;
-  readonly #readings: ReadingLog;
-  #watch: CellWatch | undefined;
   readonly #options: RecordOptions;
   #isJson = false;
   /** True if the file or its part is JSON, and its objects become columns. */
   #flattens = false;
-  /** True if the file or its part is JSON, and its values are judged. */
-  #hasValues = false;
   /** What `types` has made of the rows so far, in all parts of the file. */
   #type: DataType | undefined;
   /** True after the first batch with a readable row. */
@@ -120,15 +118,15 @@ export class FileRecords implements PartOutput {
     this.reached = (byte) => follow?.(byte, this.#rows.total);
     this.#file = file;
     this.#stage = stage;
-    this.#readings = ReadingLog.of(stage.log, types);
+    const log = ReadingLog.of(stage.log, types);
     // A router could not know the earlier files after a restart.
     const earlier = stage.run &&
       EarlierReadings.of(stage, options.target_types);
-    this.#typing = types && new RowTyping(types, {
+    this.#typing = !types?.size ? undefined : new RowTyping(types, {
       earlier: earlier && ((name) => earlier.get(name)),
       add: (readings) => {
         earlier?.add(readings);
-        this.#readings.followed(readings, this.#place);
+        log.followed(readings, this.#place);
       },
     });
     this.#keyStart = new ByteWriter().raw(sourceKey(stage, `${name}:`));
@@ -193,16 +191,6 @@ export class FileRecords implements PartOutput {
         const row = flatRow(batch.payload.written.subarray(rowStart));
         batch.payload.length = rowStart;
         batch.payload.raw(row);
-      }
-      const isJudged = cells || this.#part.sheet || this.#hasValues;
-      if (this.#readings.unaskedBytes > 0 && isJudged) {
-        const { bytes, length } = batch.payload;
-        this.#watch ??= new CellWatch(
-          this.#readings,
-          this.#place,
-          this.#hasValues ? "values" : this.#header,
-        );
-        this.#watch.add(bytes.subarray(rowStart, length), cells);
       }
       this.#memberFolders?.addTo(batch.payload, rowStart, fields);
       this.#folders?.addTo(batch.payload, rowStart, fields);
@@ -273,8 +261,7 @@ export class FileRecords implements PartOutput {
     this.#offered = undefined;
     this.#noteTypes();
     this.#part = part;
-    this.#watch = undefined;
-    this.#isJson = this.#hasValues = this.#flattens = false;
+    this.#isJson = this.#flattens = false;
     this.#header = undefined;
     this.#table = { names: [] };
     this.#typing = this.#typing?.forNextInput(part);
@@ -302,8 +289,6 @@ export class FileRecords implements PartOutput {
     if (this.#table || this.#folders || this.#memberFolders) return undefined;
     const rows = this.#isJson
       ? this.#options.wantsBlocks && new PayloadLines()
-      : this.#readings.unaskedBytes > 0
-      ? this.#offered
       : this.#offered ??
         csvBlockOf(this.#names, (name) => this.#typing?.settled(name));
     if (!rows) return undefined;
@@ -330,7 +315,7 @@ export class FileRecords implements PartOutput {
     this.#isJson = true;
     this.#flattens = !!flatten;
     if (!keep_values) this.#typing?.judgeValues();
-    return this.#hasValues = !keep_values;
+    return !keep_values;
   }
 
   header(header: string): void {
@@ -339,6 +324,7 @@ export class FileRecords implements PartOutput {
   }
 
   columns(names: readonly string[]): void {
+    requireTypes(this.#options.types);
     this.#table = { names: this.#names = names };
     this.#typing?.columns(uniqueNames(names));
     for (const name of names) if (name) this.#stage.table?.columns.add(name);
@@ -389,7 +375,6 @@ export class FileRecords implements PartOutput {
   }
 
   #noteTypes(): void {
-    this.#watch?.settle();
     if (!this.#typing?.hasRows) return;
     this.#type = joined(this.#type ?? unknownType, this.#typing.typeOver());
     // In a set, another table can have the column.

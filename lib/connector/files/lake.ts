@@ -3,8 +3,9 @@
  * leftovers of its writers, and the logs of tables. Paths have `/` between their names.
  */
 import { crc32 } from "node:zlib";
-import { quote } from "../../base/errors.ts";
+import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { Log } from "../../base/log.ts";
+import { advised, ofSource } from "../../base/problem.ts";
 import { DeltaLog, type ListLog } from "./delta_log.ts";
 import {
   type FolderColumns,
@@ -62,8 +63,6 @@ export class Lake {
   #changes: string | undefined;
   /** The first table of the last listing for which there was no room. */
   #surplus: string | undefined;
-  /** The logged warnings of the last listing. */
-  #warnings: readonly string[] = [];
   /** By the start of their paths. Only a table of Delta Lake has a log that the source can read. */
   readonly #tables = new Map<string, { kind: string; log?: DeltaLog }>();
 
@@ -142,30 +141,42 @@ export class Lake {
     return hasNewLog;
   }
 
-  /** One for each table whose files do not give its rows. */
-  get warnings(): string[] {
-    return [...this.#tables].flatMap(([root, { kind, log }]) => {
-      const doubt = log ? log.doubt : "the source cannot read its log";
-      return doubt === undefined ? [] : [
-        `${quote(root || "./")} is a table of ${kind}, and ${doubt}. ` +
-        "So the records can have deleted rows and old values. Export the table with its own engine, and read the export",
-      ];
-    });
+  /** Throws if the files of the last listing do not give the rows of their tables. Call it before the first row. */
+  requireRows(): void {
+    if (this.#surplus !== undefined) {
+      throw new ConveyorError(
+        Code.FailedPrecondition,
+        `The source follows the logs of at most ${lakeTablesMax} tables, so the records of ${
+          quote(this.#surplus)
+        } can have deleted rows. Divide the tables between several sources`,
+      );
+    }
+    const fault = this.#fault;
+    if (fault === undefined) return;
+    throw new ConveyorError(
+      Code.FailedPrecondition,
+      advised(
+        `${fault}. So its files can have deleted rows and old values. Export the table with its own engine, and read the export`,
+        [ofSource(
+          "To read them anyway, match only the data files, and set",
+          "all_files",
+          true,
+        )],
+      ),
+    );
   }
 
-  /** Set if the records certainly differ from the rows of a table, or if the tables are too many. A read with an end then fails. */
-  get fault(): string | undefined {
-    if (this.#surplus !== undefined) {
-      return `The source follows the logs of at most ${lakeTablesMax} tables, so the records of ${
-        quote(this.#surplus)
-      } can have deleted rows. Divide the tables between several sources`;
+  get #fault(): string | undefined {
+    for (const [root, { kind, log }] of this.#tables) {
+      const doubt = log ? log.doubt : "the source cannot read its log";
+      if (doubt) {
+        return `${quote(root || "./")} is a table of ${kind}, and ${doubt}`;
+      }
     }
-    const path = this.#changes ??
-      this.#tables.values().find(({ log }) => log?.hasDeletionVectors)?.log
-        ?.folder;
-    return path &&
-      `The source cannot apply the deletes and updates in ${quote(path)}. ` +
-        "Export the table with its own engine, and read the export";
+    return this.#changes &&
+      `The source cannot apply the changes in ${
+        quote(this.#changes)
+      } to their table`;
   }
 
   /** A job that keeps running adds leftovers all the time, so a count is logged only if it has doubled. */
@@ -180,10 +191,6 @@ export class Lake {
         : "Markers and leftovers of jobs";
       this.#log?.warn(`${what} are left out`, { count, first });
       this.#loggedCount = count;
-    }
-    const logged = new Set(this.#warnings);
-    for (const warning of this.#warnings = this.warnings) {
-      if (!logged.has(warning)) this.#log?.warn(warning);
     }
   }
 

@@ -51,7 +51,7 @@ export const readSpanEntries = 16;
 export const folderColumnsMax = 100;
 /** Tables of Delta Lake, Hudi or Iceberg that a source knows. With more, it has a fault, and a run fails. */
 export const lakeTablesMax = 50_000;
-/** Files of a table of Delta Lake. With more, the source warns, and reads all files in its folder. */
+/** Files of a table of Delta Lake. With more, the source refuses the table. */
 export const deltaFilesMax = 200_000;
 /** Warnings of one source about inputs with other columns. Further inputs are not named. */
 export const unlikeTablesMax = 10;

@@ -4,27 +4,20 @@ import type { Log } from "../../base/log.ts";
 import { type Advice, guess, ofSource } from "../../base/problem.ts";
 import { yamlOf } from "../../base/option_words.ts";
 import {
-  type ColumnRule,
   type GivenTypes,
   otherColumns,
   type WrittenRule,
 } from "../../formats/cells/given_types.ts";
 import type { Habit, Reading } from "../../formats/cells/readings.ts";
-import { typedColumnsMax, unaskedSampleBytes } from "../../formats/limits.ts";
+import { typedColumnsMax } from "../../formats/limits.ts";
 import { namedColumnsMax } from "./limits.ts";
 
 type Place = { readonly [name: string]: string };
 type Readings = ReadonlyMap<string, Reading>;
 
-const auto: ColumnRule = { type: undefined, written: { type: "auto" } };
-const unwatched: ColumnRule = { type: { kind: "string" } };
 const logs = new WeakMap<Log, ReadingLog>();
 
 export class ReadingLog {
-  /** How many more bytes of rows the stage looks at for columns without `auto`. */
-  unaskedBytes: number;
-  /** `auto` for each column that has no rule or a plain `infer`. */
-  readonly unaskedTypes = new Map([[otherColumns, auto]]);
   readonly #log: Log;
   readonly #types: GivenTypes;
   readonly #said = new Set<string>();
@@ -34,13 +27,6 @@ export class ReadingLog {
   constructor(log: Log, types: GivenTypes = new Map()) {
     this.#log = log;
     this.#types = types;
-    for (const [name, { written, ...rule }] of types) {
-      const isPlain = written?.type === "infer" &&
-        !Object.values(rule).some(Boolean);
-      this.unaskedTypes.set(name, isPlain ? auto : unwatched);
-    }
-    const hasAuto = this.unaskedTypes.values().some((rule) => rule === auto);
-    this.unaskedBytes = hasAuto ? unaskedSampleBytes : 0;
   }
 
   /** All inputs of a stage share one. */
@@ -49,13 +35,12 @@ export class ReadingLog {
     return logs.get(log)!;
   }
 
-  /** For columns that follow their readings. */
   followed(readings: Readings, place: Place): void {
     const open = readings.entries().filter(([, each]) => !isEvident(each));
     const assumed = this.#assumed(new Map(open));
     if (assumed) this.#log.info(`Assumed that ${assumed}`, place);
     this.#noteRemarks(readings, place);
-    this.#warnOfDoubts(readings, "stays text", place);
+    this.#warnOfDoubts(readings, place);
     for (const [name, { habit }] of readings) {
       if (!habit || this.#habits.size >= typedColumnsMax) continue;
       const first = this.#habits.get(name) ?? habit;
@@ -71,14 +56,6 @@ export class ReadingLog {
         guess(advice),
       );
     }
-  }
-
-  /** For columns without `auto`. What it would assume is a warning too. */
-  unasked(readings: Readings, place: Place): void {
-    const assumed = this.#assumed(readings);
-    const text = `Numbers or dates are misread: it seems that ${assumed}`;
-    if (assumed) this.#log.warn(text, place, guess(this.#advice("Set", [])));
-    this.#warnOfDoubts(readings, "has no clear type", place);
   }
 
   /** Empty if nothing is new. */
@@ -112,19 +89,22 @@ export class ReadingLog {
     }
   }
 
-  /** Columns with the same choices share a warning. */
-  #warnOfDoubts(readings: Readings, state: string, place: Place): void {
+  /** Columns with the same choices share a warning. A late text has its own, with the field `column`. */
+  #warnOfDoubts(readings: Readings, place: Place): void {
     const doubtOf = (name: string) => readings.get(name)!.doubt;
     const all = readings.keys().filter((it) => doubtOf(it) && this.#isNew(it));
-    const groups = Map.groupBy(all, (name) => yamlOf(doubtOf(name)!.choices));
+    const groups = Map.groupBy(all, (name) => {
+      const { isLate, choices } = doubtOf(name)!;
+      return yamlOf(isLate ? { name } : choices);
+    });
     for (const names of groups.values()) {
-      const { cause, choices } = doubtOf(names[0]!)!;
+      const { cause, choices, isLate } = doubtOf(names[0]!)!;
       const all = choices.map((rule, at) =>
         this.#advice(at ? "or" : "Set", names, () => rule)
       );
       this.#log.warn(
-        `${subject(names)} ${state}: ${cause}`,
-        place,
+        `${subject(names)} stays text: ${cause}`,
+        isLate ? { ...place, column: names[0]! } : place,
         guess(...all),
       );
     }

@@ -1,4 +1,6 @@
+// Pure: no I/O, no clock, no randomness.
 /** What the option `types` says about the columns of an input. */
+import { optionText } from "../../base/option_words.ts";
 import { type DataType, decimalType } from "../../table/data_type.ts";
 import { inferredDigitsMax } from "../../table/limits.ts";
 
@@ -55,4 +57,22 @@ export function givenType(name: string): DataType | undefined {
   return precision! <= inferredDigitsMax && scale! <= precision!
     ? decimalType(precision!, scale!)
     : named.get(name);
+}
+
+export function isAuto({ written }: ColumnRule): boolean {
+  return written?.type === "auto";
+}
+
+/** Follows the words that ask for `types`. */
+export function typesAdvice(): string {
+  const [auto, text] = ["auto", "text"].map((type) =>
+    optionText("source", "types", type)
+  );
+  return `because the cells of CSV or a sheet do not go only into tables, and "19.90" + 5 is "19.905". For numbers, booleans and dates, set ${auto}. For texts, set ${text}`;
+}
+
+/** A reader calls this before its first cell. A pipeline whose user must choose the types has `types: {}`. */
+export function requireTypes(types: GivenTypes | undefined): void {
+  if (types?.size !== 0) return;
+  throw new Error(`the source needs "types", ${typesAdvice()}`);
 }

@@ -1,7 +1,7 @@
 // Pure
 /**
  * Finds the rule of `types` that a person would write for each column of a sample, if the sample leaves
- * one. `types: auto` follows the result, and a source without it warns of it.
+ * one. `types: auto` follows the result.
  */
 import { quote } from "../../base/errors.ts";
 import { ByteWriter } from "../../data/byte_writer.ts";
@@ -57,6 +57,8 @@ export interface Reading {
 export interface Doubt {
   readonly cause: string;
   readonly choices: readonly WrittenRule[];
+  /** True if earlier cells of the column have become values, and may have lost their spelling. */
+  readonly isLate?: boolean;
 }
 
 /** What the columns of a file share: the mark before a fraction, or the order of day and month. */
@@ -129,7 +131,7 @@ export function laterReading(
     ? [{ type: "timestamptz", utc: true }]
     : numbers && next.doubt?.choices || [];
   const choices = rules.filter((rule) => rule.type !== "text").map(withOwn);
-  return doubt(cell, "is unlike the first rows", [...choices, asText]);
+  return lateDoubt(cell, "is unlike the first rows", [...choices, asText]);
 }
 
 /** Holds the reading of a whole sample against the type that its column has had before. */
@@ -146,9 +148,10 @@ export function likeEarlier(own: Reading, column: ColumnSample): Reading {
     const isAlike = isNumeric(type)
       ? isNumeric(own.type)
       : own.type.kind === type.kind;
-    if (isAlike || own.doubt || type.kind === "mixed") return own;
+    if (isAlike || type.kind === "mixed") return own;
+    if (own.doubt) return { ...own, doubt: { ...own.doubt, isLate: true } };
     const choices = [...own.remark?.choices ?? [], asText];
-    return doubt(value, "is unlike the earlier rows", choices);
+    return lateDoubt(value, "is unlike the earlier rows", choices);
   }
   const isOpen = own.doubt || own.type.kind === "null";
   return isOpen ? { type, assumed: { type: nameOf(type), nulls: cells } } : own;
@@ -367,6 +370,10 @@ export function doubt(
   choices: WrittenRule[],
 ): Reading {
   return { ...text, doubt: { cause: `${quote(value)} ${cause}`, choices } };
+}
+
+function lateDoubt(...given: Parameters<typeof doubt>): Reading {
+  return { ...text, doubt: { ...doubt(...given).doubt!, isLate: true } };
 }
 
 const cell = new ByteWriter();

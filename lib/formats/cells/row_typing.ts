@@ -19,6 +19,7 @@ import type { SettledColumn } from "./block_typer.ts";
 import {
   type ColumnRule,
   type GivenTypes,
+  isAuto,
   otherColumns,
 } from "./given_types.ts";
 import {
@@ -60,7 +61,7 @@ export class RowTyping {
   readonly leavesCells: boolean;
   /** True if only tables have cells that can change. */
   readonly isAllAuto: boolean;
-  readonly #types: GivenTypes;
+  readonly types: GivenTypes;
   readonly #members = new Map<string, Member>();
   /** For the fields beyond `typedColumnsMax`. */
   readonly #further: TypedColumn | undefined;
@@ -82,7 +83,7 @@ export class RowTyping {
 
   constructor(types: GivenTypes, report?: ReadingReport, isSheet = false) {
     const others = types.get(otherColumns);
-    this.#types = types;
+    this.types = types;
     this.#further = others && new TypedColumn(others, isSheet);
     this.#report = report;
     this.#isSheet = isSheet;
@@ -102,7 +103,7 @@ export class RowTyping {
 
   /** Each member of a zip has its own sample, so that a restart in it infers the same types. */
   forNextInput({ sheet }: { readonly sheet?: string }): RowTyping {
-    return new RowTyping(this.#types, this.#report, sheet !== undefined);
+    return new RowTyping(this.types, this.#report, sheet !== undefined);
   }
 
   /** Says before the first row that the rows are from JSON or a database. */
@@ -159,7 +160,7 @@ export class RowTyping {
   /** The quoted names of the columns of `types` that no row has had, each with a hint. */
   get missing(): readonly string[] {
     const found = [...this.#members.keys()];
-    return [...this.#types.keys()]
+    return [...this.types.keys()]
       .filter((name) => name !== otherColumns && !this.#members.has(name))
       .map((name) => {
         const near = nearest(name, found);
@@ -278,7 +279,7 @@ export class RowTyping {
   #named(name: string): Member {
     const known = this.#members.get(name);
     if (known) return known;
-    const own = this.#types.get(name), others = this.#types.get(otherColumns);
+    const own = this.types.get(name), others = this.types.get(otherColumns);
     if (!own && this.#members.size >= typedColumnsMax) {
       return { name, column: this.#further };
     }
@@ -300,8 +301,4 @@ export class RowTyping {
     this.#unsettled.push(column);
     return column;
   }
-}
-
-export function isAuto({ written }: ColumnRule): boolean {
-  return written?.type === "auto";
 }

@@ -13,7 +13,6 @@ import { decoded, readXml, RichText, type XmlHandler } from "./xml.ts";
 
 export interface Sheet {
   readonly name: string;
-  readonly isHidden: boolean;
   readonly member: Member;
 }
 
@@ -82,8 +81,7 @@ async function sheetsOf(
       if (!member) {
         throw new DamagedFile(`the workbook is damaged: a sheet is missing`);
       }
-      const isHidden = (given.state ?? "visible") !== "visible";
-      sheets.push({ name: parts.kept(given.name ?? ""), isHidden, member });
+      sheets.push({ name: parts.kept(given.name ?? ""), member });
       if (sheets.length <= workbookSheetsMax) return;
       throw new DamagedFile(`it has more than ${workbookSheetsMax} sheets`);
     },

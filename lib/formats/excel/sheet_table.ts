@@ -6,7 +6,8 @@ import { DamagedFile, type ReadOptions } from "../format.ts";
 import { uniqueNames } from "../header_names.ts";
 import { csvNameCharsMax, csvTitleLines } from "../limits.ts";
 import { noBytes, type PartOutput } from "../row.ts";
-import { TableDoubts } from "../table_doubts.ts";
+import { dataFault, isData, repeatFault } from "../header_faults.ts";
+import { TableDoubts, totalLabel } from "../table_doubts.ts";
 import { cellText, headerOf, type Merge } from "./sheet_header.ts";
 import { columnLetters, type SheetRow } from "./sheet_rows.ts";
 
@@ -71,6 +72,7 @@ export class SheetTable {
       this.#setNames([...Array(margin).fill(""), ...columns]);
     }
     const end = columns ? 0 : this.#takeHeader(rows);
+    if (!columns) this.#requireHeader(rows, end);
     this.#lastNumber = end;
     const isBelowHeader = !columns && this.#skipped === 0;
     this.#doubts = new TableDoubts(this.#out, this.#names, isBelowHeader);
@@ -84,6 +86,13 @@ export class SheetTable {
       });
     }
     yield* this.add(rows.filter(({ number }) => number > end));
+  }
+
+  /** Throws DamagedFile if the header, whose last row has the number `end`, looks like data. */
+  #requireHeader(rows: readonly SheetRow[], end: number): void {
+    const below = rows.find(({ number, cells }) => number > end && cells[0]);
+    if (!isData(this.#names, below && textsOf(below))) return;
+    throw new DamagedFile(`row ${end} ${dataFault(this.#names, end)}`);
   }
 
   /** Returns the number of its last row. */
@@ -140,7 +149,7 @@ export class SheetTable {
     for (; next < named.length; next++) json += `,${members[named[next]!]}null`;
     this.#errorCount += errors?.length ?? 0;
     this.#firstError ??= errors?.[0];
-    const fault = row.fault ?? this.#titleFault(last);
+    const fault = row.fault ?? this.#titleFault(last) ?? this.#repeatFault(row);
     if (fault === undefined) this.#noteDoubts(row);
     this.#out.payload.text(`{${json.slice(1)}}`);
     this.#out.endRow(
@@ -149,16 +158,22 @@ export class SheetTable {
     );
   }
 
-  #noteDoubts({ number, cells, hasSum }: SheetRow): void {
+  #repeatFault(row: SheetRow): string | undefined {
+    const [first] = row.cells;
+    const mayRepeat = first?.isText &&
+      cellText(first) === this.#names[first.column];
+    return mayRepeat ? repeatFault(this.#names, textsOf(row)) : undefined;
+  }
+
+  #noteDoubts(row: SheetRow): void {
+    const { number, cells, hasSum } = row;
     const doubts = this.#doubts!;
     doubts.isAfterGap = number > this.#lastNumber + 1;
     this.#lastNumber = number;
     const isUsual = !hasSum && cells.length === this.#named.length &&
-      !(cells[0]?.isText && doubts.isLabel(cellText(cells[0])));
+      !(cells[0]?.isText && totalLabel.test(cellText(cells[0])));
     if (isUsual && !doubts.needsRow) return;
-    const texts: string[] = Array(cells.at(-1)?.column ?? 0).fill("");
-    for (const cell of cells) texts[cell.column] = cellText(cell);
-    doubts.add(texts, number, hasSum);
+    doubts.add(textsOf(row), number, hasSum);
   }
 
   /** If one name has values to its right, it is rather a title. */
@@ -173,4 +188,11 @@ export class SheetTable {
       optionText("source", "skip_lines")
     } or ${optionText("source", "columns")}`;
   }
+}
+
+/** For each column from the first one of the sheet. */
+function textsOf({ cells }: SheetRow): string[] {
+  const texts: string[] = Array(cells.at(-1)?.column ?? 0).fill("");
+  for (const cell of cells) texts[cell.column] = cellText(cell);
+  return texts;
 }

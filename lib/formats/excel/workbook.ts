@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { quote } from "../../base/errors.ts";
-import { guess, ofSource } from "../../base/problem.ts";
+import { advised, ofSource } from "../../base/problem.ts";
 import { optionText } from "../../base/option_words.ts";
 import { textPattern } from "../../records/pipeline/text_pattern.ts";
 import type { BinaryReading } from "../binary_format.ts";
@@ -35,7 +35,7 @@ export async function* readWorkbook(
   Archive.requireUsualSize(archive.members, packedBytes);
   const book = await readBook(archive);
   const chosen = options.sheet === undefined
-    ? await firstSheet(archive, book, out)
+    ? await onlySheet(archive, book)
     : matchingSheets(book, options.sheet);
   for (const sheet of chosen) {
     const offset = book.sheets.indexOf(sheet) * sheetRowsMax;
@@ -72,33 +72,21 @@ async function sampleSheet(
   for (const { payload, fault } of first.take()) if (!fault) sample(payload);
 }
 
-/** The first sheet with data. A hidden sheet comes last. */
-async function firstSheet(
+/** Throws DamagedFile if several sheets have data. */
+async function onlySheet(
   archive: Archive,
   book: Book,
-  out: PartOutput,
 ): Promise<readonly Sheet[]> {
   if (book.sheets.length < 2) return book.sheets;
   const filled = await filledSheets(archive, book);
-  const first = filled.find(({ isHidden }) => !isHidden) ?? filled[0];
-  if (filled.length > 1) {
-    out.keepFile();
-    out.warn(
-      "Sheets with data are not read",
-      {
-        read: first!.name,
-        unread: namesOf(filled.filter((each) => each !== first)),
-      },
-      {
-        ...guess(
-          ofSource("Name one, or read all with", "sheet", "*"),
-          ofSource("For a table of each, set", "tables", ["*"]),
-        ),
-        omission: { kind: "unread_sheets" },
-      },
-    );
-  }
-  return first ? [first] : [];
+  if (filled.length < 2) return filled;
+  throw new DamagedFile(
+    advised(`it has several sheets with data: ${namesOf(filled)}`, [
+      ofSource("Name one, as in", "sheet", filled[0]!.name),
+      ofSource("For one table of all, set", "sheet", "*"),
+      ofSource("For a table of each, set", "tables", ["*"]),
+    ]),
+  );
 }
 
 /** The sheets with data. Throws DamagedFile. */

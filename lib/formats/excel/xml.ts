@@ -1,7 +1,7 @@
 /** Reads the XML of a workbook as it arrives, in bounded memory. Names come without their prefix. */
 import { Parser } from "saxen";
 import { quote } from "../../base/errors.ts";
-import { encodingOf } from "../encoding.ts";
+import { decoderFor } from "../../base/typed_text.ts";
 import { DamagedFile } from "../format.ts";
 import { lineBytesMax, readChunkBytes, valueDepthMax } from "../limits.ts";
 
@@ -53,7 +53,7 @@ export async function* readXml(
   parser.on("error", ({ message }) => fail(`is not XML: ${message}`));
   let decoder: TextDecoder | undefined;
   for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(encodingOf(chunk, undefined), { fatal: true });
+    decoder ??= decoderFor(chunk);
     for (let at = 0; at < chunk.length; at += readChunkBytes) {
       const bytes = chunk.subarray(at, at + readChunkBytes);
       if ((bytesWithoutTag += bytes.length) > lineBytesMax) {

@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
+import { optionText } from "../../base/option_words.ts";
 import {
   type BinaryInput,
   binaryNameOf,
@@ -54,6 +55,7 @@ export const format: BinaryReader = {
     );
     Archive.requireUsualSize([...chosen], input.size);
     out.listMembers?.(Array.from(chosen, ({ name }) => name));
+    if (!reading.options.members) requireNoTable(archive.members);
     warnOfLeftovers(archive.members, out);
     const others = archive.members.filter((each) =>
       !chosen.has(each) && isOwnFile(each)
@@ -104,13 +106,21 @@ function warnOfLeftovers(members: readonly Member[], out: PartOutput): void {
   const names = members.map(({ name }) => name)
     .filter((name) => name.split("/").some((each) => isLeftover(each)));
   if (names.length === 0) return;
-  const kind = names.flatMap((name) => name.split("/"))
-    .map((each) => tableKindOf(each)).find(Boolean);
   out.warn(
-    kind
-      ? `The zip has a table of ${kind}, whose deleted rows are read too: unpack the zip, and read its folder`
-      : "Markers and leftovers of jobs are left out",
+    "Markers and leftovers of jobs are left out",
     { count: names.length, first: names[0]! },
+  );
+}
+
+/** The files of such a table can have deleted rows. Throws DamagedFile. */
+function requireNoTable(members: readonly Member[]): void {
+  const kind = members.flatMap(({ name }) => name.split("/"))
+    .map((each) => tableKindOf(each)).find(Boolean);
+  if (!kind) return;
+  throw new DamagedFile(
+    `it has a table of ${kind}, whose files can have deleted rows; unpack the zip, and read its folder, or name the data files in ${
+      optionText("source", "members")
+    }`,
   );
 }
 

@@ -67,13 +67,6 @@ export const omissionKinds: Readonly<Record<Omission["kind"], OmissionKind>> = {
     nextStep:
       'Mend each table as the log says, usually with a primary key. If you do not need its changes, name it in "exclude"',
   },
-  unread_sheets: {
-    endsWith: "repair",
-    text:
-      "The source reads only one sheet of a workbook that has several with data",
-    nextStep:
-      'Set "sheet" to the name of one, or to "*" for all. Then put the workbook there again, under another name',
-  },
   // No driver notes this kind, but a cluster can have stored it.
   vanished_column: {
     endsWith: "progress",

@@ -71,6 +71,11 @@ export function connectorOf(stage: Stage): ConnectorSettings | undefined {
       : stageType === StageType.Lookup
       ? "lookup"
       : "sink",
-    options: connector.options,
+    options: connector.impliedOptions === undefined
+      ? connector.options
+      : JSON.stringify({
+        ...JSON.parse(connector.options),
+        ...JSON.parse(connector.impliedOptions),
+      }),
   };
 }

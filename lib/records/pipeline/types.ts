@@ -161,8 +161,6 @@ export interface FunctionSettings {
   readonly secrets?: Readonly<Record<string, string>> | undefined;
   /** Absent if the function has no `hosts`. */
   readonly network?: NetworkSettings;
-  /** True for the first function behind a source without `types`. */
-  readonly lacksTypes?: boolean;
   /** As the stage states it. */
   readonly onError?: StageSettings["onError"];
   /**

@@ -14,10 +14,11 @@ import { warnOfMissingColumns } from "../../connector/files/types_option.ts";
 import { BatchBuilder, sharedFields } from "../../data/batch_builder.ts";
 import {
   type ColumnRule,
+  isAuto,
   otherColumns,
 } from "../../formats/cells/given_types.ts";
 import { nothingEarlier } from "../../formats/cells/readings.ts";
-import { isAuto, RowTyping } from "../../formats/cells/row_typing.ts";
+import { RowTyping } from "../../formats/cells/row_typing.ts";
 import {
   type DataType,
   type ObjectType,
@@ -44,10 +45,7 @@ export class TypedResult {
   /** The columns of those rows. A column with a rule has no type here, because its values can have any. */
   readonly certainFields: ObjectType["fields"];
   readonly #typing: RowTyping | undefined;
-  readonly #log: ReadingLog;
   readonly #stage: StageContext;
-  /** True without `types`. The source then only warns. */
-  readonly #isUnasked: boolean;
   #rows = 0;
   #faults = 0;
 
@@ -56,24 +54,24 @@ export class TypedResult {
     { types, keep_values }: TypesOptions,
     stage: StageContext,
   ) {
-    const log = this.#log = table === undefined
+    const log = table === undefined
       ? ReadingLog.of(stage.log, types)
       : new ReadingLog(stage.log, types);
-    const all = types ?? log.unaskedTypes, others = all.get(otherColumns);
+    const others = types?.get(otherColumns);
     const rules = new Map<string, ColumnRule>();
     const fields = fieldsOf(type).map(([name, own]) => {
       const isOpen = isOpenType(own) && !key.includes(name);
       const isJudged = others && isAuto(others) && isOpen && !keep_values;
-      const rule = all.get(name) ??
+      const rule = types?.get(name) ??
         (isJudged || others?.type || others?.nulls ? others : undefined);
       // Sinks take an announced type only if it holds the values.
       const { declared, ...plain } = own as LooseType;
       if (!rule) return [name, plain] as const;
-      const judges = isAuto(rule) && (isJudged || all.has(name));
+      const judges = isAuto(rule) && (isJudged || types!.has(name));
       rules.set(name, judges ? rule : { ...rule, written: undefined });
       const becomesOpen = judges && own.kind === "string";
       const given = rule.type ?? (becomesOpen ? unknownType : undefined);
-      return [name, given ?? (types && declared) ?? plain] as const;
+      return [name, given ?? declared ?? plain] as const;
     });
     this.type = type.kind === "object" ? { ...type, fields } : type;
     this.ownType = type;
@@ -81,11 +79,10 @@ export class TypedResult {
       [name, own],
     ) => [name, rules.has(name) ? unknownType : own]);
     this.#stage = stage;
-    this.#isUnasked = !types;
     if (rules.size === 0) return;
     const place = table === undefined ? {} : { table };
     this.#typing = new RowTyping(rules, {
-      add: (readings) => log[types ? "followed" : "unasked"](readings, place),
+      add: (readings) => log.followed(readings, place),
       earlier: (name) =>
         typeAt(type, [name]).kind === "mixed"
           ? { ...nothingEarlier, type: { kind: "mixed" } }
@@ -101,7 +98,7 @@ export class TypedResult {
 
   /** False if `typed` returns its batch. */
   get readsRows(): boolean {
-    return !!this.#typing && (!this.#isUnasked || this.#log.unaskedBytes > 0);
+    return !!this.#typing;
   }
 
   /** The first batch is the sample. A row that does not fit a rule becomes an unreadable record. */
@@ -123,9 +120,8 @@ export class TypedResult {
       if (fault !== undefined) made.fields.raw(this.#unreadable(fault));
       made.end();
     }
-    this.#log.unaskedBytes -= payload.length;
-    (this.#isUnasked ? made : batch).release();
-    return this.#isUnasked ? batch : made;
+    batch.release();
+    return made;
   }
 
   #unreadable(fault: string): Uint8Array {

@@ -92,7 +92,7 @@ Deno.test("keys survive a new data directory and a rename, and another pipeline 
     was: "p",
   });
   await sales.write("more.jsonl", "{}\n").assertCounts(6);
-  const csv = { connector: { file: { path: "west.csv" } } };
+  const csv = { connector: { file: { path: "west.csv", types: "auto" } } };
   sales.pipeline({ csv, sum }, { id: "west" });
   await sales.write("west.csv", "id,total\n1,0.10\n2,\n").assertCounts(8);
   assertEquals(rowsIn(sales.path, "select revenue from sales"), "47.9");
@@ -114,7 +114,7 @@ Deno.test("rows have the same groups and keys in blocks as in records", async ()
       "orders.jsonl",
       lines((id) => `{"id":${id},"shop":"j","total":0.1}`),
     );
-  const csv = { connector: { file: { path: "a.csv" } } };
+  const csv = { connector: { file: { path: "a.csv", types: "text" } } };
   const stages = { read, csv, sum: totals({ by: { shop: "json.shop" } }) };
   sales.pipeline(stages, { edges: ["read -> sum", "csv -> sum"] });
   await sales.assertCounts(2 * count);
@@ -143,7 +143,7 @@ Deno.test("a misspelt path gets a warning, unless the sink ignores that", async 
 
 Deno.test("the warning of an empty column names a field in another case", async () => {
   const sum = totals({ id: "json.id", by: { shop: "json.shop" } });
-  const csv = { connector: { file: { path: "a.csv" } } };
+  const csv = { connector: { file: { path: "a.csv", types: "text" } } };
   using sales = new Sales().pipeline({ csv, sum }).write(
     "a.csv",
     "id,Shop,TOTAL\n1,north,2\n",

@@ -8,7 +8,7 @@ import type { Ended } from "../../fixtures/process/server_process.ts";
 const pipeline = `
 id: shop
 stages:
-  - { id: read, connector: { file: { path: "in/*.csv", delimiter: ";" } } }
+  - { id: read, connector: { file: { path: "in/*.csv", delimiter: ";", types: text } } }
   - { id: new, dedupe: { key: json.id, within: 1h } }
   - id: customers
     connector: { sqlite: { path: absent.db, query: "select zip from customers where id = $1" } }

@@ -3,7 +3,6 @@ import { gzipSync } from "node:zlib";
 import { assertEquals, assertMatch } from "@std/assert";
 import { AdminClient } from "../../../lib/apply/admin_client.ts";
 import { append } from "../../fixtures/drivers/file_follower.ts";
-import { rowsXml, workbookOf } from "../../fixtures/formats/zips.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { SqliteFile } from "../sqlite/file.ts";
@@ -51,19 +50,6 @@ Deno.test("data that is left out is a problem", async (t) => {
     await arrived("id = 2");
     await openAre();
   });
-
-  await t.step(
-    "sheets, until an edit",
-    async () => {
-      const sheets = { A: rowsXml(["id"], [6]), B: rowsXml(["id"], [7]) };
-      Deno.writeFileSync(`${folder}/c.xlsx`, workbookOf(sheets));
-      await openAre("unread_sheets");
-      await apply({ file: { ...files, sheet: "*" } });
-      await openAre();
-      Deno.writeFileSync(`${folder}/d.xlsx`, workbookOf(sheets));
-      await arrived("id = 7");
-    },
-  );
 
   await t.step(
     "but not a query's new column, which a reset fills",

@@ -12,7 +12,7 @@ testOrSkip(
     await using nats = await NatsServer.start();
     const buffer = { jetstream: { servers: [nats.address], stream: "cells" } };
     const stages = (fails: string) => ({
-      read: file({ path: "in.*" }),
+      read: file({ path: "in.*", types: { id: "integer" } }),
       rename: {
         function: `export default ({ json: { id, a, b, ...rest } }) => {
           if (${fails}) throw new Error("a bug");
@@ -21,7 +21,7 @@ testOrSkip(
       },
       store: table,
     });
-    using folder = new OnceFolder().pipeline(stages('id > "2"'), { buffer })
+    using folder = new OnceFolder().pipeline(stages("id > 2"), { buffer })
       .write("in.csv", 'id,a,b\n1,x,y\n2,"",\n3,,""\n4,,\n')
       .write("in.jsonl", '{"id":0,"a":"","code":"12"}\n');
     const { stdout, stderr } = await folder.run("once p.yaml");

@@ -46,7 +46,10 @@ Deno.test("a replay from a file keeps the types of the source, and those of a zi
   const letters = folder.names().find((name) => name.includes("refused"))!;
   const text = folder.lines(letters).join("\n");
   // Only the file can know the types now.
-  folder.pipeline({ ...stages(false), read: file({ path: "in.zip" }) });
+  folder.pipeline({
+    ...stages(false),
+    read: file({ path: "in.zip", types: { n: "infer" } }),
+  });
   folder.write("edited.jsonl", text.replace("string", "long"));
   const { stderr } = await folder.run("once p.yaml --replay edited.jsonl");
   assertMatch(stderr, /line 1 .* "source_types" was changed/);

@@ -25,8 +25,8 @@ Deno.test("once loads a table whose deletes it cannot apply, and fails", async (
       store: { connector: { file: { path: "out.jsonl" } } },
     }).run("once p.yaml");
   assertEquals(code, 78, stderr);
-  assertStringIncludes(stderr, 'deletes and updates in "in/_delta_log"');
-  assertEquals(folder.lines("out.jsonl"), ['{"id":1}']);
+  assertStringIncludes(stderr, "it has deletion vectors");
+  assertEquals(folder.names().includes("out.jsonl"), false);
 });
 
 Deno.test("a table without the columns of the folders refuses the rows of a lake", async () => {

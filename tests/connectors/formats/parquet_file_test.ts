@@ -131,7 +131,7 @@ Deno.test("a sink refuses a name whose format it cannot write, and a Parquet fil
       const options = optionsOf(fileSink, { path: `${folder}/${name}` });
       const [code, words] = name === "cut.parquet"
         ? [Code.FailedPrecondition, /move it away/]
-        : [Code.InvalidArgument, /cannot write the format/];
+        : [Code.InvalidArgument, /promises another format/];
       assertMatch(
         (await rejection(driver.check!(options, stageOf()), code)).message,
         words,
@@ -141,16 +141,14 @@ Deno.test("a sink refuses a name whose format it cannot write, and a Parquet fil
     assertEquals(namesIn(folder), ["cut.parquet", "real.xlsx"]);
   }));
 
-Deno.test("a file named .parquet that has text gets more text, with a warning", () =>
+Deno.test("a sink appends no text to a file named .parquet or .xlsx", () =>
   inFolder(async (folder) => {
     for (const path of [`${folder}/a.parquet`, `${folder}/a.xlsx`]) {
       Deno.writeTextFileSync(path, "old\n");
-      assertMatch(
-        `${await driver.check!(optionsOf(fileSink, { path }), stageOf())}`,
-        /gets the format text/,
-      );
-      await using sink = await open(path);
-      await sink.write(["new"]);
-      assertEquals(Deno.readTextFileSync(path), "old\nnew\n");
+      for (const options of [{ path }, { path, format: "text" }]) {
+        const given = optionsOf(fileSink, options);
+        await rejection(driver.open(given, stageOf()), Code.FailedPrecondition);
+      }
+      assertEquals(Deno.readTextFileSync(path), "old\n");
     }
   }));

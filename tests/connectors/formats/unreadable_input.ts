@@ -13,7 +13,7 @@ export function pipeline(code: string, more: object = {}): string {
     id: "p",
     enabled: true,
     stages: [
-      { id: "read", connector: { file: { path: "in/*.csv" } } },
+      { id: "read", connector: { file: { path: "in/*.csv", types: "text" } } },
       { id: "name", function: code },
       { id: "out", connector: "log" },
     ],

@@ -24,11 +24,13 @@ const withPlace = {
 /** Returns the rows by their place, and what the run has said. */
 async function read(
   folder: OnceFolder,
-  source: object,
+  source: Record<string, object>,
   expected = 0,
 ): Promise<{ rows: Record<string, unknown>; said: string }> {
   folder.write("out.jsonl", "");
-  folder.pipeline({ read: { connector: source }, withPlace, lines });
+  const [name, options] = Object.entries(source)[0]!;
+  const connector = { [name]: { types: "infer", ...options } };
+  folder.pipeline({ read: { connector }, withPlace, lines });
   const { code, stderr } = await folder.run("once p.yaml");
   assertEquals(code, expected, stderr);
   const rows = folder.lines("out.jsonl").map((line) => JSON.parse(line));
@@ -67,11 +69,9 @@ testOrSkip(
         1,
       );
       assertEquals(rows, {
-        "sales.xlsx Orders 4": order,
         "groups.xlsx Sheet1 4": { column_1: "north", "sum Q1": 1, "sum Q2": 2 },
       });
-      assertMatch(said, /Sheets with data are not read.*Notes/);
-      assertMatch(said, /skipped as a title.*Sales in May/);
+      assertMatch(said, /sales.xlsx.*several sheets with data.*Notes/);
       assertMatch(said, /formulas.xlsx.*without a stored value in B2/);
       assertMatch(said, /zeros.xlsx.*without a stored value in A2/);
       assertMatch(said, /If you correct that file, start a new run/);
@@ -89,7 +89,7 @@ testOrSkip(
         1,
       );
       assertEquals(rows, {
-        "calc/formulas.txt 2": { n: "4", twice: "8", ratio: "#DIV/0!" },
+        "calc/formulas.txt 2": { n: 4, twice: 8, ratio: "#DIV/0!" },
       });
       assertMatch(said, /sales.xls".*\.xls, .*save a workbook as \.xlsx/);
       assertMatch(said, /sales.ods".*\.ods, .*save a spreadsheet as \.xlsx/);
@@ -115,6 +115,7 @@ testOrSkip(
         "calc/sales.xlsx Orders 4": order,
         "calc/sales.xlsx Notes 2": { note: "late" },
       });
+      assertMatch(said, /skipped as a title.*Sales in May/);
       assertMatch(said, /Cells with an error .*C2 #DIV\/0!/);
     });
 
@@ -141,6 +142,7 @@ testOrSkip(
         bucket: "lake",
         ...minio.keys,
         members,
+        sheet: "Orders",
       };
       const { rows, said } = await read(folder, { s3 }, 1);
       assertEquals(rows, {

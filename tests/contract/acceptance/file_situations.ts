@@ -49,7 +49,7 @@ export const fileSituations = {
     );
   },
 
-  /** A table of Delta Lake gives only the files of its log. A table of Hudi gets a warning. */
+  /** A table of Delta Lake gives only the files of its log. A table of Hudi stops the source. */
   async "table with a log"(trial, folder): Promise<void> {
     const commit = (version: number, ...actions: object[]) =>
       folder.put(
@@ -62,13 +62,13 @@ export const fileSituations = {
     }
     await commit(0, { add: file(1) });
     await commit(1, { add: file(2) }, { remove: file(1) });
-    await folder.put("hudi/.hoodie/hoodie.properties", "a=b\n");
     await trial.apply(folder.options);
     await assertNext(trial, [{ n: 2, c: "a b" }]);
-    await trial.router.process.line('hudi/" is a table of Hudi');
     await commit(2, { add: file(3) });
     await folder.put("last.jsonl", '{"n":4}\n');
     await assertNext(trial, [{ n: 3, c: "a b" }, { n: 4 }]);
+    await folder.put("hudi/.hoodie/hoodie.properties", "a=b\n");
+    await trial.router.process.line("is a table of Hudi");
   },
 
   /** A cell of many lines arrives. A cell beyond the limit is one dead letter. */

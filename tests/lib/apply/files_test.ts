@@ -30,7 +30,7 @@ Deno.test("readText reads UTF-8, and UTF-16 with a byte order mark", async () =>
   const error = await assertRejects(() => readText(path), ConveyorError);
   assertEquals(
     error.message,
-    `Cannot read "${path}": It is not valid UTF-16LE text`,
+    `Cannot read "${path}": It is not valid UTF-16LE text. Save the file as UTF-8`,
   );
   await Deno.remove(path);
 });

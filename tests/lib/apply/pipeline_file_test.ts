@@ -284,7 +284,7 @@ for (
     [
       "a no-break space after a name",
       "id: a\nname:\u00a0b\nenabled: true\n",
-      "at line 2, column 1, which has a no-break space: write a normal space",
+      "at line 2, column 1\nLine 2 has a no-break space: write a normal space",
     ],
     ["an undefined alias", "id: *a\n", "Cannot read the pipelines in file: "],
     [

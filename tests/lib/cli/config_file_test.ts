@@ -3,10 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { ConveyorError } from "../../../lib/base/errors.ts";
 import { configured } from "../../../lib/cli/command.ts";
-import type {
-  Configuration,
-  PlacedValues,
-} from "../../../lib/cli/configuration.ts";
+import type { Configuration } from "../../../lib/cli/configuration.ts";
 import { serverSettings } from "../../../lib/cli/server_settings.ts";
 import type { Setting } from "../../../lib/cli/setting.ts";
 import { sidecarSettings } from "../../../lib/cli/sidecar_settings.ts";
@@ -14,12 +11,11 @@ import { sidecarSettings } from "../../../lib/cli/sidecar_settings.ts";
 async function read(
   bytes: Uint8Array,
   settings: readonly Setting[] = serverSettings,
-  flags: PlacedValues = new Map(),
 ): Promise<Configuration> {
   const file = await Deno.makeTempFile();
   try {
     await Deno.writeFile(file, bytes);
-    return await configured(settings, { file, flags });
+    return await configured(settings, { file, flags: new Map() });
   } finally {
     await Deno.remove(file);
   }
@@ -46,20 +42,22 @@ Deno.test("routers and sidecars read settings in each encoding, with each line e
   }
 });
 
-Deno.test("a value in Windows-1252 is refused", async () => {
+Deno.test("a file in Windows-1252 is refused", async () => {
   await assertRejects(
     () => read(Buffer.from(text, "latin1")),
     ConveyorError,
-    `${key}": must be valid UTF-8 text, found "/srv/B\ufffdro". Save the file as UTF-8`,
+    "It is not valid UTF-8 text. Save the file as UTF-8",
   );
 });
 
-Deno.test("Windows-1252 does no harm in a comment, or in a value that a flag overrides", async () => {
-  const inComment = Buffer.from(text.replace("Büro", "a # Büro"), "latin1");
-  assertEquals((await read(inComment)).text(key), "/srv/a");
-  const flags = new Map([[key, { value: "/b", place: "--data-dir" }]]);
-  const config = await read(Buffer.from(text, "latin1"), serverSettings, flags);
-  assertEquals(config.text(key), "/b");
+Deno.test("an error names a no-break space", async () => {
+  for (const odd of ["\u00a0 data_dir: ", "  data_dir:\u00a0"]) {
+    await assertRejects(
+      () => read(Buffer.from(text.replace("  data_dir: ", odd))),
+      ConveyorError,
+      "Line 3 has a no-break space",
+    );
+  }
 });
 
 Deno.test("a valid file can name a folder with the replacement character", async () => {

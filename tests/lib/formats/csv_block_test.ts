@@ -3,7 +3,6 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { logTo } from "../../../lib/base/log.ts";
 import { crc32cIn } from "../../../lib/base/crc32c.ts";
 import { FileRecords } from "../../../lib/connector/files/file_records.ts";
-import { ReadingLog } from "../../../lib/connector/files/reading_log.ts";
 import { typesOption } from "../../../lib/connector/files/types_option.ts";
 import type { RowEnd } from "../../../lib/formats/row.ts";
 import { RowReader } from "../../../lib/formats/row_reader.ts";
@@ -137,7 +136,6 @@ function read(
   );
   const types = typesOption.read(file.types, "types", new Faults());
   // Only a larger file would outlast the search for columns that need a rule.
-  ReadingLog.of(log, types).unaskedBytes = 0;
   const checksumOf = ({ raw }: RowEnd) =>
     crc32cIn(raw.view, raw.start, raw.end);
   const keys = { name: "in", ...file.hasChecksum && { checksumOf } };

@@ -82,7 +82,7 @@ Deno.test("CsvParser tries the backslash only for a row that RFC 4180 cannot rea
 Deno.test("CsvParser reads a header and rows with a last comma, and an index without names", () => {
   for (const header of ["a,b,", "a,b", "a,b,,"]) {
     assertEquals(
-      read(`${header}\n1,2\n3,4,\n"5","6"\n7,"x\ny",,,\n8\n`).slice(0, 4),
+      read(`${header}\n1,2,,,\n3,4\n"5","6"\n7,"x\ny",,,\n8\n`).slice(0, 4),
       [
         ["1", "2"],
         ["3", "4"],
@@ -94,9 +94,9 @@ Deno.test("CsvParser reads a header and rows with a last comma, and an index wit
   assertMatch(`${read("a,b,\n1\n")}`, /only 1 of the 2 fields/);
   assertMatch(`${read("a,b,\n1,2,3,\n")}`, /field 3 without a name/);
   assertEquals(
-    rowsOf("csv", Buffer.from("a,,b,\n1,2,3,4\n5,,6,\n")).map(shown),
+    rowsOf("csv", Buffer.from("a,,b,\n1,2,3,\n5,,6,\n")).map(shown),
     [
-      '{"a":"1","column_2":"2","b":"3","column_4":"4"}',
+      '{"a":"1","column_2":"2","b":"3"}',
       '{"a":"5","b":"6"}',
     ],
   );

@@ -30,7 +30,7 @@ Deno.test("JsonRows reads the same records in the forms that people save", () =>
     [items.map((item) => JSON.stringify(item, null, "\t")).join("\n")],
     [`Export {\n${indented}`, { skip_lines: 1 }],
     [Buffer.from(`\ufeff${indented}`, "utf16le")],
-    [Buffer.from(indented, "utf16le").swap16()],
+    [Buffer.from(indented, "utf16le").swap16(), { encoding: "utf-16be" }],
     [Buffer.from(indented, "latin1"), { encoding: "windows-1252" }],
   ];
   for (const [input, options] of forms) {

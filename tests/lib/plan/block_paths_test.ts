@@ -52,7 +52,7 @@ Deno.test("a source feeds only text if none of its sinks has types", () => {
     const { plan } = readPipelines(
       "a.yaml",
       `{ id: a, edges: [in -> csv, in -> out], stages: [
-        { id: in, connector: { file: { path: a.csv } } },
+        { id: in, connector: { file: { path: a.csv, types: auto } } },
         { id: csv, connector: { file: { path: b.csv } } },
         { id: out, connector: { ${sink} } }] }`,
     )[0]!;

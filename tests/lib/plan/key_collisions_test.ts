@@ -10,7 +10,7 @@ const on = (name: string, options: object) => ({
 });
 const index = (index: string, more = {}) =>
   on("opensearch", { url, index, ...more });
-const file = on("file", { path: "in.csv" });
+const file = on("file", { path: "in.csv", types: "text" });
 const shop = { source: "shop" };
 const change = { function: "export default (r) => r" };
 

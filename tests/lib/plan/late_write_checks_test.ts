@@ -10,7 +10,8 @@ const http = (method: string) =>
   `connector: { http: { url: "http://127.0.0.1:1", method: ${method} } }`;
 const calling = (init: string) =>
   `function: { hosts: [a], code: "export default (r) => fetch('https://a', ${init})" }`;
-const put = http("PUT"), file = 'connector: { file: { path: "a.csv" } }';
+const put = http("PUT"),
+  file = 'connector: { file: { path: "a.csv", types: text } }';
 
 Deno.test("a plan names replaces_by for a PUT or PATCH whose records have no key", () => {
   for (

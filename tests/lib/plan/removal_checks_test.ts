@@ -10,7 +10,7 @@ import { linePlan, on } from "../../fixtures/state/stored_plans.ts";
 
 Deno.test("when_done on the files of another source gets a warning, in either order", async () => {
   const file = (path: string, more = {}) =>
-    on("file", { path, format: "csv", ...more });
+    on("file", { path, format: "csv", types: "text", ...more });
   const removing = file("in/*.csv", { when_done: { delete: true } });
   const remover = linePlan("p", [removing, book]);
   const reader = (path: string, more = {}) =>

@@ -296,4 +296,18 @@ edges:
       postgres("sales", totals),
     ),
   }],
+}, {
+  name: "typed orders",
+  runs: [{
+    "orders.csv": orders,
+    "p.yaml": load(
+      file("orders.csv", "types: { customer: text }"),
+      jsonl,
+      sqlite("orders"),
+      postgres("orders"),
+      file("out/orders.parquet"),
+      sqlite("sales", totals),
+      postgres("sales", totals),
+    ),
+  }],
 }];

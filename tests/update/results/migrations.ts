@@ -9,6 +9,7 @@ const orders = {
 
 export const migrations: Readonly<Record<string, Sources>> = {
   "orders": orders,
+  "typed orders": orders,
   "events": {
     "events.jsonl.gz": gzipSync(
       '{"id":4,"user":{"name":"Bo","age":3},"score":2.125,"at":"2026-03-01"}\n',

@@ -8,7 +8,7 @@ export const checks: RecipeChecks = {
     recipe.write("orders-tuesday.csv", "id,total\n2,5\n4,1\n");
     await recipe.shell("conveyor once new.yaml --data-dir state");
     assertEquals(
-      recipe.read("new.jsonl").match(/(?<="id":")\d+/g),
+      recipe.read("new.jsonl").match(/(?<="id":)\d+/g),
       ["1", "2", "3", "4"],
     );
   },

@@ -82,9 +82,9 @@ Deno.test("file sink compresses a path with .gz, and cuts off the batch of a cra
     await rejection(renamed, Code.FailedPrecondition);
 
     Deno.writeTextFileSync(path, "a\n1\n");
-    await sink.write(['{"a":2}']);
-    assertEquals(Deno.readTextFileSync(path), "a\n1\n2\n");
-    assertMatch(`${await driver.check!(options, stageOf())}`, /not compressed/);
+    await rejection(sink.write(['{"a":2}']), Code.FailedPrecondition);
+    await rejection(driver.check!(options, stageOf()), Code.FailedPrecondition);
+    assertEquals(Deno.readTextFileSync(path), "a\n1\n");
   }));
 
 Deno.test("file sink blames no record if it cannot write", () =>
@@ -264,10 +264,6 @@ Deno.test("file sink warns if a file will not be what its name says", () =>
       return (await driver.check!(optionsOf(fileSink, given), stageOf()))
         .join();
     };
-    assertMatch(
-      await warnings("a.parquet", "text"),
-      /gets the format text; name it ".txt"/,
-    );
     assertMatch(await warnings("a.csv", "jsonl"), /name it ".jsonl"/);
     assertEquals([
       await warnings("a.csv", "text"),

@@ -232,18 +232,22 @@ Deno.test("a download whose content does not fit its name or its type is refused
   }
 });
 
-Deno.test("a download has the charset of its type, unless its bytes are UTF-8", async () => {
+Deno.test("a download has the charset of its type, unless a mark or the option names another", async () => {
   await using server = new DownloadServer();
   const lodz = Buffer.from("\xa3\xf3d\xbc", "latin1"),
-    utf8 = Buffer.from("Łódź");
-  const ascii = `${"x".repeat(999)}\n`.repeat(300);
-  for (const before of ["", ascii]) {
-    for (const town of [lodz, utf8]) {
-      const body = Buffer.concat([Buffer.from(`town\n${before}`), town]);
-      server.files["/a"] = typed('text/csv; charset="ISO-8859-2"', body);
-      assertEquals((await rowsAt(server.url("/a"))).at(-1), '{"town":"Łódź"}');
-    }
-  }
+    utf8 = Buffer.from("town\nŁódź");
+  const read = (charset: string, body: Uint8Array, more = {}) => {
+    server.files["/a"] = typed(`text/csv; charset=${charset}`, body);
+    return rowsAt(server.url("/a"), more);
+  };
+  const stated = '"ISO-8859-2"', town = ['{"town":"Łódź"}'];
+  assertEquals(
+    await read(stated, Buffer.from([...Buffer.from("town\n"), ...lodz])),
+    town,
+  );
+  assertEquals(await read(stated, Buffer.from(`\ufeff${utf8}`)), town);
+  assertEquals(await read(stated, utf8, { encoding: "utf-8" }), town);
+  await assertRejects(() => read("x", utf8), Error, 'unknown charset "x"');
 });
 
 function linked(target: string, body = csv): Download {
@@ -252,7 +256,7 @@ function linked(target: string, body = csv): Download {
   return { headers: { link }, body };
 }
 
-Deno.test("a download reads its next pages, or names them", async () => {
+Deno.test("a download reads its next pages, or fails", async () => {
   await using server = new DownloadServer();
   server.files["/a.csv"] = linked("b?page=2", csv.slice(0, 13));
   server.files["/b"] = { body: "id,name\n2,Bo" };
@@ -262,18 +266,18 @@ Deno.test("a download reads its next pages, or names them", async () => {
     new Set(records.map(({ id }) => `${id!.idempotencyKey}`)).size,
     2,
   );
-  const chosen = server.url("/a.csv?page=1"), stage = runOf();
-  assertEquals(await rowsAt(chosen, {}, stage), [rows[0]]);
-  assertMatch(`${stage.logged}`, /next page is not read/);
+  const chosen = server.url("/a.csv?page=1");
+  await assertRejects(() => rowsAt(chosen), Error, "the URL chooses a page");
   assertEquals(await rowsAt(chosen, { pages: "all" }), rows);
   assertEquals(await rowsAt(server.url("/a.csv"), { pages: "first" }), [
     rows[0],
   ]);
   server.files["/c"] = { body: `{"data":[${rows[0]}],"links":{"next":"/d"}}` };
   server.files["/d"] = { body: `{"data":[${rows[1]}],"has_more":true}` };
-  const later = runOf(), options = { records_at: "data" };
-  assertEquals(await rowsAt(server.url("/c"), options, later), rows);
-  assertMatch(`${later.logged}`, /more rows.*has_more/);
+  const read = (more = {}) =>
+    rowsAt(server.url("/c"), { records_at: "data", ...more });
+  await assertRejects(read, Error, "has_more");
+  assertEquals(await read({ pages: "all" }), rows);
 });
 
 Deno.test("a download follows a link beside its rows, or shows what suggests more", async () => {
@@ -306,8 +310,14 @@ Deno.test("a download follows a link beside its rows, or shows what suggests mor
     server.files["/a"] = { headers, body };
     const quiet = runOf();
     const stage = { ...quiet, log: { ...quiet.log, info: quiet.log.warn } };
-    const found = await rowsAt(server.url("/a"), { records_at: "data" }, stage);
-    assertEquals(found.length, said === followed ? 11 : 10, body);
+    const read = () => rowsAt(server.url("/a"), { records_at: "data" }, stage);
+    if (said.source.startsWith("more rows")) {
+      assertMatch((await assertRejects(read)).message, said);
+      const first = { records_at: "data", pages: "first" };
+      assertEquals((await rowsAt(server.url("/a"), first)).length, 10);
+      continue;
+    }
+    assertEquals((await read()).length, said === followed ? 11 : 10, body);
     assertMatch(`${stage.logged}`, said);
   }
 });
@@ -353,29 +363,30 @@ Deno.test("empty pages end a download, but rows behind a few of them arrive", as
     [[{ status: 204 }], false],
     [[{ body: '{"data": null,"next":null}' }], false],
     [[{ body: '{"data":null,"total":3}' }], true],
-    [empty(5), false],
+    [[...empty(5), { status: 404 }], true],
     [empty(100, "x"), true],
     [empty(100).map((_, n) => page(`?p=${n}`, "", ',"total":3')), true],
   ];
-  for (const [ending, warns] of endings) {
-    server.files["/a"] = [...empty(4), page("/b", rows[0])];
-    server.files["/b"] = [...empty(12, "x"), page("/end", rows[1])];
-    server.files["/end"] = ending;
-    const stage = runOf();
-    assertEquals(
-      await rowsAt(server.url("/a"), { records_at: "data" }, stage),
-      rows,
-    );
-    assertEquals([ending, /more rows/.test(`${stage.logged}`)], [[], warns]);
+  const read = (more = {}) =>
+    rowsAt(server.url("/a"), { records_at: "data", ...more });
+  for (const [ending, fails] of endings) {
+    const serve = () => {
+      server.files["/a"] = [...empty(4), page("/b", rows[0])];
+      server.files["/b"] = [...empty(12, "x"), page("/end", rows[1])];
+      return server.files["/end"] = [...ending];
+    };
+    if (fails) {
+      serve();
+      await assertRejects(read, Error, "pages: all");
+    }
+    const unread = serve();
+    assertEquals(await read(fails ? { pages: "all" } : {}), rows);
+    assertEquals(unread, []);
   }
-  for (const isAll of [false, true]) {
-    server.files["/a"] = [...empty(7), page("", rows[0])];
-    const stage = runOf();
-    const options = { records_at: "data", ...isAll && { pages: "all" } };
-    const found = await rowsAt(server.url("/a"), options, stage);
-    assertEquals(found, isAll ? [rows[0]] : []);
-    assertEquals(/ends after 5 empty pages/.test(`${stage.logged}`), !isAll);
-  }
+  server.files["/a"] = [...empty(7), page("", rows[0])];
+  await assertRejects(read, Error, "5 pages in a row are empty");
+  server.files["/a"] = [...empty(7), page("", rows[0])];
+  assertEquals(await read({ pages: "all" }), [rows[0]]);
 });
 
 Deno.test("a download waits for a rate limit, and repeats no row of a page that was cut", async () => {

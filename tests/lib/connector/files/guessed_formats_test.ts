@@ -86,7 +86,6 @@ for (
       "a.log": Buffer.from(table, "utf16le"),
       "a.txt.1": Buffer.from(table, "utf16le"),
       "utf-8.txt": Buffer.from(table),
-      "no-mark.txt": Buffer.from(table.slice(1), "utf16le"),
       "big-endian.txt": Buffer.from(table, "utf16le").swap16(),
     };
     for (const [name, body] of Object.entries(bodies)) {

@@ -82,6 +82,15 @@ Deno.test("Leftovers finds the tables by their logs", () => {
   ]);
 });
 
+function faultOf(lake: Lake): string {
+  try {
+    lake.requireRows();
+    return "";
+  } catch (error) {
+    return `${error}`;
+  }
+}
+
 Deno.test("Lake has a fault while a listing has changes of Hudi or Iceberg", () => {
   const lake = new Lake("", {});
   const id = "0a1b2c3d-0000-4000-8000-0123456789ab";
@@ -96,7 +105,7 @@ Deno.test("Lake has a fault while a listing has changes of Hudi or Iceberg", () 
     const leftovers = new Leftovers();
     leftovers.add(path);
     lake.report(leftovers);
-    assertEquals(lake.fault?.includes(path) ?? false, isFault, path);
+    assertEquals(faultOf(lake).includes(path), isFault, path);
   }
 });
 
@@ -109,6 +118,6 @@ Deno.test("Lake has a fault while a listing has more tables than it can follow",
     }
     lake.adopt(leftovers);
     lake.report(leftovers);
-    assertEquals(/at most 50000 tables/.test(`${lake.fault}`), surplus > 0);
+    assertEquals(/at most 50000 tables/.test(faultOf(lake)), surplus > 0);
   }
 });

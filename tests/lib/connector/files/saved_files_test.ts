@@ -64,20 +64,25 @@ Deno.test("format: auto leaves logs and prose as lines", async () => {
   }
 });
 
-Deno.test("format: auto reads Windows-1252 with a warning, and guesses no other script", async () => {
-  const western = { "a.csv": Buffer.from(csv, "latin1") };
-  const { rows, warnings } = await read(western, auto);
-  assertEquals(rows, [row]);
-  assertMatch(`${warnings}`, /windows-1252.*"encoding".*Zoë/s);
-  assertEquals(await read(western, { ...auto, encoding: "windows-1252" }), {
-    rows,
-    warnings: [],
-  });
-  for (const name of ["\xcc\xee\xf1\xea\xe2\xe0", "\xc3\xa9\xff"]) {
-    const other = await read({
-      "a.csv": Buffer.from(`id,name\n1,${name}\n`, "latin1"),
-    }, auto);
-    assertMatch(`${other.warnings}`, /not valid utf-8/);
+Deno.test("format: auto guesses no encoding, and names the option", async () => {
+  for (
+    const [saved, encoding] of [["latin1", "windows-1252"], [
+      "utf16le",
+      "utf-16le",
+    ]]
+  ) {
+    for (const name of ["a.csv", "a.json"]) {
+      const files = {
+        [name]: Buffer.from(name === "a.csv" ? csv : row, saved),
+      };
+      const { rows, warnings } = await read(files, auto);
+      assertEquals(rows.filter((each) => each.startsWith("{")), []);
+      assertMatch(`${warnings}`, /set \S*encoding/);
+      assertEquals(await read(files, { ...auto, encoding }), {
+        rows: [row],
+        warnings: [],
+      });
+    }
   }
 });
 

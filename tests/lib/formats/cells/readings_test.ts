@@ -63,10 +63,9 @@ Deno.test("auto reads a column that has one reading, and says what it has assume
         : /^Assumed that column "c"(, like "d",)? has /,
       cells,
     );
-    // Without the option, the cells stay, and the warning offers it.
+    // Without the option, the cells stay.
     const plain = await read(file, null);
     assertEquals(plain.values, asText(cells!));
-    assertEquals(plain.warnings.flatMap(offersOf), ["auto"], cells);
   }
 });
 
@@ -148,10 +147,6 @@ Deno.test("auto leaves a doubtful column as text, and each line of its warning w
       pasted.push(values === text ? "text" : values);
     }
     assertEquals(pasted.join(" "), results);
-    for (const types of [null, "infer"]) {
-      const { warnings } = await read(file, types);
-      assertEquals(warnings.map(offersOf), [offers], cells);
-    }
   }
 });
 
@@ -246,7 +241,6 @@ Deno.test("auto reads the texts of a sheet, and keeps its numbers", async () => 
   );
   const texts = book("1", "2");
   assertEquals((await read(texts)).values, "1|2");
-  assertEquals((await read(texts, null)).warnings.flatMap(offersOf), ["auto"]);
   const late = await read(book(...Array(2_500).fill(1), "NA", "about 2"));
   assertEquals(late.all.slice(-2), ["null", '"about 2"']);
   assertEquals(late.warnings.length, 1);
@@ -307,9 +301,7 @@ Deno.test("auto judges the values of JSON, in its sample and after it", async ()
 
 Deno.test("a source leaves JSON alone without auto, and a note names the rule for numbers in quotes", async () => {
   const file = jsonOf('9.9|"n/a"'), plain = await read(file, null);
-  assertEquals([plain.values, plain.warnings.flatMap(offersOf)], ['9.9|"n/a"', [
-    "auto",
-  ]]);
+  assertEquals([plain.values, plain.warnings], ['9.9|"n/a"', []]);
   const keeping = new TypedSource("auto", { keep_values: true });
   assertEquals([await keeping.read(file), toldBy(keeping)], [
     ["9.9", '"n/a"'],

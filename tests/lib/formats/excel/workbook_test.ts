@@ -83,7 +83,7 @@ Deno.test("a line break in a header becomes a space", async () => {
   assertEquals(texts, ['{"Net total":"x\\ny","a  b":1}']);
 });
 
-Deno.test("a workbook names the sheets that it leaves out, and resumes in any sheet", async () => {
+Deno.test("a workbook with several sheets needs a choice, and resumes in any sheet", async () => {
   const sheet = (...values: number[]) =>
     rowsXml(["n"], ...values.map((value) => [value]));
   const book = workbookOf({
@@ -92,9 +92,12 @@ Deno.test("a workbook names the sheets that it leaves out, and resumes in any sh
     "R&amp;D 1": sheet(2, 3),
     "R&amp;D 2": sheet(4),
   }, { hidden: "Lists" });
-  const first = await zipRows(book);
-  assertEquals(first.texts, ['{"n":2}', '{"n":3}']);
-  assertMatch(`${first.warnings}`, /not read.* R&D 1 "Lists", "R&D 2"$/);
+  assertMatch(
+    `${(await zipRows(book)).texts}`,
+    /^it has several sheets with data: "Lists", "R&D 1", "R&D 2". Name one/,
+  );
+  const one = workbookOf({ Empty: rowsXml([null]), Full: sheet(2) });
+  assertEquals((await zipRows(one)).texts, ['{"n":2}']);
   const some = await zipRows(book, { sheet: "r&d *" });
   assertEquals(
     [some.rows.map(({ part, end }) => [part?.sheet, end.line]), some.warnings],

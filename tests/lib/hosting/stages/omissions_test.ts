@@ -90,7 +90,7 @@ Deno.test("unpublished tables store nothing in the cluster", async () => {
 Deno.test("the last notes of a disabled pipeline open no problem", async () => {
   const router = new Router();
   router.cluster.run({ setPipelineEnabled: { pipelineId: "orders" } });
-  assertEquals(await router.note("unread_sheets"), []);
+  assertEquals(await router.note("vanished_column"), []);
 });
 
 Deno.test("the problem of an archive lasts while its source cannot look", async () => {

@@ -66,7 +66,7 @@ Deno.test("identityReader() knows a connector's record by its idempotency key, a
   const { plan } = readPipelines(
     "p.yaml",
     `{ id: p, edges: [file -> out, hook -> out, push -> out], stages: [
-      { id: file, connector: { file: { path: a.csv } } },
+      { id: file, connector: { file: { path: a.csv, types: text } } },
       { id: hook, connector: { http: { listen: "127.0.0.1:1" } } },
       { id: push, source: push }, { id: out, sink: out }] }`,
   )[0]!;

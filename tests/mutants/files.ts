@@ -1,0 +1,121 @@
+/** Bugs that would misread a file or a download, and report success. */
+import type { Mutant } from "./mutant.ts";
+
+export const fileMutants: readonly Mutant[] = [{
+  name: "files: totals get cells without types",
+  edits: [{
+    file: "lib/plan/cell_paths.ts",
+    from: " || !!facts.totals",
+    to: "",
+  }],
+  job: "lib/plan/cell_paths",
+  filter: "decide about its cells",
+}, {
+  name: "files: a table gets cells as text",
+  edits: [{
+    file: "lib/plan/cell_paths.ts",
+    from: 'if (use !== "auto") return undefined;',
+    to: "return undefined;",
+  }],
+  job: "lib/plan/cell_paths",
+  filter: "decide about its cells",
+}, {
+  name: "files: a function gets the cells of a folder as text",
+  edits: [{
+    file: "lib/connector/files/file_records.ts",
+    from: "requireTypes(this.#options.types);",
+    to: "",
+  }],
+  job: "update/steps/files",
+  filter: "choice of types",
+}, {
+  name: "files: a function gets the cells of a request as text",
+  edits: [{
+    file: "lib/builtin/http/request_typing.ts",
+    from: "requireTypes(this.#types);",
+    to: "",
+  }],
+  job: "update/steps/files",
+  filter: "a webhook",
+}, {
+  name: "files: a late text changes earlier cells",
+  edits: [{
+    file: "lib/command/copy/late_texts.ts",
+    from: "this.#found.abort();",
+    to: "",
+  }],
+  job: "update/steps/files",
+  filter: "a late text",
+}, {
+  name: "files: UTF-16 without a mark is read as UTF-8",
+  edits: [{
+    file: "lib/formats/encoding.ts",
+    from: ".test(first)",
+    to: '.test("")',
+  }],
+  job: "lib/connector/files/saved_files",
+  filter: "guesses no encoding",
+}, {
+  name: "files: only the first sheet is read",
+  edits: [{
+    file: "lib/formats/excel/workbook.ts",
+    from: "if (filled.length < 2) return filled;",
+    to: "return filled.slice(0, 1);",
+  }],
+  job: "lib/formats/excel/workbook",
+  filter: "several sheets",
+}, {
+  name: "files: the first row of CSV becomes its header",
+  edits: [{
+    file: "lib/formats/csv_top.ts",
+    from: "!isData(names, below)",
+    to: "true",
+  }],
+  job: "lib/formats/table_doubts",
+  filter: "looks like data",
+}, {
+  name: "files: the first row of a sheet becomes its header",
+  edits: [{
+    file: "lib/formats/excel/sheet_table.ts",
+    from: "if (!columns) this.#requireHeader(rows, end);",
+    to: "",
+  }],
+  job: "lib/formats/table_doubts",
+  filter: "looks like data",
+}, {
+  name: "files: a repeated header is stored",
+  edits: [{
+    file: "lib/formats/header_faults.ts",
+    from: "return repeats ?",
+    to: "return false ?",
+  }],
+  job: "lib/formats/table_doubts",
+  filter: "a repeated header",
+}, {
+  name: "files: one page stands for all",
+  edits: [{
+    file: "lib/builtin/file/download_pages.ts",
+    from: 'pages > 1 && this.#options.pages === "all"',
+    to: "true",
+  }],
+  job: "update/steps/files",
+  filter: "further rows",
+}, {
+  name: "files: a lake gives its deleted rows",
+  edits: [{
+    file: "lib/connector/files/lake.ts",
+    from: "if (fault === undefined) return;",
+    to: "return;",
+  }],
+  job: "update/steps/files",
+  filter: "unknown log",
+}, {
+  name: "files: a plain file gets compressed rows",
+  edits: [{
+    file: "lib/builtin/file/append.ts",
+    from: "compressionOf(readAt(file, 0, magicBytes)) === compression) return",
+    to: "true) return",
+  }],
+  job: "update/steps/files",
+  filter: "named .gz",
+}];
