@@ -22,6 +22,7 @@ import { warnAboutRelease } from "./runtime/deno_release.ts";
 import { isRefused, metadataToGrpc } from "./runtime/status.ts";
 import type { MessageInit } from "../../proto/codec.ts";
 import type { Method } from "../../proto/service.ts";
+import { absoluteUrl } from "./absolute_url.ts";
 import { type Address, parseAddress } from "./address.ts";
 import { type Attempt, callStream, callUnary, pauseCall } from "./call.ts";
 import { requireCallOptions } from "./call_options.ts";
@@ -209,7 +210,7 @@ export class Channel implements Transport {
 
   /** This channel can lead to a sidecar or a proxy, which must not get the owner's token. */
   async #callsAt(url: string): Promise<PlainCalls> {
-    const { target, tls } = this.#address;
+    const { target, tls } = parseAddress(absoluteUrl(this.#address.url));
     const isOwn = parseAddress(url).target === target;
     // The calls of a closed channel fail as they should.
     if (isOwn || this.#closed.signal.aborted) return this.#plain;

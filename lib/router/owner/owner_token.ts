@@ -8,6 +8,7 @@ import {
   ownerFileText,
   ownerTrailer,
 } from "../../net/access/owner_file.ts";
+import { absoluteUrl } from "../../net/absolute_url.ts";
 import { newToken } from "../../net/access/tokens_file.ts";
 
 export class OwnerToken {
@@ -23,7 +24,7 @@ export class OwnerToken {
   write(url: string): void {
     // A file that was left keeps its mode, and a link could lead to a folder that others read.
     this.#remove();
-    const text = ownerFileText({ token: this.#token, url });
+    const text = ownerFileText({ token: this.#token, url: absoluteUrl(url) });
     try {
       Deno.writeTextFileSync(this.#path, text, {
         createNew: true,
