@@ -277,12 +277,13 @@ test("a cluster and its sidecar need no file of each other, and lend no rights",
     if (answered.add(sidecarId || `${nodeId}`).size === 3) break;
   }
 
-  const { tail } = recordTailService.methods;
+  // A channel repeats no call of this kind, and it sends no header at all.
+  const tail = { ...recordTailService.methods.tail, kind: "bidi" } as const;
   for (const each of [pod, ...routers.map((it) => it.url)]) {
     await using channel = await connect(each);
     for (const thisRouterOnly of [true, false]) {
       const asked = onlyItem({ ...request, thisRouterOnly });
-      const first = channel.stream(tail, asked, tokenless).next();
+      const first = channel.stream(tail, asked).next();
       await rejection(first, Code.PermissionDenied);
     }
   }

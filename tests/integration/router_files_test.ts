@@ -82,6 +82,8 @@ Deno.test("no pipeline uses the files of a router, and the user's files beside t
       await until(() => !existsSync(`${data}/copy.txt`));
       assertEquals(Deno.readTextFileSync(out), "mine\n");
       assert(existsSync(`${data}/raft.mark`));
+      await router.process.line("Files read to their end");
+      assertEquals(router.process.lines.filter((it) => reason.test(it)), []);
       await admin.deletePipeline(`p${count}`, true);
     });
 
