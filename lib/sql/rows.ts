@@ -316,9 +316,8 @@ export class Rows<C extends StoredColumn = StoredColumn> {
 
   /** True if the source says that a null is a document, and the column can hold that. */
   #isJsonNull(column: Column, i: number, { field }: Member): boolean {
-    if (!isJsonColumn(column) && column.chosen?.type.kind !== "json") {
-      return false;
-    }
+    const takesText = column.isText && column.chosen?.type.kind !== "null";
+    if (!takesText && !isJsonColumn(column)) return false;
     this.#hasJsonNulls ??= this.#batch.mayHaveMetadata(jsonNullsName);
     return this.#hasJsonNulls &&
       metadataList(this.#batch, i, jsonNullsName).includes(field);

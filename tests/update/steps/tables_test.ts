@@ -211,6 +211,11 @@ testOrSkip(postgresMissing, "the steps for PostgreSQL", async (t) => {
           `${count + 1}`,
         );
       }
+      await shop.ends(0, `copy ${url} shop.db --table docs3`);
+      assertEquals(
+        shop.query("select quote(b) from docs3"),
+        "NULL,'null','null'",
+      );
     },
   );
 });
