@@ -71,12 +71,14 @@ Deno.test("sinksBehind() looks through a buffer, but not through a function", ()
           areSqlMirrors: false,
           isDirect: false,
           needCommits: true,
+          sqlTables: "some",
         },
         {
           areMirrors: true,
           areSqlMirrors: true,
           isDirect: true,
           needCommits: true,
+          sqlTables: "all",
         },
       ],
     );
