@@ -24,7 +24,8 @@ RUN deno run -A lib/pack/deno.ts cache --quiet --frozen \
   && deno bundle --quiet --no-config --no-lock data:text/javascript, \
   && printf '#!/bin/sh\nexec deno run --allow-all --config=/app/deno.json /app/clients/ctl/conveyor.ts "$@"\n' >/usr/local/bin/conveyor \
   && chmod 755 /usr/local/bin/conveyor \
-  && install --directory --owner=deno --group=deno /data
+  && install --directory --owner=deno --group=deno /data \
+  && ln --symbolic /data/access access
 
 # The user "deno". Kubernetes needs the number to see that it is not root.
 USER 1993
@@ -33,6 +34,8 @@ EXPOSE 50051 50052 9464
 
 # Each setting has a variable: CONVEYOR_PIPELINES, CONVEYOR_LOG_FORMAT, …
 ENV CONVEYOR_DATA_DIR=/data
+# A single router creates its tokens and certificates in an empty /data. The command finds them by the link above.
+ENV CONVEYOR_GENERATE_ACCESS=true
 ENV DENO_NO_UPDATE_CHECK=1
 ENV DENO_V8_FLAGS=--max-semi-space-size=8,--no-incremental-marking-task,--concurrent-turbofan-max-threads=1
 

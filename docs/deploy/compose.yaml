@@ -1,6 +1,7 @@
 # A router whose pipeline sends a record a second through NATS into PostgreSQL. Needs Compose 2.23.1.
 #   docker compose -f docs/deploy/compose.yaml up
-# The dashboard is at http://127.0.0.1:9464/.
+# The dashboard is at http://127.0.0.1:9464/. This prints the token for its login:
+#   docker compose -f docs/deploy/compose.yaml exec router cat access/operator/token
 name: conveyor
 
 services:
@@ -27,8 +28,9 @@ services:
       postgres: { condition: service_healthy }
       nats: { condition: service_started }
     command: run --allow-env --allow-net --allow-read clients/ctl/main.ts apply -f ticks.yaml
-    environment: { CONVEYOR_ROUTER: "http://router:50051" }
-    volumes: ["./ticks.yaml:/app/ticks.yaml:ro"]
+    environment: { CONVEYOR_ROUTER: "https://router:50051" }
+    # The volume has the operator's token and the routers' key. Give an application only its own token and ca.pem.
+    volumes: ["./ticks.yaml:/app/ticks.yaml:ro", "data:/data:ro"]
     healthcheck: { disable: true }
 
   postgres:

@@ -1,6 +1,8 @@
-# Three routers without tokens; any one may be lost. Needs Kubernetes 1.28, and the image of the Dockerfile.
+# Three routers; any one may be lost. Needs Kubernetes 1.28, and the image of the Dockerfile.
+#   conveyor access init
+#   kubectl create secret generic conveyor-router-access --from-file=access/routers
 #   kubectl apply -f docs/deploy/kubernetes.yaml
-# Clients dial http://conveyor-clients:50051, or name routers: http://conveyor-1.conveyor:50051,…
+# Clients dial https://conveyor-clients:50051, or name routers: https://conveyor-1.conveyor:50051,…
 # `deno task manifest` renders this file from the chart.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -88,6 +90,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: CONVEYOR_MEMORY_LIMIT_BYTES
               valueFrom: { resourceFieldRef: { resource: limits.memory } }
+            - name: "CONVEYOR_ACCESS_DIR"
+              value: "/access"
             - name: "CONVEYOR_ADVERTISE_ADDR"
               value: "$(POD_NAME).conveyor:50052"
             - name: "CONVEYOR_DISABLE_REMOVED"
@@ -102,6 +106,8 @@ spec:
               value: "true"
             - name: "CONVEYOR_STOP_DELAY_MS"
               value: "5000"
+            - name: "CONVEYOR_TOKENS"
+              value: "required"
           ports:
             - { name: grpc, containerPort: 50051 }
             - { name: raft, containerPort: 50052 }
@@ -122,8 +128,13 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
+            - { name: access, mountPath: /access }
       volumes:
         - { name: tmp, emptyDir: { medium: Memory, sizeLimit: 16Mi } }
+        - {
+            name: access,
+            secret: { secretName: "conveyor-router-access", defaultMode: 0440 },
+          }
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,5 +1,5 @@
 # Pods that serve the transform "model", beside the chart's release "conveyor". Needs Kubernetes 1.29.
-# The release needs the value `tokens.sidecar: true`, which creates the Secret "conveyor-sidecar".
+# The release needs the value `tokens.sidecar: true`, which creates the Secret "conveyor-sidecar-access".
 # Set both images, and use the pods in a pipeline: { id: ask, transform: model, parallelism: auto }
 #   kubectl apply -f docs/deploy/sidecar-deployment.yaml
 apiVersion: apps/v1
@@ -47,7 +47,7 @@ spec:
           args: [conveyor, sidecar]
           env:
             - { name: LOCAL_SERVICES, value: "model=transform@127.0.0.1:50061" }
-            - { name: CLUSTER_ENDPOINT, value: "http://conveyor-clients:50051" }
+            - { name: CLUSTER_ENDPOINT, value: "conveyor-clients:50051" }
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NAMESPACE
@@ -60,8 +60,7 @@ spec:
               value: "0" # at the sidecar's SIGTERM, your program has ended
             - name: CONVEYOR_HTTP_ADDR
               value: "0.0.0.0:9464" # with IPv6: "[::]:9464"
-            - { name: CONVEYOR_TOKENS_FILE, value: /tokens/tokens }
-            - { name: CONVEYOR_NODE_TOKEN_FILE, value: /tokens/sidecar }
+            - { name: CONVEYOR_ACCESS_DIR, value: /access }
             - { name: CONVEYOR_LOG_FORMAT, value: json }
           ports:
             - { name: sidecar, containerPort: 9091 }
@@ -85,11 +84,6 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          volumeMounts: [{ name: tokens, mountPath: /tokens }]
+          volumeMounts: [{ name: access, mountPath: /access }]
       volumes:
-        - name: tokens
-          secret:
-            secretName: conveyor-sidecar
-            items:
-              - { key: tokens, path: tokens }
-              - { key: sidecar, path: sidecar }
+        - { name: access, secret: { secretName: conveyor-sidecar-access } }

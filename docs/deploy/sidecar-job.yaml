@@ -1,5 +1,5 @@
 # A pod that pushes records as the source "numbers", beside the chart's release "conveyor". Needs Kubernetes 1.29.
-# The release needs the value `tokens.sidecar: true`, which creates the Secret "conveyor-sidecar".
+# The release needs the value `tokens.sidecar: true`, which creates the two Secrets at the end.
 # Set both images, and begin a pipeline with: { id: read, source: numbers }
 #   kubectl apply -f docs/deploy/sidecar-job.yaml
 apiVersion: batch/v1
@@ -30,10 +30,12 @@ spec:
             - -c
             - seq --format '{"n":%g}' 200 | conveyor push numbers
           env:
-            - { name: CONVEYOR_ROUTER, value: "http://127.0.0.1:9091" }
-            - name: CONVEYOR_BEARER_TOKEN
-              valueFrom:
-                secretKeyRef: { name: conveyor-tokens, key: source }
+            - { name: CONVEYOR_ROUTER, value: "127.0.0.1:9091" }
+            - {
+                name: CONVEYOR_ACCESS_DIR,
+                value: /access,
+              } # "token" and "ca.pem"
+          volumeMounts: [{ name: source, mountPath: /access }]
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
@@ -44,7 +46,7 @@ spec:
           args: [conveyor, sidecar]
           env:
             - { name: LOCAL_SERVICES, value: "numbers=source" }
-            - { name: CLUSTER_ENDPOINT, value: "http://conveyor-clients:50051" }
+            - { name: CLUSTER_ENDPOINT, value: "conveyor-clients:50051" }
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NAMESPACE
@@ -57,8 +59,7 @@ spec:
               value: "0" # at the sidecar's SIGTERM, your program has ended
             - name: CONVEYOR_HTTP_ADDR
               value: "0.0.0.0:9464" # with IPv6: "[::]:9464"
-            - { name: CONVEYOR_TOKENS_FILE, value: /tokens/tokens }
-            - { name: CONVEYOR_NODE_TOKEN_FILE, value: /tokens/sidecar }
+            - { name: CONVEYOR_ACCESS_DIR, value: /access }
             - { name: CONVEYOR_LOG_FORMAT, value: json }
           ports:
             - { name: sidecar, containerPort: 9091 }
@@ -82,11 +83,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          volumeMounts: [{ name: tokens, mountPath: /tokens }]
+          volumeMounts: [{ name: access, mountPath: /access }]
       volumes:
-        - name: tokens
-          secret:
-            secretName: conveyor-sidecar
-            items:
-              - { key: tokens, path: tokens }
-              - { key: sidecar, path: sidecar }
+        - { name: access, secret: { secretName: conveyor-sidecar-access } }
+        - { name: source, secret: { secretName: conveyor-source-access } }

@@ -1,5 +1,5 @@
 # Lets the Prometheus Operator scrape all sidecars of a namespace. Only a sidecar has the problems of the stages in its pod.
-# Add the labels that your Prometheus asks for.
+# Add the labels that your Prometheus asks for, and put the token of a viewer into the Secret "conveyor-viewer".
 #   kubectl apply -f docs/deploy/sidecar-monitor.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -11,3 +11,5 @@ spec:
     - port: sidecar-http
       # alerts.yaml takes each target of the job "conveyor" for a router.
       relabelings: [{ targetLabel: job, replacement: conveyor-sidecars }]
+      authorization:
+        credentials: { name: conveyor-viewer, key: token }

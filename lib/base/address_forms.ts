@@ -141,12 +141,16 @@ export function routerUrl(
   return url.test(address) ? address : `${scheme}://${address}`;
 }
 
-/** The URL that a client connects to. The default scheme is `http`. */
-export function dialUrl(name: string, address: string): string {
+/** The URL that a client connects to. `scheme` applies if the address has none. */
+export function dialUrl(
+  name: string,
+  address: string,
+  scheme: "http" | "https" = "http",
+): string {
   formOption(name, address, dialForm);
   return url.test(address) || unix.test(address)
     ? address
-    : `http://${address}`;
+    : `${scheme}://${address}`;
 }
 
 /** True if a host, as a URL has it, is this machine. */

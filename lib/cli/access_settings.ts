@@ -7,6 +7,13 @@ import type { Setting } from "./setting.ts";
 
 export const accessSettings: readonly Setting[] = [
   {
+    key: "access.dir",
+    flag: "access-dir",
+    rule: { kind: "text" },
+    help:
+      'folder of "conveyor access init", with tokens and certificates (default: ./access, if it exists)',
+  },
+  {
     key: "access.tokens_file",
     flag: "tokens-file",
     option: "access.tokens",

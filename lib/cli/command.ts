@@ -58,6 +58,10 @@ export interface Command<Options> {
   /** The usage line: "server.ts [flags]". */
   readonly usage: string;
   readonly settings: readonly Setting[];
+  /** Adds the files of its access folder to the settings. */
+  readonly withAccess: (
+    config: Configuration,
+  ) => Configuration | Promise<Configuration>;
   /** Converts the settings to the options of the server. */
   readonly optionsOf: (
     config: Configuration,
@@ -99,6 +103,7 @@ export async function runCommand<Options>(
     warnAboutRelease();
     warnOfMisspelt(settings);
     raiseFileLimit();
+    config = await command.withAccess(config);
     const missing = notPermitted(command, config);
     if (missing !== undefined) {
       print("stderr", `${missing}\n`);

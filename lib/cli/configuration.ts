@@ -25,6 +25,11 @@ export class Configuration {
     this.#values = new Map(sources.toReversed().flatMap((each) => [...each]));
   }
 
+  /** A copy in which `values` apply to the settings that are not set. */
+  withDefaults(values: PlacedValues): Configuration {
+    return new Configuration(this.#settings, [this.#values, values]);
+  }
+
   /** A text, or undefined if not set. */
   text(key: string): string | undefined {
     return this.#value(key, "text", "choice", "file") as string | undefined;

@@ -1,5 +1,6 @@
 /** The settings that say what the connectors of pipelines may use. */
 import { type ConnectorGrants, grantForms } from "../hosting/stages/grants.ts";
+import { secretsIn } from "../net/access/access_folder.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Setting } from "./setting.ts";
 
@@ -38,5 +39,7 @@ const privateKeys = [
 /** The files with the router's tokens and keys. Undefined if it has none. */
 export function privatePathsOf(config: Configuration): string[] | undefined {
   const paths = privateKeys.flatMap((key) => config.text(key) ?? []);
+  const accessDir = config.text("access.dir");
+  if (accessDir !== undefined) paths.push(...secretsIn(accessDir));
   return paths.length > 0 ? paths : undefined;
 }

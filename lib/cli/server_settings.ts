@@ -239,6 +239,13 @@ export const serverSettings: readonly Setting[] = [
   ...tlsSettings,
   ...accessSettings,
   {
+    key: "access.generate",
+    flag: "generate-access",
+    rule: { kind: "switch" },
+    help:
+      "always serve other machines; a single router without tokens creates the folder access in an empty data-dir",
+  },
+  {
     key: "grpc.drain_timeout_ms",
     flag: "drain-timeout-ms",
     option: "settings.drainTimeoutMs",

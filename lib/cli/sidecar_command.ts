@@ -1,4 +1,5 @@
 /** The sidecar as a command. */
+import { withFolder } from "./access_dir.ts";
 import type { Command } from "./command.ts";
 import { wouldAsk } from "../base/permissions.ts";
 import {
@@ -12,6 +13,7 @@ export const sidecarCommand: Command<SidecarOptions> = {
   name: "sidecar",
   usage: "lib/sidecar/main.ts [flags]",
   settings: sidecarSettings,
+  withAccess: (config) => withFolder(config, "sidecars"),
   optionsOf: (config, read) => toSidecarOptions(config, read, firstAddress),
   needsOf: sidecarNeeds,
   hasAllCode: true,

@@ -22,6 +22,7 @@ import type { Configuration } from "./configuration.ts";
 import { omitUndefined } from "./omit_undefined.ts";
 import { logSettings } from "./log_settings.ts";
 import { joinNeeds, type Needs, needsOfAddress } from "../base/permissions.ts";
+import { hasFolderTls } from "./access_dir.ts";
 import {
   accessOf,
   accessSettings,
@@ -89,7 +90,7 @@ export const sidecarSettings: readonly Setting[] = [
     variable: "CLUSTER_ENDPOINT",
     option: "routers",
     rule: { kind: "list", form: dialForm },
-    fallback: ["http://localhost:50051"],
+    fallback: ["localhost:50051"],
     help: "routers of the cluster; the next one is used if one fails",
   },
   {
@@ -297,8 +298,9 @@ function discoveryOf(
 }
 
 function routersOf(config: Configuration): string[] {
+  const scheme = hasFolderTls(config) ? "https" : "http";
   return config.list("cluster.endpoint")
-    .map((address) => dialUrl("routers", address));
+    .map((address) => dialUrl("routers", address, scheme));
 }
 
 /** Parses services written as `name=type@url`. Their parts are checked with the options. */

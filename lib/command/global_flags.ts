@@ -3,7 +3,7 @@ import { commonFlags, type Flag } from "../cli/flags.ts";
 import { outputs } from "./output.ts";
 
 /** Router address if none is given. */
-export const routerDefault = "http://127.0.0.1:50051";
+export const routerDefault = "127.0.0.1:50051";
 
 export const globalFlags: readonly Flag[] = [
   {
@@ -17,6 +17,13 @@ export const globalFlags: readonly Flag[] = [
     name: "data-dir",
     value: "DIR",
     help: 'use no router, but the state that "once" keeps in this directory',
+  },
+  {
+    name: "access-dir",
+    value: "DIR",
+    variable: "CONVEYOR_ACCESS_DIR",
+    help:
+      'folder of "access init", for https addresses (default: ./access, if it exists)',
   },
   {
     name: "tls-ca",

@@ -27,6 +27,6 @@ export const helpGroups: HelpGroups = {
   "Repair after a failure": ["problems", "letters", "gaps", "offsets"],
   "Look after a mirror": ["verify", "recopy", "cutover"],
   "Write and run services": ["services", "proto", "check-service", "sidecar"],
-  "Run a cluster": ["nodes", "backup", "recover", "token"],
+  "Run a cluster": ["nodes", "backup", "recover", "access", "token"],
   "Set up an editor or a shell": ["schema", "completion"],
 };

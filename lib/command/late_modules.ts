@@ -50,6 +50,7 @@ void (() => [
   import("../builtin/sqlite/sink_driver.ts"),
   import("../builtin/sqlite/source.ts"),
   import("../builtin/stdout/sink.ts"),
+  import("./access/folders.ts"),
   import("./letters/letter_mender.ts"),
   import("./once/once_replay.ts"),
   import("../connector/login/aws_user_logins.ts"),

@@ -28,6 +28,7 @@ export const parts = {
   "../../clients/source_client": () => import("../../clients/source_client.ts"),
   "../../clients/tail_client": () => import("../../clients/tail_client.ts"),
   "../../clients/verify_client": () => import("../../clients/verify_client.ts"),
+  "./access/access": () => import("./access/access.ts"),
   "./cases/suite": () => import("./cases/suite.ts"),
   "./cluster/backups": () => import("./cluster/backups.ts"),
   "./cluster/cluster": () => import("./cluster/cluster.ts"),

@@ -30,6 +30,8 @@ import type { CallOptions, Transport } from "../net/transport.ts";
 import type { Flag, Flags } from "../cli/flags.ts";
 import { omitUndefined } from "../cli/omit_undefined.ts";
 import { globalFlags, routerDefault, serviceFlags } from "./global_flags.ts";
+import { accessDirDefault } from "../net/access/access_folder.ts";
+import { OperatorFolder } from "./operator_folder.ts";
 import { load } from "./load.ts";
 import { requirePermissions } from "../apply/require_permissions.ts";
 import type { Terminal } from "./terminal.ts";
@@ -57,11 +59,17 @@ export class Session implements AsyncDisposable {
     const dataDir = this.#flags.text("data-dir");
     if (dataDir !== undefined) return [dataDir];
     const text = this.#value("router") ?? routerDefault;
+    const scheme = this.#folder()?.hasTls ? "https" : "http";
     const urls = text.split(",")
       .map((each) => each.trim()).filter((each) => each !== "")
-      .map((each) => dialUrl(this.#placeOf("router"), each));
+      .map((each) => dialUrl(this.#placeOf("router"), each, scheme));
     if (urls.length > 0) return [...new Set(urls)];
     throw invalidArgument(this.#placeOf("router"), "must name a router", text);
+  }
+
+  /** Where the commands `access` and `token` work. */
+  get accessDir(): string {
+    return this.#value("access-dir") ?? accessDirDefault;
   }
 
   /** False if `routers` is only the default. */
@@ -262,17 +270,33 @@ export class Session implements AsyncDisposable {
       each !== undefined
     );
     requirePermissions(...urls.map(needsOfAddress), { read: files });
-    const tls = omitUndefined({ caFile, certFile, keyFile, serverName });
+    const folder = this.#folder();
+    const isEncrypted = urls.every((url) => url.startsWith("https:"));
+    const tls = {
+      ...isEncrypted && folder?.tls,
+      ...omitUndefined({ caFile, certFile, keyFile, serverName }),
+    };
+    const token = this.#value("bearer-token") ?? folder?.token(isEncrypted);
     const timeoutMs = this.#timeoutMs();
     return omitUndefined({
       tls: Object.keys(tls).length > 0 ? tls : undefined,
       // A Secret that was made from a file ends with a line break.
-      bearerToken: this.#value("bearer-token")?.trimEnd(),
+      bearerToken: token?.trimEnd(),
       timeoutMs,
       // No retry: the operator sees the reason at once and can act on it.
       waitsForLeader: false,
       connectTimeoutMs: timeoutMs ?? operatorConnectTimeoutMs,
     });
+  }
+
+  /** A service gets nothing from the folder. Nor does a cluster with another authority, unless the folder is named. */
+  #folder(): OperatorFolder | undefined {
+    if (this.#known !== globalFlags) return undefined;
+    const named = this.#value("access-dir");
+    if (named !== undefined) return OperatorFolder.named(named);
+    return this.#value("tls-ca") === undefined
+      ? OperatorFolder.found()
+      : undefined;
   }
 
   #timeoutMs(): number | undefined {

@@ -21,6 +21,7 @@ import {
 } from "../base/errors.ts";
 import { messageBytesMax } from "./limits.ts";
 import { asOversized } from "./runtime/oversized.ts";
+import { callsSidecar, type SidecarDial } from "./tls/server_names.ts";
 
 /**
  * Services of routers and sidecars. Their connections are pinged often: a call that forwards
@@ -105,7 +106,7 @@ export class ChannelPool implements AsyncDisposable {
     service?: CalledService,
   ): Promise<Uint8Array> {
     const url = urlOf(callee), secret = secretOf(callee);
-    const channel = await this.#channel(url, method);
+    const channel = await this.#channel(callee, method);
     const metadata = secret !== undefined || ownServices.test(method.path)
       ? authorizationOf(secret ?? this.#nodeToken)
       : service?.metadata;
@@ -136,7 +137,7 @@ export class ChannelPool implements AsyncDisposable {
     service?: CalledService,
   ): AsyncGenerator<Uint8Array, void, void> {
     const url = urlOf(callee), secret = secretOf(callee);
-    const channel = await abortable(this.#channel(url, method), signal);
+    const channel = await abortable(this.#channel(callee, method), signal);
     const metadata = secret ? authorizationOf(secret) : service?.metadata;
     try {
       yield* channel.stream(method, onlyItem(request), {
@@ -187,7 +188,11 @@ export class ChannelPool implements AsyncDisposable {
   }
 
   /** The first method that is called at `url` decides how often its connection is pinged. */
-  #channel(url: string, { path }: { readonly path: string }): Promise<Channel> {
+  #channel(
+    callee: Callee,
+    { path }: { readonly path: string },
+  ): Promise<Channel> {
+    const url = urlOf(callee);
     if (this.#closing.signal.aborted) {
       return Promise.reject(
         new UnansweredError(
@@ -198,17 +203,23 @@ export class ChannelPool implements AsyncDisposable {
       );
     }
     const connection = this.#connections.get(url) ??
-      this.#dial(url, ownServices.test(path) ? quickPings : {});
+      this.#dial(url, {
+        ...ownServices.test(path) && quickPings,
+        [callsSidecar]: typeof callee !== "string",
+      });
     return connection.channel;
   }
 
-  #dial(url: string, pings: Partial<typeof quickPings>): Connection {
+  #dial(
+    url: string,
+    own: Partial<typeof quickPings> & SidecarDial,
+  ): Connection {
     const connection: Connection = {
       channel: connectChannel(
         url,
         optionsFor(url, {
           signal: this.#closing.signal,
-          ...pings,
+          ...own,
           ...this.#options,
         }),
       ).catch(

@@ -29,6 +29,7 @@ import {
   timeOption,
 } from "../base/options.ts";
 import { ClientCredentials, type ClientPem } from "./tls/client_credentials.ts";
+import { callsSidecar, type SidecarDial } from "./tls/server_names.ts";
 import type { grpc } from "./runtime/grpc.ts";
 import { ownConnection } from "./runtime/own_connections.ts";
 import { requireCertificates, requireKeyPair } from "./runtime/pem.ts";
@@ -57,7 +58,7 @@ export interface ResolvedConnectOptions {
 /** Checks `options`, fills in the defaults, and reads the PEM files. */
 export async function resolveConnectOptions(
   address: Address,
-  options: ConnectOptions = {},
+  options: ConnectOptions & SidecarDial = {},
 ): Promise<ResolvedConnectOptions> {
   const {
     metadata = {},
@@ -91,7 +92,11 @@ export async function resolveConnectOptions(
     metadata,
     bearerToken,
     messageBytesMax: bytesMax,
-    credentials: new ClientCredentials(await readPem(), readPem),
+    credentials: new ClientCredentials(
+      await readPem(),
+      readPem,
+      options[callsSidecar],
+    ),
     channel: {
       "grpc.max_send_message_length": bytesMax,
       "grpc.max_receive_message_length": bytesMax,

@@ -73,8 +73,13 @@ test("By default the routers need tokens, and the chart draws one for each role"
 });
 
 test("With a Secret of the user, each rendering is the same", () => {
-  const values = { ...everything, tokens: { secret: "mine" } };
-  assertEquals(render(values).objects, render(values).objects);
+  for (
+    const values of [{ ...everything, tokens: { secret: "mine" } }, {
+      tokens: { secret: "mine" },
+    }, { access: { secret: "mine" } }]
+  ) {
+    assertEquals(render(values).objects, render(values).objects);
+  }
 });
 
 test("The values reach the routers, with the grants that they imply", () => {
@@ -186,6 +191,8 @@ test("A wrong value is refused with its name", () => {
     [{ podTemplate: { hostname: "a" } }, "'hostname' not allowed"],
     [{ podTemplate: { metadata: { labels: { app: "a" } } } }, "app must stay"],
     [{ podTemplate: { spec: { containers: [{}] } } }, 'must have "name"'],
+    [{ access: { secret: "a" }, tls: { secret: "b" } }, "access.secret cannot"],
+    [{ tls: { mode: "disabled", secret: "b" } }, "tls.secret cannot"],
     [{ tokens: null }, "tokens"],
     [{ once: { a: { schedule: "@daily", files: {} } } }, "pipeline.yaml"],
   ];
@@ -200,8 +207,13 @@ test("Both monitors scrape the example sidecars, in another job than the routers
     parse(Deno.readTextFileSync(`docs/deploy/sidecar-${name}.yaml`));
   const { objects } = render({ podMonitor: { enabled: true } });
   const { spec } = objects["PodMonitor/shop-conveyor-sidecars"];
+  const [{ port, relabelings, authorization }] = spec.podMetricsEndpoints;
+  assertEquals(authorization.credentials, {
+    name: "shop-conveyor-tokens",
+    key: "viewer",
+  });
+  authorization.credentials = { name: "conveyor-viewer", key: "token" };
   assertEquals(spec, example("monitor").spec);
-  const [{ port, relabelings }] = spec.podMetricsEndpoints;
   assertEquals(relabelings[0].replacement, "conveyor-sidecars");
   for (const kind of ["deployment", "job"]) {
     const [{ ports }] = example(kind).spec.template.spec.initContainers;

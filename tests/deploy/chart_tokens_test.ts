@@ -1,27 +1,19 @@
 /**
- * Goal: no pod of an application gets the node token, and an upgrade of the chart keeps all tokens.
+ * Goal: no pod of an application gets the routers' token or key, and an upgrade of the chart keeps all tokens and its TLS.
  * Method: render the chart, and resolve the Secrets of each pod as Kubernetes does.
  */
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { cpSync } from "node:fs";
-import { parse, parseAllDocuments } from "yaml";
+import { parse } from "yaml";
 import { parseTokensFile, tokenKey } from "../../lib/net/access/tokens_file.ts";
 import { helmMissing } from "../connectors/servers/helm.ts";
 import { testOrSkip } from "../fixtures/process/test_or_skip.ts";
-import { file, files } from "./deployment_files.ts";
-import { helm } from "./manifest.ts";
-
-type Texts = Record<string, string>;
-type Secrets = Record<string, { data: Texts }>;
-type Items = readonly { key: string; path: string }[];
-
-interface Pod {
-  readonly volumes: readonly {
-    name: string;
-    secret?: { secretName: string; items: Items };
-    projected?: { sources: { secret: { name: string; items: Items } }[] };
-  }[];
-}
+import { files } from "./deployment_files.ts";
+import {
+  mounted,
+  render,
+  type Secrets,
+  variablesOf,
+} from "./rendered_chart.ts";
 
 const withSidecar = { tokens: { sidecar: true } };
 
@@ -29,100 +21,104 @@ function test(name: string, fn: () => void): void {
   testOrSkip(helmMissing, name, () => Promise.try(fn));
 }
 
-/** Renders the release "conveyor". No cluster runs, so a copy of the chart looks up `existing` in its values. */
-function render(values: object, existing: Secrets = {}) {
-  const chart = Deno.makeTempDirSync();
-  using stack = new DisposableStack();
-  stack.defer(() => Deno.removeSync(chart, { recursive: true }));
-  cpSync("docs/deploy/chart", chart, { recursive: true });
-  Deno.writeTextFileSync(
-    `${chart}/templates/tokens.yaml`,
-    file("tokens.yaml").replaceAll(
-      /lookup "v1" "Secret" \.Release\.Namespace (\$\w+)/g,
-      "get .Values.global $1 | default dict",
-    ),
-  );
-  const objects = parseAllDocuments(
-    helm(["template", "conveyor"], { ...values, global: existing }, chart),
-  ).map((each) => each.toJS());
-  const secrets: Secrets = Object.fromEntries(
-    objects.filter(({ kind }) => kind === "Secret")
-      .map((each) => [each.metadata.name, each]),
-  );
-  const set = objects.find(({ kind }) => kind === "StatefulSet");
-  return { secrets, router: set.spec.template.spec as Pod };
-}
-
-/** The files in the pod's volume "tokens". */
-function mounted({ volumes }: Pod, secrets: Secrets): Texts {
-  const { secret, projected } = volumes.find(({ name }) => name === "tokens")!;
-  const sources = projected?.sources.map(({ secret }) => secret) ??
-    [{ name: secret!.secretName, items: secret!.items }];
-  return Object.fromEntries(
-    sources.flatMap(({ name, items }) =>
-      items.map(({ key, path }) => [path, atob(secrets[name]!.data[key]!)])
-    ),
-  );
-}
-
 function roleOf(token: string, tokensFile: string): string | undefined {
   return parseTokensFile("tokens", tokensFile).get(tokenKey(token))?.role;
 }
 
-test("The sidecars of the manifests get a token of the role sidecar, and their pods no stronger one", () => {
+test("The pods of the manifests get no token and no key of the routers, nor a Secret that has one", () => {
   const { secrets, router } = render(withSidecar);
-  const { tokens, node } = mounted(router, secrets);
+  const { tokens, node } = mounted(router, "tokens", secrets);
   assertEquals(roleOf(node!, tokens!), "node");
+  const routersKey = mounted(router, "tls", secrets)["tls.key"];
+  assert(routersKey?.includes("PRIVATE KEY"));
   const manifests = [...files.values()].filter((text) =>
     text.includes("args: [conveyor, sidecar]")
   );
   assertEquals(manifests.length, 2);
   for (const manifest of manifests) {
-    const pod = parse(manifest).spec.template.spec;
-    const own = mounted(pod, secrets);
-    const [sidecar] = pod.initContainers;
-    const fileOf = (variable: string) =>
-      own[
-        sidecar.env.find(({ name }: Texts) => name === variable).value
-          .replace("/tokens/", "")
-      ]!;
-    assertEquals(fileOf("CONVEYOR_TOKENS_FILE"), tokens);
-    assertEquals(
-      roleOf(fileOf("CONVEYOR_NODE_TOKEN_FILE"), tokens!),
+    const own = mounted(parse(manifest).spec.template.spec, "access", secrets);
+    assertEquals([own.tokens, roleOf(own.token!, tokens!)], [
+      tokens,
       "sidecar",
+    ]);
+    // A Secret counts with all its keys.
+    const named = Object.keys(secrets).filter((name) =>
+      new RegExp(`${name}(?![\\w-])`).test(manifest)
     );
-
-    // A mounted Secret counts with all its keys.
-    const given: string[] = pod.volumes.flatMap(
-      ({ secret }: Pod["volumes"][0]) =>
-        Object.values(secrets[secret!.secretName]!.data),
-    );
-    for (const { env = [] } of [...pod.containers, sidecar]) {
-      for (const { valueFrom } of env) {
-        const { name, key } = valueFrom?.secretKeyRef ?? {};
-        if (name) given.push(secrets[name]!.data[key]!);
-      }
-    }
-    for (const text of given) {
-      const role = roleOf(atob(text), tokens!);
+    for (
+      const text of named.flatMap((name) => Object.values(secrets[name]!.data))
+        .map(atob)
+    ) {
+      const role = roleOf(text, tokens!);
       assert([undefined, "sidecar", "source"].includes(role), role);
+      assert(text !== routersKey);
     }
   }
 });
 
-test("With old values, the chart keeps its Secret, and adds no line to its tokens", () => {
-  const installed = render({});
-  assertEquals(Object.keys(installed.secrets), ["conveyor-tokens"]);
-  const { tokens, node } = mounted(installed.router, installed.secrets);
+test("With old values, an upgrade keeps its Secret, adds no line to its tokens, and waives what it lacks", () => {
+  const old = { "conveyor-tokens": render({}).secrets["conveyor-tokens"]! };
+  const upgrade = (values: object, existing: Secrets = old) =>
+    render(values, existing, ["--is-upgrade"]);
+  const upgraded = upgrade({});
+  assertEquals(upgraded.secrets, old);
+  const { tokens, node } = mounted(upgraded.router, "tokens", old);
   assertEquals(roleOf(node!, tokens!), "node");
+  assertEquals(tokens!.match(/^\S+/gm), [
+    "node",
+    "operator",
+    "service",
+    "source",
+    "viewer",
+  ]);
+  // `helm upgrade --reuse-values` lacks the new defaults, as null does.
   assertEquals(
-    tokens!.match(/^\S+/gm),
-    ["node", "operator", "service", "source", "viewer"],
+    upgrade({ tokens: { sidecar: null }, tls: { mode: null }, access: null }),
+    upgraded,
   );
-  // `helm upgrade --reuse-values` lacks the new default, as null does.
-  for (const values of [{}, { tokens: { sidecar: null } }]) {
-    assertEquals(render(values, installed.secrets), installed);
-  }
+
+  const protection = ({ router, secrets }) => {
+    const found = variablesOf(router.containers[0], {
+      ...secrets,
+      mine: old["conveyor-tokens"],
+    });
+    return `${found.CONVEYOR_TOKENS} ${found.CONVEYOR_TLS ?? "TLS"}`;
+  };
+  const own = { tokens: { secret: "mine" } },
+    open = { tokens: { mode: "disabled" } };
+  assertEquals(
+    [
+      upgraded,
+      upgrade(open, {}),
+      upgrade({ tls: { secret: "certificate" } }),
+      upgrade({ env: { CONVEYOR_TLS_CERT: "/mine/cert.pem" } }),
+      // Argo CD sees no cluster.
+      render(own),
+      render(open),
+      // A new release, and the change over.
+      render(own, { mine: old["conveyor-tokens"] }),
+      upgrade({ tls: { mode: "required" } }),
+    ].map(protection),
+    [
+      "required disabled",
+      "disabled disabled",
+      "required TLS",
+      "required TLS",
+      "required disabled",
+      "disabled disabled",
+      "required TLS",
+      "required TLS",
+    ],
+  );
+});
+
+test("A new release keeps its certificates in each upgrade", () => {
+  const installed = render({});
+  assertEquals(Object.keys(installed.secrets), [
+    "conveyor-certificates",
+    "conveyor-tokens",
+  ]);
+  assertEquals(render({}, installed.secrets, ["--is-upgrade"]), installed);
 });
 
 test("An upgrade with tokens.sidecar keeps all tokens valid, and can be repeated and undone", () => {
@@ -130,7 +126,7 @@ test("An upgrade with tokens.sidecar keeps all tokens valid, and can be repeated
   const old = installed.secrets["conveyor-tokens"]!;
   const upgraded = render(withSidecar, installed.secrets);
   assertEquals(upgraded.secrets["conveyor-tokens"], old);
-  const { tokens } = mounted(upgraded.router, upgraded.secrets);
+  const { tokens } = mounted(upgraded.router, "tokens", upgraded.secrets);
   for (const [role, token] of Object.entries(old.data)) {
     if (role !== "tokens") assertEquals(roleOf(atob(token), tokens!), role);
   }

@@ -5,9 +5,11 @@ import { helmMissing, helmProgram } from "../connectors/servers/helm.ts";
 export const manifestPath = "docs/deploy/kubernetes.yaml";
 
 const head =
-  `# Three routers without tokens; any one may be lost. Needs Kubernetes 1.28, and the image of the Dockerfile.
+  `# Three routers; any one may be lost. Needs Kubernetes 1.28, and the image of the Dockerfile.
+#   conveyor access init
+#   kubectl create secret generic conveyor-router-access --from-file=access/routers
 #   kubectl apply -f docs/deploy/kubernetes.yaml
-# Clients dial http://conveyor-clients:50051, or name routers: http://conveyor-1.conveyor:50051,…
+# Clients dial https://conveyor-clients:50051, or name routers: https://conveyor-1.conveyor:50051,…
 # \`deno task manifest\` renders this file from the chart.
 `;
 
@@ -31,7 +33,10 @@ export function helm(
 }
 
 export function renderManifest(): string {
-  const values = { tokens: { mode: "disabled" }, shortNames: true };
+  const values = {
+    access: { secret: "conveyor-router-access" },
+    shortNames: true,
+  };
   const input = head +
     helm(["template", "conveyor"], values).replace(/^---\n/, "")
       .replace(/^(# Source: .*)?\n/gm, "");

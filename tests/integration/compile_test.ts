@@ -23,6 +23,7 @@ Deno.test("the binary has the router and the connectors, and nothing of the test
       "@grpc",
       "ioredis",
       "croner",
+      "pkijs",
       "saxen",
       "yauzl",
     ];

@@ -84,7 +84,7 @@ testPage(
       `${start.replace(hosts[0]!, host)} --raft-addr ${host} --data-dir ${at}` +
       (at > 0 ? ` --listen-addr ${freeAddress()} --http-addr off &` : " &")
     );
-    recipe.replace(start, commands.join("\n"));
+    recipe.replace(start, ["conveyor access init", ...commands].join("\n"));
     const addresses = hosts.map(freeAddress).sort();
     hosts.forEach((host, at) => recipe.replace(host, addresses[at]!));
     await recipe.run();

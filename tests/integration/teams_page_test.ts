@@ -134,7 +134,7 @@ Deno.test(
   () =>
     inFolder(async (folder) => {
       await using site = new Site(folder);
-      const first = await blockUnder(page, "Tokens and roles");
+      const first = await blockUnder(page, "Your own files");
       await site.shell(first.split("conveyor serve")[0]!);
       const create = (name: string, role: string) =>
         site.shell(
@@ -188,7 +188,12 @@ Deno.test(
 
       const ofTeam = await blockUnder(page, "Several teams");
       for (const team of teams) {
-        await site.shell(ofTeam.replace("team=shop", `team=${team}`));
+        await site.shell(
+          ofTeam.replace("team=shop", `team=${team}`).replace(
+            "--only",
+            "--tokens-file tokens --only",
+          ),
+        );
       }
       await restartAll("optional", (team) => `${team}-sidecar`);
       isLimited = true;

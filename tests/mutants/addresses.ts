@@ -42,4 +42,36 @@ export const addressMutants: readonly Mutant[] = [{
     from: 'checksCallers ? "0.0.0.0" : "127.0.0.1"',
     to: '"0.0.0.0"',
   }],
+}, {
+  name: "addresses: the certificate of a sidecar passes for a router's",
+  job: "lib/command/access/folders",
+  edits: [{
+    file: "lib/net/tls/server_names.ts",
+    from: "isSidecar ? [sidecarName, routerName] : [routerName]",
+    to: "[sidecarName, routerName]",
+  }],
+}, {
+  name: "addresses: any authority can vouch for the name conveyor",
+  job: "lib/net/tls/server_names",
+  edits: [{
+    file: "lib/net/tls/server_names.ts",
+    from: "if (certificate.issuer?.CN !== authorityName) return fault;",
+    to: "",
+  }],
+}, {
+  name: "addresses: the command sends the operator's token in plain text",
+  job: "lib/command/access/folders",
+  edits: [{
+    file: "lib/command/operator_folder.ts",
+    from: "if (!isEncrypted && !this.#isNamed) return undefined;",
+    to: "",
+  }],
+}, {
+  name: "addresses: a pipeline can read the authority's key",
+  job: "lib/cli/access_dir",
+  edits: [{
+    file: "lib/cli/connector_settings.ts",
+    from: "paths.push(...secretsIn(accessDir));",
+    to: ";",
+  }],
 }];

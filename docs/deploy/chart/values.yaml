@@ -42,18 +42,27 @@ grants:
   env: []
   dirs: []
 
+access:
+  # A Secret with the routers' folder of `conveyor access init`. Without it, the chart generates tokens and
+  # certificates. Argo CD and `helm template` need it, because they would generate new ones each time.
+  secret: ""
+
 tokens:
   # required, optional (calls without a token are served, and logged) or disabled.
   mode: required
   # Your own Secret, with the keys "tokens" (the tokens file), "node" and "operator". Without it, the
-  # chart draws a token for each role. Argo CD and `helm template` need your own.
+  # chart draws a token for each role.
   secret: ""
-  # Draws a token of the role sidecar into the Secret NAME-sidecar, for the pods of applications.
+  # Draws a token of the role sidecar, and creates the Secrets NAME-sidecar-access and NAME-source-access
+  # for the pods of applications.
   # A change restarts the routers in turn. An image that does not know this role does not start.
   sidecar: false
 
 tls:
-  # A Secret with tls.crt, tls.key and ca.crt. The certificate needs the names
+  # required or disabled. Without a value, a new release with tokens gets TLS, and an upgrade keeps what it has.
+  # A change needs one stop of all routers.
+  mode: ""
+  # Your own Secret with tls.crt, tls.key and ca.crt. The certificate needs the names
   # *.NAME.NAMESPACE.svc and NAME-clients.NAMESPACE.svc.
   secret: ""
 

@@ -2,6 +2,13 @@
 import { roles } from "../../net/access/roles.ts";
 import { type Command, late } from "../command.ts";
 
+const hostFlag = {
+  name: "host",
+  value: "HOSTS",
+  help:
+    "further names or IP addresses of the routers, for other gRPC clients: a.example,10.0.0.1",
+};
+
 export const clusterCommands: readonly Command[] = [
   {
     name: "services",
@@ -93,6 +100,19 @@ export const clusterCommands: readonly Command[] = [
     run: late("./cluster/backups", "restore"),
   },
   {
+    name: "access init",
+    help:
+      "create the tokens and certificates for several machines, in ./access",
+    flags: [hostFlag],
+    run: late("./access/access", "init"),
+  },
+  {
+    name: "access renew",
+    help: "replace the certificates in ./access, and keep its tokens",
+    flags: [hostFlag],
+    run: late("./access/access", "renew"),
+  },
+  {
     name: "token create",
     words: ["NAME"],
     help: "print a new token, and add its hash to a tokens file",
@@ -109,8 +129,8 @@ export const clusterCommands: readonly Command[] = [
     }, {
       name: "tokens-file",
       value: "FILE",
-      required: true,
-      help: "the file that routers read; created if it is missing",
+      help:
+        "the file that routers read; created if it is missing (default: those in ./access)",
     }],
     run: late("./cluster/tokens", "create"),
   },

@@ -9,6 +9,7 @@ import {
   toRouterOptions,
 } from "../../cli/server_settings.ts";
 import type { RouterServerOptions } from "../../router/router_options.ts";
+import { withRouterAccess } from "./router_access.ts";
 import type { FilesOptions } from "./served_files.ts";
 
 interface ServeOptions extends FilesOptions {
@@ -21,6 +22,7 @@ export const routerCommand: Command<ServeOptions> = {
   name: "router",
   usage: "server.ts [FILE_OR_FOLDER] [flags]",
   settings: serverSettings,
+  withAccess: withRouterAccess,
   optionsOf: async (config, read) => {
     const path = config.text(pathKey);
     if (path !== undefined && !statSync(path, { throwIfNoEntry: false })) {

@@ -12,6 +12,7 @@ import { withoutIpServerName } from "../runtime/address_credentials.ts";
 import { grpc } from "../runtime/grpc.ts";
 import { clientCertificateFault } from "./certificate_fault.ts";
 import { clientPlain, reasonAtClient, serverPlain } from "./refusal_reasons.ts";
+import { identityFault } from "./server_names.ts";
 
 /** The checked PEM texts of a client. */
 export interface ClientPem {
@@ -30,6 +31,7 @@ const alertBytes = 7;
 
 export class ClientCredentials extends grpc.ChannelCredentials {
   readonly #read: () => Promise<ClientPem | undefined>;
+  readonly #isToSidecar: boolean;
   #pem: ClientPem | undefined;
   #refusal: Problem | undefined;
   #isRefused = false;
@@ -40,8 +42,10 @@ export class ClientCredentials extends grpc.ChannelCredentials {
   constructor(
     pem: ClientPem | undefined,
     read: () => Promise<ClientPem | undefined>,
+    isToSidecar = false,
   ) {
     super();
+    this.#isToSidecar = isToSidecar;
     this.#pem = pem;
     this.#read = read;
   }
@@ -91,7 +95,10 @@ export class ClientCredentials extends grpc.ChannelCredentials {
     args: ConnectorArguments,
   ): ReturnType<Connector["connect"]> {
     const secure = await withoutIpServerName(
-      grpc.credentials.createSsl(bufferOf(ca), bufferOf(key), bufferOf(cert)),
+      grpc.credentials.createSsl(bufferOf(ca), bufferOf(key), bufferOf(cert), {
+        checkServerIdentity: (host, certificate) =>
+          identityFault(host, certificate, this.#isToSidecar),
+      }),
     )._createSecureConnector(...args).connect(plain).catch((error) => {
       const reason = reasonOf(error);
       throw reason === undefined ? error : this.#refuse(reason);

@@ -280,8 +280,9 @@ export class ReplicaDirectory {
 
   #connection({ url, name, pod }: Listing): ReplicaConnection {
     const registered = pod ? undefined : new CalledName(name);
-    const secret = pod?.reach === "sidecar" ? pod.token : undefined;
-    const callee = secret === undefined ? url : { endpoint: url, secret };
+    const callee = pod?.reach === "sidecar"
+      ? { endpoint: url, secret: pod.token }
+      : url;
     const direct: ReplicaConnection = {
       call: (method, request, limits) =>
         this.#channels.call(

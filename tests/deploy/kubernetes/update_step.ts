@@ -1,6 +1,7 @@
-/** From the manifest of the last release to today's, and on to the chart. */
+/** The manifest of the last release gets today's image, and today's manifest changes to the chart. */
 import { assertEquals } from "@std/assert";
 import { parseAllDocuments } from "yaml";
+import { createFolders } from "../../../lib/command/access/folders.ts";
 import { lastRelease } from "../../fixtures/releases/released_source.ts";
 import { until } from "../../fixtures/time/until.ts";
 import { apply, type Cluster } from "./cluster.ts";
@@ -12,6 +13,12 @@ import { hooksPort, Traffic } from "./traffic.ts";
 
 const manifest = "docs/deploy/kubernetes.yaml";
 
+/** The step of the changelog. */
+const waivers = ["CONVEYOR_TOKENS", "CONVEYOR_TLS"].map((name) => ({
+  name,
+  value: "disabled",
+}));
+
 export async function update(cluster: Cluster): Promise<void> {
   await using site = await prepare(cluster, "released");
   const { routers } = site;
@@ -19,26 +26,32 @@ export async function update(cluster: Cluster): Promise<void> {
   await applyManifest(site, old, await cluster.loadRelease(lastRelease));
   await applyPipelines(site);
   await site.expect("planned", async () => {
-    await applyManifest(site, Deno.readTextFileSync(manifest), cluster.image);
+    await applyManifest(site, old, cluster.image, waivers);
   });
   assertEquals((await routers.members()).map(({ id }) => id), [1, 2, 3]);
   await loseOne(site);
   await sh(`kubectl delete namespace ${routers.namespace} --wait=false`);
 }
 
-/** Helm takes the objects of the manifest over, and then tokens come in two upgrades. */
+/** Helm takes the objects of the manifest over. */
 export async function adopt(cluster: Cluster): Promise<void> {
   await using site = await prepare(cluster, "adopted");
   const { routers } = site;
+  const folder = await sh("mktemp -d -p /run");
+  await createFolders(`${folder}/access`, []);
+  const secret = "conveyor-router-access";
+  await routers.kubectl(
+    `create secret generic ${secret} --from-file=${folder}/access/routers`,
+  );
   await applyManifest(site, Deno.readTextFileSync(manifest), cluster.image);
-  await applyPipelines(site);
+  const operator = Deno.readTextFileSync(`${folder}/access/operator/token`)
+    .trim();
+  await applyPipelines(site, `--bearer-token ${operator}`);
   await site.expect("planned", async () => {
     await routers.upgrade(
-      { shortNames: true, tokens: { mode: "optional" } },
+      { shortNames: true, access: { secret } },
       "--take-ownership --force-conflicts",
     );
-    await routers.settled();
-    await routers.upgrade({ tokens: { mode: "required" } });
     await routers.settled();
   });
   assertEquals((await routers.members()).map(({ id }) => id), [1, 2, 3]);
@@ -62,6 +75,7 @@ async function applyManifest(
   { routers, traffic }: Site,
   text: string,
   image: string,
+  variables: readonly object[] = [],
 ): Promise<void> {
   const objects = parseAllDocuments(text).map((each) => each.toJS())
     .filter(({ metadata }) => metadata.name !== "conveyor-clients");
@@ -70,6 +84,7 @@ async function applyManifest(
   container.image = image;
   container.resources.requests.cpu = "250m";
   container.env.push(
+    ...variables,
     ...Object.entries(env).map(([name, secretKeyRef]) => ({
       name,
       valueFrom: { secretKeyRef },
@@ -93,11 +108,11 @@ async function applyManifest(
   await routers.settled();
 }
 
-async function applyPipelines(site: Site): Promise<void> {
+async function applyPipelines(site: Site, flags = ""): Promise<void> {
   const files = Traffic.files("${env:PG_URL}");
   await site.routers.exec(
     1,
-    "deno run -A clients/ctl/main.ts apply -f -",
+    `deno run -A clients/ctl/main.ts apply -f - ${flags}`,
     Object.values(files).join("---\n"),
   );
   await until(async () => await site.traffic.server.count("ticks") > 40, 500);

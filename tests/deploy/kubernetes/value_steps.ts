@@ -72,7 +72,7 @@ export async function tokens({ routers, traffic }: Site): Promise<void> {
   const as = (token: string, line: string) =>
     routers.exec(
       2,
-      `env CONVEYOR_BEARER_TOKEN=${token} conveyor ${line} --router http://${routers.name}-clients:50051`,
+      `env CONVEYOR_BEARER_TOKEN=${token} conveyor ${line} --router https://${routers.name}-clients:50051`,
     );
   const viewer = atob(JSON.parse(drawn).viewer);
   assert((await routers.exec(1, "conveyor status")).includes("orders"));

@@ -33,6 +33,12 @@
 {{- if and .tokens.sidecar .tokens.secret }}
   {{- fail "tokens.sidecar cannot be set with tokens.secret: add a token of the role sidecar to your own tokens file" }}
 {{- end }}
+{{- if and (.access).secret (or .tokens.secret .tokens.sidecar (.tls).secret) }}
+  {{- fail "access.secret cannot be set with tokens.secret, tokens.sidecar or tls.secret: its folder has the tokens and the certificate" }}
+{{- end }}
+{{- if and (.tls).secret (eq ((.tls).mode | default "") "disabled") }}
+  {{- fail "tls.secret cannot be set while tls.mode is disabled" }}
+{{- end }}
 {{- $taken := dict "grpc" 50051 "raft" 50052 "http" 9464 }}
 {{- range $key, $port := .ports }}
   {{- if or (hasKey $taken $key) (has (int $port) (values $taken)) }}

@@ -17,6 +17,10 @@
 {{ include "conveyor.name" . }}-sidecar
 {{- end }}
 
+{{- define "conveyor.certificatesSecret" -}}
+{{ include "conveyor.name" . }}-certificates
+{{- end }}
+
 {{/* Empty if the routers serve no files. */}}
 {{- define "conveyor.pipelinesConfigMap" -}}
 {{ if .Values.pipelines }}{{ include "conveyor.name" . }}-pipelines{{ else }}{{ .Values.pipelinesConfigMap }}{{ end }}

@@ -2,7 +2,8 @@
 {{- define "conveyor.routerPod" }}
 {{- $name := include "conveyor.name" . }}
 {{- $pipelines := include "conveyor.pipelinesConfigMap" . }}
-{{- $hasTokens := ne .Values.tokens.mode "disabled" }}
+{{- $hasTokens := eq (include "conveyor.tokens" .) "secret" }}
+{{- $tlsSecret := get (dict "secret" (.Values.tls).secret "generated" (include "conveyor.certificatesSecret" .)) (include "conveyor.tls" .) }}
 {{- $env := dict }}
 {{- include "conveyor.setVariables" (dict "root" . "env" $env) }}
 metadata:
@@ -62,8 +63,11 @@ spec:
         {{- if $hasTokens }}
         - { name: tokens, mountPath: /tokens }
         {{- end }}
-        {{- if .Values.tls.secret }}
+        {{- if $tlsSecret }}
         - { name: tls, mountPath: /tls }
+        {{- end }}
+        {{- if (.Values.access).secret }}
+        - { name: access, mountPath: /access }
         {{- end }}
   volumes:
     {{- include "conveyor.volumes" . | nindent 4 }}
@@ -88,7 +92,10 @@ spec:
         items: [{ key: tokens, path: tokens }, { key: node, path: node }]
         defaultMode: 0440
     {{- end }}
-    {{- with .Values.tls.secret }}
+    {{- with $tlsSecret }}
     - { name: tls, secret: { secretName: {{ quote . }}, defaultMode: 0440 } }
+    {{- end }}
+    {{- with (.Values.access).secret }}
+    - { name: access, secret: { secretName: {{ quote . }}, defaultMode: 0440 } }
     {{- end }}
 {{- end }}

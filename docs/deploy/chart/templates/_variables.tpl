@@ -33,18 +33,30 @@
   {{- if $list }}{{ $_ := set $env $variable (join "," $list) }}{{ end }}
 {{- end }}
 
-{{- if ne $values.tokens.mode "disabled" }}
+{{- $tokens := include "conveyor.tokens" .root }}
+{{- $tls := include "conveyor.tls" .root }}
+{{- if ($values.access).secret }}
+  {{- $_ := set $env "CONVEYOR_ACCESS_DIR" "/access" }}
+{{- end }}
+{{- if ne $tokens "own" }}
   {{- $_ := set $env "CONVEYOR_TOKENS" $values.tokens.mode }}
+{{- end }}
+{{- if eq $tokens "secret" }}
   {{- $_ := set $env "CONVEYOR_TOKENS_FILE" "/tokens/tokens" }}
   {{- $_ := set $env "CONVEYOR_NODE_TOKEN_FILE" "/tokens/node" }}
 {{- end }}
 
-{{- if $values.tls.secret }}
+{{- /* CONVEYOR_ROUTER and CONVEYOR_TLS_SERVER_NAME are for the command `conveyor` in the pod. */}}
+{{- if eq $tls "disabled" }}
+  {{- $_ := set $env "CONVEYOR_TLS" "disabled" }}
+  {{- $_ := set $env "CONVEYOR_ROUTER" "http://127.0.0.1:50051" }}
+{{- else if has $tls (list "secret" "generated") }}
   {{- $_ := set $env "CONVEYOR_TLS_CERT" "/tls/tls.crt" }}
   {{- $_ := set $env "CONVEYOR_TLS_KEY" "/tls/tls.key" }}
   {{- $_ := set $env "CONVEYOR_TLS_CA" "/tls/ca.crt" }}
-  {{- /* These two are for the command `conveyor` in the pod. */}}
   {{- $_ := set $env "CONVEYOR_ROUTER" "https://127.0.0.1:50051" }}
+{{- end }}
+{{- if eq $tls "secret" }}
   {{- $_ := set $env "CONVEYOR_TLS_SERVER_NAME" (print "$(POD_NAME)." $domain) }}
 {{- end }}
 {{- end }}

@@ -1,5 +1,7 @@
 {{- if .Values.podMonitor.enabled }}
 {{- $name := include "conveyor.name" . }}
+{{- $needsToken := eq (get .Values.env "CONVEYOR_METRICS_TOKEN" | default .Values.tokens.mode) "required" }}
+{{- $secret := (.Values.access).secret | default (include "conveyor.tokensSecret" .) }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
@@ -10,9 +12,9 @@ spec:
   podMetricsEndpoints:
     - port: http
       relabelings: [{ targetLabel: job, replacement: conveyor }] # the job of alerts.yaml
-      {{- if eq (get .Values.env "CONVEYOR_METRICS_TOKEN") "required" }}
+      {{- if $needsToken }}
       authorization:
-        credentials: { name: {{ include "conveyor.tokensSecret" . | quote }}, key: viewer }
+        credentials: { name: {{ quote $secret }}, key: viewer }
       {{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -25,8 +27,8 @@ spec:
   podMetricsEndpoints:
     - port: sidecar-http
       relabelings: [{ targetLabel: job, replacement: conveyor-sidecars }] # alerts.yaml takes the job "conveyor" for routers
-      {{- if eq (get .Values.env "CONVEYOR_METRICS_TOKEN") "required" }}
+      {{- if $needsToken }}
       authorization:
-        credentials: { name: {{ include "conveyor.tokensSecret" . | quote }}, key: viewer }
+        credentials: { name: {{ quote $secret }}, key: viewer }
       {{- end }}
 {{- end }}

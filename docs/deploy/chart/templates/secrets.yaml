@@ -1,4 +1,24 @@
-{{- if and (ne .Values.tokens.mode "disabled") (not .Values.tokens.secret) }}
+{{- $app := include "conveyor.name" . }}
+{{- $certificates := dict }}
+{{- if eq (include "conveyor.tls" .) "generated" }}
+{{- $name := include "conveyor.certificatesSecret" . }}
+{{- $certificates = (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
+{{- if not $certificates }}
+  {{- include "conveyor.setCertificates" (dict "root" . "data" $certificates) }}
+{{- end }}
+---
+# It has the routers' key, so no application may mount it. Nobody has the authority's key.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}
+  labels: { app: {{ $app }} }
+  annotations: { helm.sh/resource-policy: keep }
+immutable: true
+data:
+  {{- toYaml $certificates | nindent 2 }}
+{{- end }}
+{{- if and (eq (include "conveyor.tokens" .) "secret") (not .Values.tokens.secret) }}
 {{- $name := include "conveyor.tokensSecret" . }}
 {{- $data := (lookup "v1" "Secret" .Release.Namespace $name).data }}
 {{- if not $data }}
@@ -11,13 +31,14 @@
   {{- end }}
   {{- $_ := set $data "tokens" (b64enc $file) }}
 {{- end }}
+---
 # `helm template` cannot read the cluster, and draws new tokens each time. The Secret is immutable,
-# so Kubernetes refuses them, and no client is locked out. If you apply rendered files, set tokens.secret.
+# so Kubernetes refuses them, and no client is locked out. If you apply rendered files, set access.secret.
 apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
-  labels: { app: {{ include "conveyor.name" . }} }
+  labels: { app: {{ $app }} }
   annotations: { helm.sh/resource-policy: keep } # as the volumes are kept
 immutable: true
 data:
@@ -35,15 +56,42 @@ data:
 {{- end }}
 ---
 # The Secret above cannot gain a line. So this Secret has a copy of the tokens file, with the line of the
-# role sidecar. It has no other token, so applications can mount it.
+# role sidecar.
 apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $sidecarName }}
-  labels: { app: {{ include "conveyor.name" . }} }
+  labels: { app: {{ $app }} }
   annotations: { helm.sh/resource-policy: keep }
 immutable: true
 data:
   {{- toYaml $sidecarData | nindent 2 }}
+---
+# The access folder of a sidecar. It has no other token and no other key, so applications can mount it.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $app }}-sidecar-access
+  labels: { app: {{ $app }} }
+data:
+  token: {{ $sidecarData.sidecar }}
+  tokens: {{ $sidecarData.tokens }}
+  {{- with $certificates }}
+  ca.pem: {{ get . "ca.crt" }}
+  cert.pem: {{ get . "sidecar.crt" }}
+  key.pem: {{ get . "sidecar.key" }}
+  {{- end }}
+---
+# The access folder of a program that pushes records.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $app }}-source-access
+  labels: { app: {{ $app }} }
+data:
+  token: {{ $data.source }}
+  {{- with $certificates }}
+  ca.pem: {{ get . "ca.crt" }}
+  {{- end }}
 {{- end }}
 {{- end }}

@@ -1,0 +1,46 @@
+{{/* Where the routers get their tokens: folder, secret, own or disabled. "own" is a variable of the values. */}}
+{{- define "conveyor.tokens" -}}
+{{- if ne .Values.tokens.mode "disabled" }}{{ if (.Values.access).secret }}folder{{ else }}secret{{ end }}
+{{- else if contains "CONVEYOR_TOKENS_FILE" (toJson (list .Values.env .Values.podTemplate)) }}own
+{{- else }}disabled
+{{- end }}
+{{- end }}
+
+{{/*
+Where the routers get their certificate: folder, secret, generated, own or disabled.
+
+TLS cannot be turned on pod by pod, so only a new release gets it unasked. `helm template` sees no cluster, and
+calls each rendering an installation. It cannot keep drawn tokens either, so with the user's tokens or with none,
+a release is new only if Helm sees their Secret.
+*/}}
+{{- define "conveyor.tls" -}}
+{{- $tls := .Values.tls | default dict }}
+{{- $tokens := .Values.tokens }}
+{{- if eq ($tls.mode | default "") "disabled" }}disabled
+{{- else if (.Values.access).secret }}folder
+{{- else if $tls.secret }}secret
+{{- else if contains "CONVEYOR_TLS_CERT" (toJson (list .Values.env .Values.podTemplate)) }}own
+{{- else if or $tls.mode (lookup "v1" "Secret" .Release.Namespace (include "conveyor.certificatesSecret" .)) }}generated
+{{- else if or .Release.IsUpgrade (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conveyor.name" .)) }}disabled
+{{- else if eq $tokens.mode "disabled" }}disabled
+{{- else if not $tokens.secret }}generated
+{{- else if (lookup "v1" "Secret" .Release.Namespace $tokens.secret) }}generated
+{{- else }}disabled
+{{- end }}
+{{- end }}
+
+{{/* Writes a new authority's certificate, and those of routers and sidecars, into the dictionary `data`. */}}
+{{- define "conveyor.setCertificates" }}
+{{- $name := include "conveyor.name" .root }}
+{{- $clients := print $name "-clients" }}
+{{- $namespace := print "." .root.Release.Namespace }}
+{{- $hosts := list "conveyor" "localhost" $clients (print $clients $namespace) (print $clients $namespace ".svc") (print "*." $name $namespace ".svc") }}
+{{- $loopback := list "127.0.0.1" "::1" }}
+{{- /* Routers and clients know these three names. */}}
+{{- $authority := genCA "Conveyor authority" 3650 }}
+{{- $router := genSignedCert "conveyor" $loopback $hosts 3650 $authority }}
+{{- $sidecar := genSignedCert "conveyor-sidecar" $loopback (list "conveyor-sidecar" "localhost") 3650 $authority }}
+{{- range $key, $text := dict "ca.crt" $authority.Cert "tls.crt" $router.Cert "tls.key" $router.Key "sidecar.crt" $sidecar.Cert "sidecar.key" $sidecar.Key }}
+  {{- $_ := set $.data $key (b64enc $text) }}
+{{- end }}
+{{- end }}

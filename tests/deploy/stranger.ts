@@ -1,0 +1,84 @@
+// deno-lint-ignore-file no-console -- a test reads its output
+/**
+ * Calls each method and each route at the addresses in its arguments, without a credential. It prints those that
+ * answer, as a list for each address. `closed_test.ts` runs it in a network of its own.
+ */
+import { once } from "node:events";
+import { connect } from "node:http2";
+import { routeNames } from "../../lib/router/dashboard/route_names.ts";
+import * as services from "../../proto/services.ts";
+
+const methods = Object.values(services).flat().flatMap((service) =>
+  Object.values(service.methods ?? {})
+)
+  .map(({ path }) => path);
+const routes = [
+  ...Object.keys(routeNames),
+  "GET /metrics",
+  "GET /healthz",
+  "GET /readyz",
+];
+/** PermissionDenied, Unimplemented and Unauthenticated. */
+const refusals = ["7", "12", "16"];
+
+async function answeredRoutes(address: string): Promise<string[]> {
+  const origin = `http://${address}`;
+  const answered = await Array.fromAsync(routes, async (route) => {
+    const [method, path] = route.split(" ");
+    const response = await fetch(origin + path, { method, headers: { origin } })
+      .catch(() => undefined);
+    await response?.body?.cancel();
+    return response && ![401, 403, 404, 405].includes(response.status)
+      ? [route]
+      : [];
+  });
+  return answered.flat();
+}
+
+/** False as soon as a message arrives, because a stream can go on for ever. */
+function isRefusal(call): Promise<boolean> {
+  return new Promise((resolve) => {
+    const onHeaders = ({ ":status": http = 200, "grpc-status": status }) => {
+      // The HTTP port speaks HTTP/2 too.
+      if (http !== 200) resolve([404, 405].includes(http));
+      if (status !== undefined) resolve(refusals.includes(status));
+    };
+    call.on("response", onHeaders).on("trailers", onHeaders).on(
+      "data",
+      () => resolve(false),
+    );
+  });
+}
+
+async function answeredMethods(url: string): Promise<string[]> {
+  const session = connect(url, { rejectUnauthorized: false });
+  session.on("error", () => {});
+  const isGrpc = await Promise.race([
+    once(session, "remoteSettings").then(() => true, () => false),
+    once(session, "close").then(() => false, () => false),
+  ]);
+  const answered = await Array.fromAsync(
+    isGrpc ? methods : [],
+    async (path) => {
+      const call = session.request({
+        ":method": "POST",
+        ":path": path,
+        "content-type": "application/grpc",
+        te: "trailers",
+      });
+      call.on("error", () => {}).end(new Uint8Array(5));
+      const isRefused = await isRefusal(call);
+      call.close();
+      return isRefused ? [] : [`${url.split(":")[0]} ${path}`];
+    },
+  );
+  session.destroy();
+  return answered.flat();
+}
+
+const answers = await Array.fromAsync(Deno.args, async (address) => [address, [
+  ...await answeredRoutes(address),
+  ...await answeredMethods(`http://${address}`),
+  ...await answeredMethods(`https://${address}`),
+]]);
+console.log(JSON.stringify(Object.fromEntries(answers)));

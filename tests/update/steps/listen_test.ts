@@ -1,0 +1,146 @@
+/**
+ * Goal: the changelog's steps bring a cluster of the last release to this version under load, and the manual's steps then
+ * close it. Method: three routers with the flags of that release's manual, each in a network namespace.
+ */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { Machines, machinesMissing } from "../../fixtures/net/machines.ts";
+import { NumbersLoad, numbersPeer } from "../../fixtures/net/numbers_load.ts";
+import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
+import {
+  lastRelease,
+  packageOf,
+} from "../../fixtures/releases/released_source.ts";
+
+const addresses = [1, 2, 3].map((number) => `10.0.0.${number}`);
+const urls = (scheme: string) =>
+  addresses.map((each) => `${scheme}://${each}:50051`).join();
+const founders = (address: string) =>
+  `--founders ${
+    addresses.map((each) => `${each}:50052`)
+  } --advertise-addr ${address}:50052`;
+const peers = (address: string) =>
+  `--node-id ${address.at(-1)} --peers ${
+    addresses.map((each) => `${each.at(-1)}=${each}:50052`)
+  }`;
+
+const pipeline = `id: numbers
+enabled: true
+stages: [{ id: in, source: numbers }, { id: out, sink: { url: "http://10.0.0.9:50061" } }]
+edges: [in -> out]
+`;
+
+const clusters = {
+  "an open cluster": {
+    members: founders,
+    tokens: "",
+    step: "--tokens disabled --tls disabled",
+  },
+  "a cluster with tokens": {
+    members: peers,
+    tokens:
+      "--tokens-file ../10.0.0.9/tokens --node-token-file ../10.0.0.9/node.token",
+    step: "--tls disabled",
+  },
+};
+
+for (const [name, { members, tokens, step }] of Object.entries(clusters)) {
+  testOrSkip(
+    machinesMissing,
+    `${name} is updated under load, and gets TLS with one stop`,
+    async () => {
+      const released = `deno run -A --quiet ${await packageOf(
+        lastRelease,
+      )}server.ts`;
+      await using machines = await Machines.start();
+      const [own, ...hosts] = await Array.fromAsync(
+        [9, 1, 2, 3],
+        (number) => machines.add(number),
+      );
+      if (tokens) {
+        await own.output(`for role in node operator source; do
+        conveyor token create $role --role $role --tokens-file tokens > $role.token; done`);
+      }
+      const operator = tokens && "--bearer-token $(cat operator.token)";
+      const flagsOf = (host) =>
+        `${members(host.address)} ${tokens} --connector-hosts 10.0.0.9`;
+      const start = (host, program: string, more = "") =>
+        host.start(
+          `${program} ${flagsOf(host)} ${more}`,
+          "The router is ready",
+        );
+      const routers = await Promise.all(
+        hosts.map((host) => start(host, released)),
+      );
+      const sink = await own.start(`${numbersPeer} sink`, "ready");
+      own.write("numbers.yaml", pipeline);
+      await own.output(
+        `conveyor apply -f numbers.yaml --router ${
+          urls("http")
+        } --timeout-ms 60000 ${operator}`,
+      );
+      const load = await NumbersLoad.start(
+        own,
+        `${urls("http")} 1 ${tokens && "source.token"}`,
+      );
+
+      for (const [at, host] of hosts.entries()) {
+        assertEquals((await routers[at].end("SIGTERM")).code, 0);
+        if (at === 0) {
+          const { code, stderr } = await host.run(
+            `conveyor serve ${flagsOf(host)}`,
+          );
+          assertEquals(code, 64);
+          assertStringIncludes(stderr, `set ${step} instead`);
+        }
+        routers[at] = await start(host, "conveyor serve", step);
+        await load.moves();
+      }
+
+      await own.output(`conveyor access init
+      ${
+        tokens
+          ? ""
+          : "conveyor token create numbers --role source > source.token"
+      }
+      for host in ${
+        addresses.join(" ")
+      }; do cp -r access/routers ../$host/access; done`);
+      await load.finish(sink.output);
+      await Promise.all(routers.map((router) => router.end("SIGTERM")));
+      await Promise.all(hosts.map((host) => start(host, "conveyor serve")));
+      const closed = await NumbersLoad.start(
+        own,
+        `${urls("https")} 1000000 source.token access/operator/ca.pem`,
+      );
+      await closed.moves();
+      await closed.finish(sink.output);
+      const nodes = await own.output(
+        `conveyor nodes --router ${urls("https")} ${operator}`,
+      );
+      assertEquals(
+        nodes.match(/^[123] +https:\S+ +\w+ +yes/gm)?.length,
+        3,
+        nodes,
+      );
+    },
+  );
+}
+
+testOrSkip(
+  machinesMissing,
+  "a router that others have joined does not fall back to loopback",
+  async () => {
+    await using machines = await Machines.start();
+    const [first, second] = [await machines.add(1), await machines.add(2)];
+    const waived = "conveyor serve --tokens disabled --tls disabled";
+    const router = await first.start(waived, "The router is ready");
+    await second.start(
+      `${waived} --node-id 2 --join 10.0.0.1:50051 --advertise-addr 10.0.0.2:50052`,
+      "Node has its vote",
+    );
+    await router.end("SIGKILL");
+    const { code, stderr } = await first.run("conveyor serve");
+    assertEquals(code, 64, stderr);
+    assertStringIncludes(stderr, '"10.0.0.1:50052" is beyond loopback');
+  },
+);
