@@ -163,7 +163,11 @@ async function warnOfOtherCluster(
 ): Promise<void> {
   if (members.length === 1) return;
   const named = await newClusterId(members);
-  if (named === foundingId(clusterId)) return;
+  const beforeTls = await newClusterId(members.map(({ id, address }) => ({
+    id,
+    address: address.replace(/^https:/, "http:"),
+  })));
+  if ([named, beforeTls].includes(foundingId(clusterId))) return;
   log.warn(
     "Ignoring peers: the data directory belongs to a cluster that started with other ones",
     {

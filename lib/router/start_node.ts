@@ -68,7 +68,7 @@ export async function startNode(
         peerDeadMs: peerDeadElections * consensus.electionTicks *
           consensus.tickMs,
         onPeers,
-        scheme: founders[0]?.split(":")[0],
+        scheme: founders[0]?.split(":")[0] ?? (grpc.tls && "https"),
       });
     },
   });

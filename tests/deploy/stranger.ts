@@ -43,10 +43,8 @@ function isRefusal(call): Promise<boolean> {
       if (http !== 200) resolve([404, 405].includes(http));
       if (status !== undefined) resolve(refusals.includes(status));
     };
-    call.on("response", onHeaders).on("trailers", onHeaders).on(
-      "data",
-      () => resolve(false),
-    );
+    call.on("response", onHeaders).on("trailers", onHeaders);
+    call.on("response", () => call.on("data", () => resolve(false)));
   });
 }
 

@@ -114,6 +114,13 @@ for (const [name, { members, tokens, step }] of Object.entries(clusters)) {
       );
       await closed.moves();
       await closed.finish(sink.output);
+      for (const address of members === peers ? addresses : []) {
+        await own.output(
+          `conveyor nodes add ${
+            address.at(-1)
+          } https://${address}:50052 --router ${urls("https")} ${operator}`,
+        );
+      }
       const nodes = await own.output(
         `conveyor nodes --router ${urls("https")} ${operator}`,
       );
