@@ -56,8 +56,6 @@ Deno.test("run and push read on after an unreadable line, as the file source doe
     "p/read",
     "-f",
     "b.csv",
-    "--partition",
-    "7",
   );
   assertEquals([push.code, push.stdout], [64, "3 records settled\n"]);
   assertMatch(push.stderr, /"b.csv": line 3 has only.*letters list/);

@@ -121,7 +121,7 @@ class Commands implements AsyncDisposable {
       output += `${value}\n`;
     }
     const [stdout, code] = output.trimEnd().split("\0");
-    if (!["0", "1", "78"].includes(code!)) {
+    if (!["0", "1", "64", "78"].includes(code!)) {
       throw new Error(
         `"${command}" has exited with ${code}:\n${await this.#end()}`,
       );
