@@ -33,7 +33,7 @@ export function checkPlaceholders(
   }
 }
 
-/** Each text with its path and its type. A secret can have any characters. */
+/** Each text with its path and its type. A secret can have any characters, but a placeholder in a header is a mistake. */
 function* textsIn(
   value: unknown,
   type: OptionType,
@@ -47,7 +47,8 @@ function* textsIn(
       yield* textsIn(each, type.item, `${path}[${JSON.stringify(name)}]`);
     } else if (type.kind === "group" && Object.hasOwn(type.fields, name)) {
       const field = type.fields[name]!;
-      if (!field.secret) yield* textsIn(each, field.type, `${path}.${name}`);
+      if (field.secret && field.type.kind !== "mapping") continue;
+      yield* textsIn(each, field.type, `${path}.${name}`);
     }
   }
 }
