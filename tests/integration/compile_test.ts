@@ -72,6 +72,14 @@ for (const name of ["./conveyor", "./ctl"] as const) {
     }));
 }
 
+Deno.test("a binary makes tokens and certificates", () =>
+  inFolder(async (folder) => {
+    const binary = await binaryOf("./conveyor", folder);
+    await new Shell(folder).output(
+      `${binary} access init; ${binary} access renew; test -s access/routers/cert.pem`,
+    );
+  }));
+
 const shouting = `
 id: shouting
 stages:
