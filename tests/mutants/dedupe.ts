@@ -46,6 +46,12 @@ export const dedupeMutants: readonly Mutant[] = [
     "nowMs",
   ),
   inFlows(
+    "dedupe claims are given up by a record that starts again",
+    "lib/records/flow/stages/dedupe_run.ts",
+    "if (heir.#inFlight.get(first.digest)) continue;",
+    "if (passesAgain(first.slot)) continue;",
+  ),
+  inFlows(
     "dedupe claims of split records wait for each other",
     "lib/records/flow/front/flow.ts",
     "endCrossedWaits(usedRuns, this.#context.tracker);",

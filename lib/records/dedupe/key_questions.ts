@@ -19,9 +19,12 @@ export interface KeyQuestion {
 
 export type KeyAnswer = ClaimKeysResponse;
 
-/** A router's wish to pass a key. An idle claim is not part of an open question, or has given way. */
+/**
+ * A router's wish to pass a key. An idle claim is not part of an open question, or has given way. A kept claim has
+ * passed, but an edit has made its record start again. It needs no second question.
+ */
 export interface Claim {
-  standing: "idle" | "asking" | "passed";
+  standing: "idle" | "asking" | "passed" | "kept";
 }
 
 export function packDigests(digests: readonly Digest[]): Uint8Array {

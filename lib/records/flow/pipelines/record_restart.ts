@@ -233,7 +233,7 @@ class Move {
     });
   }
 
-  /** A dedupe stage goes on watching the records that have passed it, unless they pass it again. */
+  /** A dedupe stage goes on watching the records that have passed it. */
   #handOverKeys(): void {
     const runs = new Map(this.#stations.map(({ run, next }) => [run, next]));
     for (const [{ pipeline, stages }, next] of runs) {
@@ -243,7 +243,7 @@ class Move {
         const entries = this.#entries.get(next)!;
         const heir = next.stages[index]?.dedupe;
         if (!dedupe || !heir) continue;
-        dedupe.handOver(heir, (slot) => !entries.get(slot)?.way?.has(index));
+        dedupe.handOver(heir, (slot) => !!entries.get(slot)?.way?.has(index));
       }
     }
   }

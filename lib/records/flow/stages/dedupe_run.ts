@@ -84,6 +84,8 @@ class First implements Watcher, RecordClaim {
   readonly digest: Digest;
   readonly identity: number;
   owner: Owner;
+  /** True while its record is on the way back to the stage. After the edit, it may never come with this key. */
+  isAway = false;
   #isMissed = false;
   #hasEnded = false;
 
@@ -99,6 +101,7 @@ class First implements Watcher, RecordClaim {
   }
 
   waitsAt(stages: readonly CompiledStage[], isKept: boolean): void {
+    if (this.isAway) return this.ended(false);
     if (this.standing !== "passed") return;
     if (!stages.some(this.owner.isBefore)) this.ended(isKept);
   }
@@ -106,7 +109,7 @@ class First implements Watcher, RecordClaim {
   ended(isSettled: boolean): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    this.owner.ended(this, isSettled && !this.#isMissed);
+    this.owner.ended(this, isSettled && !this.#isMissed && !this.isAway);
   }
 }
 
@@ -217,12 +220,17 @@ export class DedupeRun {
     for (const { buffer, index } of this.#waiting()) yield [buffer, index];
   }
 
-  /** Lets the stage of a newer version watch these records that have passed. Call it after `takeUnfinished`. */
-  handOver(heir: DedupeRun, isHandedOver: (slot: number) => boolean): void {
+  /**
+   * Lets the stage of a newer version watch the records that have passed. Call it after `takeUnfinished`.
+   * A record that passes again keeps its key meanwhile, because a duplicate would not skip the sinks that have it.
+   */
+  handOver(heir: DedupeRun, passesAgain: (slot: number) => boolean): void {
     for (const first of [...this.#inFlight]) {
-      if (first.standing !== "passed" || !isHandedOver(first.slot)) continue;
+      if (first.standing !== "passed" && first.standing !== "kept") continue;
       if (heir.#inFlight.get(first.digest)) continue;
       this.#inFlight.delete(first);
+      if (passesAgain(first.slot)) first.standing = "kept";
+      first.isAway = first.standing === "kept";
       first.owner = heir.#owner;
       first.duplicates = undefined;
       heir.#inFlight.add(first);
@@ -270,7 +278,8 @@ export class DedupeRun {
     const identity = this.#identityOf(batch.view, place);
     const first = this.#inFlight.get(digest);
     // The parts of one record share its ack, so they need not wait for each other.
-    if (this.#isDuplicate(digest, identity) || first?.slot === slot) {
+    const isPart = first?.slot === slot && !first.isAway;
+    if (this.#isDuplicate(digest, identity) || isPart) {
       dropped.push(slot);
       return false;
     }
@@ -279,6 +288,10 @@ export class DedupeRun {
       this.#inFlight.add(watcher);
       tracker.watch(slot, watcher);
       firsts?.set(index, watcher);
+    } else if (first.slot === slot) {
+      first.isAway = false;
+      if (firsts) firsts.set(index, first);
+      else first.standing = "passed";
     } else if (
       first.duplicates?.slots.has(slot) ||
       tracker.watched.mayWait(first.slot, slot)

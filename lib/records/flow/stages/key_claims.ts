@@ -99,7 +99,7 @@ export class KeyClaims {
   ): void {
     for (const index of indexes) {
       const claim = claims.get(index);
-      if (claim) claim.standing = "idle";
+      if (claim?.standing === "passed") claim.standing = "idle";
       buffer.retain();
       this.#queued.push({ buffer, index, claim, wasContested: false });
     }
@@ -132,7 +132,8 @@ export class KeyClaims {
     }
     if (this.#asked.length === 0) return;
     const { run: { context, pipeline }, settings } = this.#stage;
-    const claims = this.#asked.flatMap(({ claim }) => claim ?? []);
+    const claims = this.#asked.flatMap(({ claim }) => claim ?? [])
+      .filter(({ standing }) => standing !== "kept");
     for (const claim of claims) claim.standing = "asking";
     const digests = packDigests(claims.map(({ digest }) => digest));
     this.#isAsking = true;

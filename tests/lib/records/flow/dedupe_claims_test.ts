@@ -22,10 +22,16 @@ class Router extends FlowWorld {
   isDown = false;
   refuses = false;
   sent = 0;
+  readonly mailed: string[] = [];
 
   constructor(readonly id: number, written: string[]) {
     super({}, id);
     this.serve("same", passesOn);
+    this.serve("mask", passesOn);
+    this.serve("mail", (records) => {
+      this.mailed.push(...records.map(keyOf));
+      return writesAll(records);
+    });
     this.serve("split", (records) => ({
       results: records.map((record) => ({
         originalId: record.id,
@@ -52,7 +58,9 @@ class Router extends FlowWorld {
       again: dedupe,
       split: "transform: split",
       same: "transform: same",
+      mask: "transform: mask",
       archive: "sink: archive",
+      mail: "sink: mail",
     }).filter(([id]) => edges.includes(id))
       .map(([id, work]) => `{ id: ${id}, ${work} }`);
     const text = `{ id: p, stages: [${stages}], edges: [${edges}] }`;
@@ -276,5 +284,46 @@ Deno.test("edits, outages and dead letters at several routers lose no key", () =
     cluster.assertSettled();
     const arrived = new Set(cluster.written.map(([key]) => key));
     assert(sent.isSubsetOf(arrived), `seed ${seed}`);
+  }
+});
+
+Deno.test("each key reaches each sink once if records start again during edits", () => {
+  const graphs = [
+    "new -> archive, new -> mail",
+    "new -> mask -> archive, new -> mail",
+    "new -> mask -> archive, mask -> mail",
+  ];
+  for (const seed of testSeeds(6)) {
+    const starts = seed % 2
+      ? ["orders", "orders -> same"]
+      : ["orders -> split", "orders -> split -> same"];
+    const cluster = new Cluster(`${starts[0]} -> ${graphs[0]}`, seed);
+    const below = (count: number) => Math.floor(cluster.random() * count);
+    const sent = new Set<string>();
+    for (let step = 0; step < 40; step++) {
+      const key = () => String.fromCharCode(0x100 + step + below(5));
+      const isEdited = below(4) === 0;
+      const edges = `${starts[below(2)]} -> ${graphs[below(3)]}`;
+      for (const router of cluster.routers) {
+        const keys = seed % 2 ? [key()] : [key(), key()];
+        for (const each of keys) sent.add(each);
+        if (isEdited) router.edit(edges);
+        router.isDown = below(2) === 0;
+        router.send(keys.join(""));
+        cluster.pass(below(6));
+      }
+    }
+    for (const router of cluster.routers) router.isDown = false;
+    cluster.pass(2_000);
+    cluster.assertSettled();
+    const archived = cluster.written.map(([key]) => key);
+    const mailed = cluster.routers.flatMap(({ mailed }) => mailed);
+    for (const arrived of [archived, mailed]) {
+      assertEquals(
+        arrived.sort().join(""),
+        [...sent].sort().join(""),
+        `seed ${seed}`,
+      );
+    }
   }
 });

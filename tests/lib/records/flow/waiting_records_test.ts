@@ -264,6 +264,16 @@ Deno.test("a dedupe stage remembers a record that starts again, although its sin
   shop.assertEnd({ book: "a a", mail: "a" });
 });
 
+Deno.test("a dedupe stage forgets a record that starts again, and no longer reaches it", () => {
+  const shop = new Shop(["book"]);
+  shop.apply("in new book");
+  shop.send("a");
+  shop.apply("in f=none new book");
+  shop.apply("in new book");
+  shop.send("a");
+  shop.assertEnd({ book: "a" });
+});
+
 Deno.test("a record that starts again leaves its dead letter to the replay", () => {
   const shop = new Shop(["book"]);
   shop.refused = ["check b"];
