@@ -33,6 +33,8 @@ interface KeyedSink {
   readonly scope: string;
   /** The makers of its keys, once for each path. */
   readonly origins: readonly string[];
+  /** The `keySalt` of each of its sources. */
+  readonly salts: readonly (string | undefined)[];
 }
 
 /** The origin of a stage that selects its sources by group or labels, or that pulls from a stage. */
@@ -149,7 +151,8 @@ function connectorCollisions(
     if (stage.ownKeys === false) return [];
     const rival = all.find((other) =>
       other !== sink && other.scope === scope &&
-      other.origins.some((origin) => mayShare(origin, origins))
+      other.origins.some((origin) => mayShare(origin, origins)) &&
+      (own.includes(other) || !haveOtherSalts(sink, other))
     );
     if (rival && !own.includes(rival)) {
       const name = quote(shownId(rival.pipeline));
@@ -166,6 +169,12 @@ function mayShare(origin: string, others: readonly string[]): boolean {
   return others.some((other) =>
     other === origin || other === anyOrigin || origin === anyOrigin
   );
+}
+
+/** True for webhooks that accept different paths. */
+function haveOtherSalts(a: KeyedSink, b: KeyedSink): boolean {
+  return ![...a.salts, ...b.salts].includes(undefined) &&
+    !a.salts.some((salt) => b.salts.includes(salt));
 }
 
 /** A pipeline is compared many times, so its sinks are found once. */
@@ -188,6 +197,7 @@ function findKeyedSinks(plan: Plan): readonly KeyedSink[] {
   const sources = stages.flatMap((stage, at) =>
     stage.stageType !== StageType.Source ? [] : [{
       origin: originOf(pipelineId, plan.stages[at]!),
+      salt: plan.stages[at]!.facts.keySalt,
       isHosted: connectorOf(stage) !== undefined,
       once: reachable(next, [at]),
       twice: reachableTwice(next, at),
@@ -208,7 +218,8 @@ function findKeyedSinks(plan: Plan): readonly KeyedSink[] {
     const origins = reaching.flatMap(({ origin, twice }) =>
       twice.has(at) ? [origin, origin] : [origin]
     );
-    return [{ stage, pipeline: plan.config, scope, origins }];
+    const salts = reaching.map(({ salt }) => salt);
+    return [{ stage, pipeline: plan.config, scope, origins, salts }];
   });
 }
 

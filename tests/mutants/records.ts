@@ -527,6 +527,14 @@ export const recordMutants: readonly Mutant[] = [{
     to: "before",
   }],
 }, {
+  name: "webhooks with different paths are refused for their keys",
+  job: "lib/plan/key_collisions",
+  edits: [{
+    file: "lib/builtin/http/definition.ts",
+    from: "keySalt: options.path,",
+    to: "",
+  }],
+}, {
   name: "a producer's key changes at a stored stage",
   job: "integration/shared_keys",
   edits: [{

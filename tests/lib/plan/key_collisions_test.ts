@@ -80,6 +80,21 @@ Deno.test("keyFaults() refuses the sink of a second pipeline if the sources can 
   ]);
 });
 
+Deno.test("keyFaults() accepts webhooks with different paths at one target", () => {
+  const hook = (port: number, path?: string) =>
+    on("http", { listen: `127.0.0.1:${port}`, path });
+  const isRefused = (path?: string) =>
+    refusals(
+      line(hook(1, "/orders"), index("x")),
+      line(hook(2, path), index("x"), "q"),
+    ) !== "";
+  assertEquals(["/refunds", "/orders", undefined].map(isRefused), [
+    false,
+    true,
+    true,
+  ]);
+});
+
 Deno.test("withOwnKeys() marks a sink at which two paths from a service join", () => {
   const join = (source: object) =>
     pipeline({ in: source, change, a: index("x") }, [
