@@ -15,16 +15,15 @@ export class Books {
   readonly database: PostgresServer;
   /** The payloads that were acked in this week. */
   readonly acked: string[] = [];
-  /** For each source with numbers, the first number that no producer has had. */
-  readonly usedBelow: Map<Source, bigint> = new Map();
-  #count = 0;
+  /** The number in the latest payload. */
+  count = 0;
 
   constructor(database: PostgresServer) {
     this.database = database;
   }
 
   async open(): Promise<void> {
-    // Each rename without `was` leaves a slot behind.
+    // In a release, each rename without `was` leaves a slot behind.
     await this.database.restart(
       "max_replication_slots=100",
       "max_slot_wal_keep_size=1GB",
@@ -34,7 +33,7 @@ export class Books {
 
   /** Payloads that the year has not had before. */
   draw(source: Source, length: number): string[] {
-    return Array.from({ length }, () => `${source} ${++this.#count}`);
+    return Array.from({ length }, () => `${source} ${++this.count}`);
   }
 
   /** A stage that writes this field into the table. */
@@ -51,6 +50,13 @@ export class Books {
   async insert(key: string, payload: string): Promise<void> {
     const { sql } = this.database;
     await sql`insert into arrived values (${key}, ${payload}) on conflict do nothing`;
+  }
+
+  /** The payloads with a higher number that were delivered more than once. */
+  async repeatedAfter(count: number): Promise<string[]> {
+    const rows = await this.database.sql`select payload from delivered
+      where split_part(payload, ' ', 2)::int > ${count} group by 1 having count(*) > 1`;
+    return rows.map(({ payload }) => payload);
   }
 
   /** The number of rows for each payload that was delivered. */

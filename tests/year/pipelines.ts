@@ -17,11 +17,16 @@ export interface Names {
   readonly sink: Name;
 }
 
+interface Line {
+  readonly stages: readonly Name[];
+  readonly edges: readonly string[];
+}
+
 export function editedPipeline(
   kind: Kind,
   { pipeline, source, sink }: Names,
   books: Books,
-): object {
+): Line & Name & { readonly enabled: true } {
   const reader = {
     changes: on("postgres", { url: books.database.url, tables: ["orders"] }),
     lines: on("file", { path: "lines.jsonl", follow: true }),
@@ -33,6 +38,26 @@ export function editedPipeline(
     enabled: true,
     stages: [{ ...source, ...reader }, { ...sink, ...books.sink(field) }],
     edges: [`${source.id} -> ${sink.id}`],
+  };
+}
+
+/** Adds a second sink to an edited pipeline. A mask comes before both sinks, so waiting records start again. */
+export function withLedger(line: Line, url: string, hasMask = false): object {
+  const [source, sink] = line.stages.map(({ id }) => id);
+  const mask = { id: "mask", function: "export default (record) => record" };
+  const fork = hasMask ? mask.id : source;
+  return {
+    ...line,
+    stages: [
+      ...line.stages,
+      { id: "ledger", sink: { url } },
+      ...hasMask ? [mask] : [],
+    ],
+    edges: [
+      ...hasMask ? [`${source} -> mask`] : [],
+      `${fork} -> ${sink}`,
+      `${fork} -> ledger`,
+    ],
   };
 }
 

@@ -3,9 +3,9 @@ import { AckStatus, type RecordInit, type SourceClient } from "@conveyor/grpc";
 import type { Books } from "./books.ts";
 import type { Source } from "./verdict.ts";
 import { outcomesIn } from "../../clients/push_error.ts";
+import { usedNumber } from "../../clients/sent_records.ts";
 
 export class Producer implements AsyncDisposable {
-  readonly pushed: string[] = [];
   readonly #client: SourceClient;
   readonly #books: Books;
   /** Undefined for fresh events. */
@@ -24,13 +24,9 @@ export class Producer implements AsyncDisposable {
     return producer;
   }
 
-  /** Pushes new events. Only one producer hears of used numbers, so it goes on until it has passed them all. */
-  async sell(count: number): Promise<void> {
-    const source = this.#client.sourceId as Source, { usedBelow } = this.#books;
-    const used = () =>
-      Number((usedBelow.get(source) ?? 0n) - (this.#next ?? 0n));
-    await this.#push(this.#books.draw(source, Math.max(count, used())));
-    if (used() < 0) usedBelow.set(source, this.#next!);
+  /** Pushes new events. */
+  sell(count: number): Promise<void> {
+    return this.#push(this.#books.draw(this.#client.sourceId as Source, count));
   }
 
   /** Pushes the rest of a log, whose first entry has the number 1. */
@@ -47,10 +43,11 @@ export class Producer implements AsyncDisposable {
       json: { payload },
       ...this.#next !== undefined && { id: { sequenceNumber: this.#next++ } },
     }));
-    this.pushed.push(...payloads);
     const outcomes = await this.#client.push(records).catch(outcomesIn);
     for (const [at, { id, status, error }] of outcomes.entries()) {
       if (status !== AckStatus.Rejected) this.#books.acked.push(payloads[at]!);
+      // The push has failed for this record, so the team knows that it was not taken.
+      else if (error === usedNumber) continue;
       else if (this.#next === undefined || !/another producer/.test(error)) {
         throw new Error(`A record was rejected: ${error}`);
       } else if (id.sequenceNumber! < this.#next) {

@@ -1,5 +1,8 @@
 /** What a team does in a week. Each step ends with all routers running. */
 import { setTimeout } from "node:timers/promises";
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { serveSink } from "@conveyor/grpc/connector";
+import { freePorts } from "../fixtures/process/free_ports.ts";
 import { assertRecovers } from "../fixtures/routers/recovery.ts";
 import { until } from "../fixtures/time/until.ts";
 import {
@@ -7,6 +10,7 @@ import {
   editedPipeline,
   type Kind,
   type Names,
+  withLedger,
 } from "./pipelines.ts";
 import type { Team } from "./team.ts";
 import type { Source } from "./verdict.ts";
@@ -14,25 +18,11 @@ import type { Source } from "./verdict.ts";
 export type Step = (team: Team) => Promise<void>;
 type Steps = Readonly<Record<string, Step>>;
 
-/** These steps put no data at risk, so they must give no warning. */
-export const harmlessSteps: Steps = {
-  "numbered-job": (team) => runJob(team, "numbered"),
-  "numbered-pod": (team) => runJob(team, "pod-numbered"),
-  "roll-fresh": (team) => roll(team, "fresh"),
-  "roll-fresh-pod": (team) => roll(team, "pod-fresh"),
+/** These steps only edit pipelines, so they must repeat nothing. */
+export const editSteps: Steps = {
   "rename-source": (team) => rename(team, team.pick(editedKinds), "source"),
   "rename-sink": (team) => rename(team, team.pick(editedKinds), "sink"),
   "rename-pipeline": (team) => rename(team, team.pick(editedKinds), "pipeline"),
-
-  async "roll-log"(team) {
-    await using old = await team.deploy("log");
-    await using next = await team.deploy("log");
-    for (const reader of [old, next]) {
-      team.log.push(...team.books.draw("log", 10));
-      await reader.producer.replay(team.log);
-      await reader[Symbol.asyncDispose]();
-    }
-  },
 
   async "rename-in-pod"(team) {
     await using pod = await team.deploy("pod-fresh");
@@ -57,6 +47,45 @@ export const harmlessSteps: Steps = {
     await rename(team, kind, "source");
     await team.write();
     await team.run("rollback", (await team.namesOf(kind)).pipeline.id);
+  },
+
+  /** The team follows the refusal. A release takes the first file. */
+  async "rename-without-was"(team) {
+    for (const kind of editedKinds) {
+      const names = await team.namesOf(kind), id = team.newName("source");
+      const apply = (source: Names["source"]) =>
+        team.apply(editedPipeline(kind, { ...names, source }, team.books));
+      await team.run("pause", names.pipeline.id, "--drain");
+      await team.write();
+      const toldBefore = team.told.length;
+      await apply({ id }).catch(({ message }) => {
+        assertStringIncludes(message, `was must be "${names.source.id}"`);
+        team.told.length = toldBefore;
+        return apply({ id, was: names.source.id });
+      });
+    }
+  },
+
+  "mend-address": (team) => mendLedger(team, false),
+  "mend-with-mask": (team) => mendLedger(team, true),
+};
+
+/** These steps put no data at risk, so they must give no warning. */
+export const harmlessSteps: Steps = {
+  ...editSteps,
+  "numbered-job": (team) => runJob(team, "numbered"),
+  "numbered-pod": (team) => runJob(team, "pod-numbered"),
+  "roll-fresh": (team) => roll(team, "fresh"),
+  "roll-fresh-pod": (team) => roll(team, "pod-fresh"),
+
+  async "roll-log"(team) {
+    await using old = await team.deploy("log");
+    await using next = await team.deploy("log");
+    for (const reader of [old, next]) {
+      team.log.push(...team.books.draw("log", 10));
+      await reader.producer.replay(team.log);
+      await reader[Symbol.asyncDispose]();
+    }
   },
 
   async "restart"(team) {
@@ -104,16 +133,6 @@ export const riskySteps: Steps = {
     }
     await team.site.start();
     await runJob(team, "numbered");
-  },
-
-  async "rename-without-was"(team) {
-    for (const kind of editedKinds) {
-      const names = await team.namesOf(kind);
-      await team.run("pause", names.pipeline.id, "--drain");
-      await team.write();
-      const source = { id: team.newName("source") };
-      await team.apply(editedPipeline(kind, { ...names, source }, team.books));
-    }
   },
 
   async "restore-one"(team) {
@@ -221,4 +240,23 @@ async function rename(
   }
   const renamed = { ...names, [part]: { id, was: names[part].id } };
   await team.apply(editedPipeline(kind, renamed, team.books));
+}
+
+/** A second sink has a wrong address, so its records wait while the table gets them. */
+async function mendLedger(team: Team, hasMask: boolean): Promise<void> {
+  const kind = team.pick(["changes", "lines"] as const), booked: string[] = [];
+  await using ledger = await serveSink(
+    ({ json }) => void booked.push((json.after ?? json).payload),
+    { address: "127.0.0.1:0", signals: false },
+  );
+  const plain = editedPipeline(kind, await team.namesOf(kind), team.books);
+  await team.apply(withLedger(plain, `http://127.0.0.1:${freePorts(1)[0]}`));
+  // A read waits until its router has the edit.
+  for (const url of team.site.urls) await team.namesOf(kind, [url]);
+  const payload = (await team.write()).find((it) => it.startsWith(kind))!;
+  await until(async () => (await team.books.rows()).has(payload));
+  await team.apply(withLedger(plain, ledger.url, hasMask));
+  await until(() => booked.includes(payload));
+  await team.apply(plain);
+  assertEquals(booked, [...new Set(booked)], "the ledger has a repeat");
 }

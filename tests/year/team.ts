@@ -12,7 +12,7 @@ import type { Books } from "./books.ts";
 import type { Names } from "./pipelines.ts";
 import { Producer } from "./producer.ts";
 import type { Site } from "./site.ts";
-import { type Source, warnsOfNumbers } from "./verdict.ts";
+import type { Source } from "./verdict.ts";
 
 export interface TeamParts {
   readonly site: Site;
@@ -35,8 +35,6 @@ export class Team {
   readonly books: Books;
   /** What clients and commands have said in this week. */
   readonly told: string[] = [];
-  /** The payloads of the producers that ran while a client warned of its numbers. */
-  readonly warned: Set<string> = new Set();
   /** The entries that the producer "log" reads. */
   readonly log: string[] = [];
   readonly #parts: TeamParts;
@@ -119,7 +117,6 @@ export class Team {
   async deploy(source: Source): Promise<Deployed> {
     await using parts = new AsyncDisposableStack();
     const { library: { SourceClient }, home } = this.#parts;
-    const toldBefore = this.told.length;
     const options = source === "log" && !home ? { replays: true } : {};
     const client = source.startsWith("pod-")
       ? await SourceClient.connectToSidecar(
@@ -132,10 +129,6 @@ export class Team {
         options,
       );
     const producer = parts.use(await Producer.start(client, this.books));
-    parts.defer(() => {
-      if (!this.told.slice(toldBefore).some(warnsOfNumbers)) return;
-      for (const payload of producer.pushed) this.warned.add(payload);
-    });
     return Object.assign(parts.move(), { producer });
   }
 

@@ -1,6 +1,6 @@
 /**
  * Plays a team's year: one step each week, under a steady load. After each week, every acked payload must be in
- * a table that drops repeats, or the team must have been told of that very risk in that week.
+ * a table that drops repeats, whatever the team was told. An edit must send that table no payload twice.
  */
 import { setTimeout } from "node:timers/promises";
 import type * as Kit from "@conveyor/grpc/connector";
@@ -11,7 +11,7 @@ import { until } from "../fixtures/time/until.ts";
 import { Books } from "./books.ts";
 import { editedKinds, firstPipelines } from "./pipelines.ts";
 import { Site } from "./site.ts";
-import { harmlessSteps, riskySteps } from "./steps.ts";
+import { editSteps, harmlessSteps, riskySteps } from "./steps.ts";
 import { Team } from "./team.ts";
 import { faultsOf } from "./verdict.ts";
 
@@ -46,6 +46,7 @@ export async function* play(year: Year): AsyncGenerator<Report> {
   let isHarmless = true;
   for (const step of ["snapshot", ...steps]) {
     isHarmless &&= step in harmlessSteps;
+    const { count } = team.books;
     try {
       const work = (harmlessSteps[step] ?? riskySteps[step]!)(team);
       await unlessStalled(Promise.race([work, load.failure]), team);
@@ -54,8 +55,11 @@ export async function* play(year: Year): AsyncGenerator<Report> {
       await catchUp(team);
       const pipelines = await pipelinesAtEachRouter(team);
       const rows = await team.books.rows(), told = news();
-      const week = { isHarmless, acked, rows, told, pipelines };
-      const faults = faultsOf({ ...week, warned: team.warned });
+      const repeated = step in editSteps
+        ? await team.books.repeatedAfter(count)
+        : [];
+      const week = { isHarmless, acked, repeated, rows, told, pipelines };
+      const faults = faultsOf(week);
       yield { step, acked: acked.length, faults, told };
     } catch (error) {
       yield { step, acked: 0, faults: [Deno.inspect(error)], told: news() };

@@ -1,5 +1,5 @@
 /**
- * Goal: pipelines and branches that share sources and a sink lose nothing, and repeat nothing without a reason.
+ * Goal: pipelines and branches that share sources and a sink lose nothing, and no edit repeats a record.
  * Method: each seed draws graphs, outages and an operator's commands, and plays them in virtual time. A model checks
  * each write, each dead letter and each ack. At the end, the advised edits and replays must deliver every row.
  * The second test draws commands that move branches, conditions and rules between the readers of a source.
