@@ -227,15 +227,6 @@ const situations: Record<string, Situation> = {
     ],
     got: { book: "c d e a b" },
   },
-  "a second edit repeats nothing of the first restart": {
-    away: ["book", "check"],
-    versions: [
-      ["in enrich book, enrich none mail"],
-      ["in enrich check book, enrich none mail"],
-      ["in enrich check out=book2, enrich none mail"],
-    ],
-    got: { book2: all, none: all },
-  },
   "a dedupe stage knows the keys of the records that stay": {
     away: ["book"],
     sent: "a b a",
@@ -254,6 +245,16 @@ for (const [name, situation] of Object.entries(situations)) {
     shop.assertEnd(got);
   });
 }
+
+Deno.test("a second edit repeats nothing of a restart that still waits", () => {
+  const shop = new Shop(["book"]);
+  shop.apply("in enrich out=book, enrich none mail");
+  shop.send("a b");
+  shop.away = ["enrich"];
+  shop.apply("in enrich mask out=book, enrich none mail");
+  shop.apply("in enrich mask out=book2, enrich none mail");
+  shop.assertEnd({ book2: "A B", none: "a b" });
+});
 
 Deno.test("a dedupe stage remembers a record that starts again, although its sink has it", () => {
   const shop = new Shop(["book"]);
