@@ -292,6 +292,7 @@ Deno.test("each key reaches each sink once if records start again during edits",
     "new -> archive, new -> mail",
     "new -> mask -> archive, new -> mail",
     "new -> mask -> archive, mask -> mail",
+    "new -> mask -> again -> archive, new -> mail",
   ];
   for (const seed of testSeeds(6)) {
     const starts = seed % 2
@@ -303,7 +304,8 @@ Deno.test("each key reaches each sink once if records start again during edits",
     for (let step = 0; step < 40; step++) {
       const key = () => String.fromCharCode(0x100 + step + below(5));
       const isEdited = below(4) === 0;
-      const edges = `${starts[below(2)]} -> ${graphs[below(3)]}`;
+      const edges = `${starts[below(2)]} -> ${graphs[below(4)]}`;
+      cluster.isCut = below(6) === 0;
       for (const router of cluster.routers) {
         const keys = seed % 2 ? [key()] : [key(), key()];
         for (const each of keys) sent.add(each);
@@ -313,6 +315,7 @@ Deno.test("each key reaches each sink once if records start again during edits",
         cluster.pass(below(6));
       }
     }
+    cluster.isCut = false;
     for (const router of cluster.routers) router.isDown = false;
     cluster.pass(2_000);
     cluster.assertSettled();
@@ -326,4 +329,19 @@ Deno.test("each key reaches each sink once if records start again during edits",
       );
     }
   }
+});
+
+Deno.test("a record that has come back to the stage keeps its key through a second edit", () => {
+  const cluster = new Cluster(), [one, two] = cluster.routers;
+  one.isDown = true;
+  one.send("a");
+  cluster.pass();
+  two.send("a");
+  cluster.isCut = true;
+  for (const sink of ["archive", "mask -> archive"]) {
+    one.edit(`orders -> same -> new -> ${sink}`);
+    cluster.pass();
+  }
+  one.isDown = cluster.isCut = false;
+  cluster.assertEnd("a1");
 });
