@@ -1,4 +1,4 @@
-/** Makes the source refuse the application's writes for `--freeze`, and opens it again if the switch fails. */
+/** Makes the source refuse the application's writes, and opens it again if the switch fails. */
 import { messageOf } from "../base/errors.ts";
 import type { Move } from "./move.ts";
 import type { News, Refusal } from "./schema_rounds.ts";
@@ -26,7 +26,11 @@ export class Freeze {
     for (const each of obstacles) {
       yield { difference: { ...each, state: "obstacle" } };
     }
-    if (obstacles.length > 0) throw refusal("the source cannot be frozen");
+    if (obstacles.length > 0) {
+      throw refusal(
+        "the source cannot be frozen. Mend the obstacles. Or stop each writer yourself, and add --no-freeze",
+      );
+    }
   }
 
   /** The statement comes first, because the run can be killed at any time. */

@@ -181,7 +181,7 @@ export class SchemaRounds {
     }
     if (comparison.omissions.length > 0 && !this.#isPartial) {
       throw this.#refusal(
-        "the target would lack data of the source. Add it to the pipeline, or go on without it with --partial",
+        "the target would lack data of the source. Add it to the pipeline, or go on without it with --partial. If other applications go on writing to the source, also add --no-freeze",
       );
     }
   }

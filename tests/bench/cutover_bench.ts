@@ -1,5 +1,5 @@
 /**
- * `deno task bench cutover [--rows N] [--rounds N]`: the time of the command `cutover --verify before --freeze`
+ * `deno task bench cutover [--rows N] [--rounds N]`: the time of the command `cutover --verify before`
  * for N rows, and for a tenth of them, between two servers of PostgreSQL. Exits with 1 above the bar.
  */
 import { parseArgs } from "node:util";
@@ -50,7 +50,7 @@ async function switchMs(id: string, count: number): Promise<number> {
   await moving.mirror();
   const timed = async (...more: string[]): Promise<number> => {
     const startMs = performance.now();
-    await moving.cutover(0, "--verify", "before", "--freeze", ...more);
+    await moving.defaultCutover(0, "--verify", "before", ...more);
     return performance.now() - startMs;
   };
   const prepareMs = await timed("--prepare");

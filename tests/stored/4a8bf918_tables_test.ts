@@ -67,7 +67,7 @@ testOrSkip(
       for (const moving of [proven, deleted]) {
         await moving.source.unsafe(shop);
         await moving.mirror();
-        await moving.cutover(0, "--prepare", ...before);
+        await moving.defaultCutover(0, "--prepare", ...before);
       }
       await typed.source(
         "create table users (id int primary key, enabled bit(1))",

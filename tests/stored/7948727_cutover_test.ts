@@ -78,11 +78,11 @@ testOrSkip(
         foreign_keys: "at_switch",
       });
       const [{ proof }] = await Promise.all([
-        proven.cutover(0, "--prepare", ...before),
+        proven.defaultCutover(0, "--prepare", ...before),
         // The orphan fails the validation of its key, after the switch.
-        sealed.cutover(1, "--leave-out", "view public.totals"),
-        made.cutover(0, "--prepare"),
-        lifted.cutover(0, "--prepare"),
+        sealed.defaultCutover(1, "--leave-out", "view public.totals"),
+        made.defaultCutover(0, "--prepare"),
+        lifted.defaultCutover(0, "--prepare"),
       ]);
       assertEquals(await lifted.texts(validKeys), []);
       await using typed = await MySqlMoving.create("typed", old, from, server);
@@ -100,11 +100,11 @@ testOrSkip(
         tinyint1: "boolean",
         time_zone: "Europe/Berlin",
       });
-      await typed.cutover(0, "--prepare");
+      await typed.defaultCutover(0, "--prepare");
       await using moved = await MySqlMoving.create("moved", old, from, server);
       await moved.source("create table items (id int primary key)");
       await moved.mirror();
-      await moved.cutover(0);
+      await moved.defaultCutover(0);
       await t.step(
         "the release writes under a guard, as its mirror",
         async () => {

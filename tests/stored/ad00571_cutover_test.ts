@@ -51,8 +51,8 @@ testOrSkip(
         await moving.source.unsafe(shop);
         await moving.mirror();
       }
-      await prepared.cutover(0, "--prepare");
-      await finished.cutover(0);
+      await prepared.defaultCutover(0, "--prepare");
+      await finished.defaultCutover(0);
       old.process.signal("SIGTERM");
       await old.process.ended();
       await prepared.source.unsafe(migration);
@@ -60,7 +60,9 @@ testOrSkip(
 
       await using router = await HostedRouter.start(present);
       const cutover = async ({ id }: Moving): Promise<Report> =>
-        JSON.parse(await said(router, "cutover", id, "-o", "json"));
+        JSON.parse(
+          await said(router, "cutover", id, "--no-freeze", "-o", "json"),
+        );
 
       await t.step(
         "ends with equal schemas, rows and sequences if it was prepared",

@@ -59,8 +59,8 @@ export const sourceCommands: readonly Command[] = [
         help: "verify the rows during the switch (default), or in --prepare",
       },
       {
-        name: "freeze",
-        help: "make the source refuse the application's writes",
+        name: "no-freeze",
+        help: "let the source go on taking writes",
       },
       { name: "partial", help: "go on without the data that is not mirrored" },
       { name: "no-owner", help: "do not copy owners and grants" },

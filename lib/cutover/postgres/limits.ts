@@ -6,7 +6,7 @@ export const cutoverLockTimeoutMs = 60_000;
 export const cutoverDeadlocksMax = 5;
 /** Size of a schema as pg_dump writes it. `cutover` refuses a larger one. */
 export const cutoverDumpBytesMax = 256 * 1024 * 1024;
-/** Time that `--freeze` waits for a session of the source to end. */
+/** Time that the freeze waits for a session of the source to end. */
 export const cutoverSessionEndMs = 1_000;
 /** Bytes of the smallest tables that the switch reads, so that `delete` finds each later write to them. */
 export const cutoverMarkBytes = 16 * 1024 * 1024;

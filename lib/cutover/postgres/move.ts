@@ -167,7 +167,11 @@ class PostgresMove extends TargetMove implements Move {
       await target.answer(target.remember(target.sql, pair.respelled));
     }
     const old = await oldRows(source, target, tables);
-    const steps = [...old.steps, ...withLateSteps(pair.steps, pair.wanted)];
+    const steps = [
+      ...this.#application!.steps,
+      ...old.steps,
+      ...withLateSteps(pair.steps, pair.wanted),
+    ];
     this.#pair = { ...pair, steps };
     this.#copies = coverage.copies;
     this.#filled = [...tables, ...coverage.copies];
@@ -200,6 +204,9 @@ class PostgresMove extends TargetMove implements Move {
   async mend(index: number): Promise<readonly string[]> {
     const step = this.#pair.steps[index]!;
     const warnings = await this.switch.mend(step);
+    const application = this.#application!;
+    const steps = application.steps.filter((it) => it !== step);
+    this.#application = { ...application, steps };
     for (const key of step.creates) {
       this.#fresh.set(key, this.#pair.texts.get(key)!);
     }

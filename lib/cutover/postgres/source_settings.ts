@@ -8,12 +8,15 @@ import {
 } from "../../builtin/postgres/database.ts";
 import type { ServerOptions } from "../../builtin/postgres/definition.ts";
 import { changesResults } from "../../builtin/postgres/mirror/application_settings.ts";
-import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
 import { quotedName } from "./schema/sql_text.ts";
+import type { Step } from "./schema/types.ts";
+import { settingStep } from "./steps.ts";
 import { ownRelations } from "./source_side.ts";
 
 export interface SourceSettings {
   readonly settings: Settings;
+  /** Give the target's database the settings that the source has from its server. */
+  readonly steps: readonly Step[];
   readonly warnings: readonly string[];
 }
 
@@ -52,12 +55,13 @@ export async function sourceSettings(
     withDatabase(source, read),
     withDatabase(target, read),
   ]);
+  const staysBehind = (name: string): boolean =>
+    [name, quotedName(name)].some((it) =>
+      isLeftOut(leaveOut, `setting ${it} of the database`)
+    );
   const stored: Settings = Object.fromEntries(
     from.stored.map((it) => it.split(/=(.*)/s)).filter(([name]) =>
-      changesResults(name!) &&
-      ![name, quotedName(name!)].some((it) =>
-        isLeftOut(leaveOut, `setting ${it} of the database`)
-      )
+      changesResults(name!) && !staysBehind(name!)
     ),
   );
   const unlike = Object.entries(from.server).filter(([name, value]) =>
@@ -70,18 +74,26 @@ export async function sourceSettings(
     settings.search_path!.replace('"$user"', () => user),
     to.own.search_path,
   ].filter(Boolean).join(", ");
-  const warnings = unlike.filter(([name]) => name in to.server).map((
-    [name, value],
+  // A pooler can keep a session from before a step.
+  const isSet = (name: string) =>
+    to.stored.some((it) => it.startsWith(`${name}=`));
+  const due = unlike.filter(([name]) =>
+    name in to.server && !isSet(name) && !staysBehind(name)
+  );
+  const database = quotedName(to.database);
+  const steps = due.filter(([name]) => name !== "search_path")
+    .map(([name, value]) => settingStep(database, name, value));
+  // The target's provider can need its own path.
+  const warnings = due.filter(([name]) => name === "search_path").map((
+    [, value],
   ) =>
-    `The application will get another ${name}: the source's server has ${
+    `The application will get another search_path: the source's server has ${
       quote(value)
     }, and the target's has ${
-      quote(to.own[name]!)
-    }. To keep it, run at the target: ALTER DATABASE ${
-      quotedName(to.database)
-    } SET ${name} TO ${name === "search_path" ? value : literal(value)};`
+      quote(to.own.search_path!)
+    }. To keep it, run at the target: ALTER DATABASE ${database} SET search_path TO ${value};`
   );
-  return { settings, warnings };
+  return { settings, steps, warnings };
 }
 
 function plain(value: string): string {

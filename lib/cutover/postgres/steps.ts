@@ -2,6 +2,7 @@
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { Difference } from "../move.ts";
 import { textParameter } from "../../builtin/postgres/database.ts";
+import { literal } from "../../builtin/postgres/mirror/sql_names.ts";
 import { plainName } from "./schema/sql_text.ts";
 import type { Step } from "./schema/types.ts";
 import {
@@ -18,6 +19,21 @@ export function removal(
 ): Step {
   const effects = { creates: [], discards: [], alters: [], keeps };
   return { key, state: "extra", statements, isLate: false, ...effects };
+}
+
+/** Sets what the application's sessions begin with. `database` is SQL. */
+export function settingStep(
+  database: string,
+  name: string,
+  value: string,
+): Step {
+  const statement = `ALTER DATABASE ${database} SET ${name} TO ${
+    literal(value)
+  }`;
+  return {
+    ...removal(`setting ${name} of the database`, [statement]),
+    state: "different",
+  };
 }
 
 /** An operator can run its statement as it is, also while the mirror writes. */

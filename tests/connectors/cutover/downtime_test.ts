@@ -86,7 +86,13 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
 
     await source`create table items as select generate_series(1, 3) as id`;
     await source`alter table items add primary key (id)`;
-    const checked = await router.ctl("cutover", "shop", "--check", ...before);
+    const checked = await router.ctl(
+      "cutover",
+      "shop",
+      "--no-freeze",
+      "--check",
+      ...before,
+    );
     for (
       const line of [
         `-- Proven at ${proof!.at}: `,
@@ -96,13 +102,13 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
       ]
     ) assertStringIncludes(checked.stdout, line);
 
-    const failed = await moving.cutover(78, ...before, "--freeze");
+    const failed = await moving.defaultCutover(78, ...before);
     assertStringIncludes(failed.stderr, "wrong rows in public.counters.");
     assertStringIncludes(failed.stderr, "The source accepts writes again");
     await application.untilWritten();
     await source`update counters set note = repeat('y', 9000)`;
 
-    const switched = await moving.cutover(0, ...before, "--freeze");
+    const switched = await moving.defaultCutover(0, ...before);
     assertEquals([switched.rows, switched.proof], [4, proof]);
     assertStringIncludes(application.error, "read-only transaction");
     await moving.assertEqualData();
@@ -162,7 +168,7 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
       for (const [reason, cause] of Object.entries(causes)) {
         await moving.cutover(0, "--prepare", ...before);
         await cause();
-        const { stderr } = await moving.cutover(78, ...before, "--freeze");
+        const { stderr } = await moving.defaultCutover(78, ...before);
         assertStringIncludes(stderr, `is void, because ${reason}`);
         assert(!stderr.includes("freezing"));
       }
@@ -216,7 +222,7 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
         `${moving.sourceUrl}?application_name=${name}&target_session_attrs=${kind}`,
     });
     await moving.mirror(url("shop", "read-write"));
-    const { stdout } = await moving.cutover(78, "--check", "--freeze");
+    const { stdout } = await moving.defaultCutover(78, "--check");
     assertMatch(stdout, /application_name.*target_session_attrs=primary/s);
     await moving.mirror(url("shop-conveyor", "primary"));
     await server.superuser.unsafe(`
@@ -229,7 +235,7 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
       (sql) => sql.end(),
     );
     await clerk`select`;
-    const { differences } = await moving.cutover(78, "--check", "--freeze");
+    const { differences } = await moving.defaultCutover(78, "--check");
     const statements = differences.map(({ reason }) => reason.split(": ")[1]);
     assertEquals(statements, [
       "GRANT boss TO mover;",
@@ -240,7 +246,7 @@ testOrSkip(postgresMissing, "a short downtime", async (t) => {
     // A member of a superuser may still not end its sessions.
     await moving.sourceAdmin.unsafe(`grant postgres to mover;
       alter role mover in database rights set work_mem = '5MB'`);
-    const { warnings } = await moving.cutover(0, "--freeze", "--no-owner");
+    const { warnings } = await moving.defaultCutover(0, "--no-owner");
     await server.superuser`revoke postgres from mover`;
     assertStringIncludes(warnings.join(), "sessions of the superuser postgres");
     assertStringIncludes(

@@ -29,7 +29,9 @@ async function interrupt(
   kills: boolean,
 ): Promise<void> {
   await using client = await VerifyClient.connect(router.url);
-  for await (const { activity } of client.cutover({ pipelineId: id })) {
+  for await (
+    const { activity } of client.cutover({ pipelineId: id, freeze: false })
+  ) {
     if (!step.test(activity)) continue;
     return kills ? await router.restart() : undefined;
   }
@@ -92,8 +94,8 @@ if (Deno.args.includes("long")) {
       create table orders (id serial primary key); create table history (note text);
       create table items (id serial primary key, "order" int references orders)`);
       await moving.mirror();
-      const flags = ["--verify", "before", "--freeze"];
-      await moving.cutover(0, "--prepare", ...flags);
+      const flags = ["--verify", "before"];
+      await moving.defaultCutover(0, "--prepare", ...flags);
       const write = () =>
         server.restore("insert into orders default values", moving.sourceUrl);
       const requireFrozen = () =>
@@ -126,7 +128,7 @@ if (Deno.args.includes("long")) {
         await killAt(step, "router");
         await requireFrozen();
       }
-      await moving.cutover(0, ...flags);
+      await moving.defaultCutover(0, ...flags);
       await requireFrozen();
       assertEquals(await moving.hasSlot(), false);
       await moving.assertEqualDumps();

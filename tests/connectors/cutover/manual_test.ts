@@ -1,5 +1,5 @@
 /** Runs the page "Move an application" on the mirror of the manual, with users who are no superusers. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import postgres from "postgres";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { HostedRouter } from "../../fixtures/routers/hosted_router.ts";
@@ -68,13 +68,14 @@ testOrSkip(postgresMissing, "the manual's cutover", async () => {
     "alter table orders add state text not null default 'new'",
   );
   assertStringIncludes((await run(check, 1)).stdout, "SET DEFAULT 'new'");
-  // An operator can stop the writes in this way.
-  await source.unsafe(
-    "alter database shop set default_transaction_read_only = on",
-  );
   const { stdout, stderr } = await run(cutover);
   assertStringIncludes(stderr, "the application can start at the target now");
   assertStringIncludes(stdout, "is cut over");
+  await assertRejects(
+    () => appAt("shop")`insert into history values ('forgotten job')`,
+    Error,
+    "read-only transaction",
+  );
   assertEquals((await run(remove)).stderr, "");
 
   const [row] = await target`

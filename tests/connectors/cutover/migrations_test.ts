@@ -78,7 +78,7 @@ if (Deno.args.includes("long")) {
       await moving
         .target`create table drafts (id int primary key check (id > 1))`;
       await moving.mirror();
-      const { stderr } = await router.ctl("cutover", "shop");
+      const { stderr } = await router.ctl("cutover", "shop", "--no-freeze");
       assertStringIncludes(stderr, "table public.drafts waits for a fix");
       await moving.source`drop table drafts`;
       await moving.cutover(0);
@@ -97,7 +97,11 @@ if (Deno.args.includes("long")) {
       await moving.mirror({ old_partitions: "keep" });
       await moving.cutover(0, "--prepare");
       await moving.source.unsafe("drop table old; insert into logs values (2)");
-      const { stdout, stderr } = await router.ctl("cutover", "shop");
+      const { stdout, stderr } = await router.ctl(
+        "cutover",
+        "shop",
+        "--no-freeze",
+      );
       assertStringIncludes(
         stdout + stderr,
         "Set old_partitions: remove, and run conveyor recopy",

@@ -1,6 +1,6 @@
 /**
  * Goal: a move from MySQL or MariaDB loses no confirmed write, with three routers and both databases 20 ms away.
- * Method: the application writes until `--freeze` refuses it. Each router is killed once after `--prepare`.
+ * Method: the application writes until the freeze refuses it. Each router is killed once after `--prepare`.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Connection } from "../../../lib/builtin/mysql/connection.ts";
@@ -31,7 +31,7 @@ async function shop(application: Connection): Promise<[number, string]> {
 for (const flavor of flavors) {
   testOrSkip(
     mysqlMissing(flavor) ?? postgresMissing,
-    `three routers move a distant ${flavor} with --freeze`,
+    `three routers move a distant ${flavor} with a freeze`,
     async () => {
       await using from = await MySqlServer.start({ flavor, roundTripMs });
       await using server = await PostgresServer.start({
@@ -62,8 +62,8 @@ for (const flavor of flavors) {
       await moving.mirror({}, { foreign_keys: "at_switch" });
       await moving.cutover(0, "--prepare", "--verify", "before");
       for (const node of cluster.nodes) await cluster.restart([node], options);
-      await moving.cutover(0, "--check", "--freeze", "--verify", "before");
-      await moving.cutover(0, "--freeze", "--verify", "before");
+      await moving.defaultCutover(0, "--check", "--verify", "before");
+      await moving.defaultCutover(0, "--verify", "before");
 
       const [orders, refusal] = await shopping;
       assertMatch(refusal, /read only|frozen|Deadlock/);

@@ -1,5 +1,5 @@
 /**
- * Goal: a switch from MySQL or MariaDB with `--freeze` loses no write, wherever it ends. Method: the router is
+ * Goal: a switch from MySQL or MariaDB with a freeze loses no write, wherever it ends. Method: the router is
  * killed at one step after the other. Each time the source is opened with the printed statement, and written.
  * Nobody is a superuser. It runs only with `-- long`.
  */
@@ -19,7 +19,7 @@ async function killAt(router: HostedRouter, step: RegExp): Promise<string> {
   await using client = await VerifyClient.connect(router.url);
   let undo = "";
   for await (
-    const news of client.cutover({ pipelineId: "shop", freeze: true })
+    const news of client.cutover({ pipelineId: "shop" })
   ) {
     undo ||= /To open it, run there: (.*)/s.exec(news.warning)?.[1] ?? "";
     if (step.test(news.activity)) {
@@ -31,7 +31,7 @@ async function killAt(router: HostedRouter, step: RegExp): Promise<string> {
 
 async function grantFreeze(moving: MySqlMoving): Promise<void> {
   const obstacle = async () =>
-    (await moving.cutover(78, "--prepare", "--freeze")).differences[0]!.reason;
+    (await moving.defaultCutover(78, "--prepare")).differences[0]!.reason;
   if (moving.from.flavor === "mariadb") {
     assertStringIncludes(
       await obstacle(),
@@ -97,7 +97,7 @@ for (const flavor of Deno.args.includes("long") ? flavors : []) {
       await t.step("a switch that fails opens the source", async () => {
         await moving.target`insert into orders values (99)`;
         assertStringIncludes(
-          (await moving.cutover(78, "--freeze")).stderr,
+          (await moving.defaultCutover(78)).stderr,
           "wrong rows",
         );
         await moving.target`delete from orders where id = 99`;
@@ -122,7 +122,7 @@ for (const flavor of Deno.args.includes("long") ? flavors : []) {
       await t.step("the last run needs no verification", async () => {
         await moving.cutover(0, "--prepare", "--verify", "before");
         await application.query("insert into orders values ()");
-        await moving.cutover(0, "--freeze", "--verify", "before");
+        await moving.defaultCutover(0, "--verify", "before");
         await assertFrozen();
         await moving.target`insert into orders default values`;
         assertEquals(

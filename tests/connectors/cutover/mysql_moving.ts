@@ -70,8 +70,16 @@ export class MySqlMoving implements AsyncDisposable {
     await this.router.apply(this.pipeline(source, target));
   }
 
-  /** Fails unless the command exits with `code`. */
-  async cutover(code: number, ...flags: string[]): Promise<Report & Ended> {
+  /** Most tests go on writing to the source, or keep their sessions there. */
+  cutover(code: number, ...flags: string[]): Promise<Report & Ended> {
+    return this.defaultCutover(code, ...flags, "--no-freeze");
+  }
+
+  /** With the defaults of the command. Fails unless it exits with `code`. */
+  async defaultCutover(
+    code: number,
+    ...flags: string[]
+  ): Promise<Report & Ended> {
     const { router, id } = this;
     const ended = await router.ctl("cutover", id, "-o", "json", ...flags);
     if (ended.code !== code) {

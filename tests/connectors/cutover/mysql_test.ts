@@ -202,7 +202,7 @@ async function liftKeys(moving: MySqlMoving): Promise<void> {
   if (moving.from.flavor === "mariadb") {
     await moving.source("set global log_bin_trust_function_creators = 1");
   }
-  const { warnings } = await moving.cutover(0, "--freeze", ...flags);
+  const { warnings } = await moving.defaultCutover(0, ...flags);
   for (
     const write of [
       "insert into kinds values (1)",

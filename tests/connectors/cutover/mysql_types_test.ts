@@ -1,6 +1,5 @@
 /** Each type of MySQL and MariaDB arrives as the manual says, or `cutover` names its column. */
 import {
-  assert,
   assertEquals,
   assertMatch,
   assertRejects,
@@ -37,6 +36,9 @@ function typesOf(moving: MySqlMoving, table: string): Promise<string[]> {
     where attrelid = '${table}'::regclass and attnum > 1 and not attisdropped order by attnum`,
   );
 }
+
+const storedZone =
+  "select setconfig::text from pg_db_role_setting join pg_database d on d.oid = setdatabase where datname = current_database()";
 
 async function verify(moving: MySqlMoving, code = 0, ...flags: string[]) {
   const ended = await moving.router.ctl("verify", moving.id, ...flags);
@@ -370,9 +372,10 @@ async function zoneIsNamed(create: Create): Promise<void> {
     "insert into posts values (1, '2026-07-01 12:00')",
   );
   await moving.mirror({}, { time_zone: "Asia/Kathmandu" });
-  const { warnings } = await moving.cutover(0, "--prepare");
-  await moving.texts(/ALTER DATABASE [^"]*/.exec(`${warnings}`)![0]);
-  assert(!`${(await moving.cutover(0)).warnings}`.includes("ALTER DATABASE"));
+  await moving.cutover(0, "--prepare");
+  assertEquals(await moving.texts(storedZone), ["{TimeZone=Asia/Kathmandu}"]);
+  await moving.cutover(0, "--check");
+  await moving.cutover(0);
 }
 
 async function wallTimeDefaults(create: Create): Promise<void> {
@@ -392,8 +395,8 @@ async function wallTimeDefaults(create: Create): Promise<void> {
       )
     }`,
   );
-  const { warnings } = await moving.cutover(0, "--prepare");
-  assertMatch(warnings.join("\n"), /SET timezone.*: walls.posts.seen$/m);
+  await moving.cutover(0, "--prepare");
+  assertEquals(await moving.texts(storedZone), ["{TimeZone=Europe/Berlin}"]);
   await moving.cutover(0);
   await moving.texts("insert into posts (id) values (2)");
   assertEquals(await moving.texts("select distinct due::text from posts"), [
@@ -470,7 +473,11 @@ async function oldTimes(create: Create): Promise<void> {
   await verify(moving);
   await moving.source("insert into a values (2, now())");
   await statusWith(moving, /ALTER TABLE `old`.`a` FORCE/);
-  const { stdout, stderr } = await moving.router.ctl("cutover", "old");
+  const { stdout, stderr } = await moving.router.ctl(
+    "cutover",
+    "old",
+    "--no-freeze",
+  );
   assertStringIncludes(stdout + stderr, "old.a");
   await mend(await statusWith(moving, /ALTER TABLE `old`.`a` FORCE/));
   await ids("a", "1,2");

@@ -61,6 +61,7 @@ testOrSkip(postgresMissing, "a proof stays true", async (t) => {
     const { stdout } = await router.ctl(
       "cutover",
       "shop",
+      "--no-freeze",
       "--check",
       ...before,
     );
@@ -123,7 +124,11 @@ testOrSkip(postgresMissing, "a proof stays true", async (t) => {
       await assertRejects(
         () =>
           Array.fromAsync(
-            client.cutover({ pipelineId: "shop", verify: "before" }),
+            client.cutover({
+              pipelineId: "shop",
+              verify: "before",
+              freeze: false,
+            }),
           ),
         Error,
         "others write to the target: public.deleted",
@@ -203,7 +208,13 @@ testOrSkip(postgresMissing, "a proof stays true", async (t) => {
       `create subscription other connection '${fed.sourceUrl}' publication other
       with (slot_name = none, create_slot = false, enabled = false)`,
     );
-    const { stderr } = await router.ctl("cutover", "fed", "--check", ...before);
+    const { stderr } = await router.ctl(
+      "cutover",
+      "fed",
+      "--no-freeze",
+      "--check",
+      ...before,
+    );
     assertMatch(stderr, /void.*subscription.*public.calm/);
     assertEquals((await prepare()).since_proof!.doubted, ["public.calm"]);
     await fed.targetAdmin`drop subscription other`;

@@ -157,8 +157,14 @@ for (const [from, to] of versions) {
         );
       }
       assertStringIncludes(
-        (await router.ctl("cutover", "shop", "--prepare", ...flags)).stdout,
-        "run: conveyor cutover shop --partial --leave-out 'table public.scratch' --leave-out 'view",
+        (await router.ctl(
+          "cutover",
+          "shop",
+          "--no-freeze",
+          "--prepare",
+          ...flags,
+        )).stdout,
+        "run: conveyor cutover shop --no-freeze --partial --leave-out 'table public.scratch' --leave-out 'view",
       );
       await moving.cutover(0, "--check", ...flags);
       assertEquals(

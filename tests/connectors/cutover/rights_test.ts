@@ -141,7 +141,9 @@ testOrSkip(postgresMissing, "an owner moves a database", async (t) => {
       await using client = await VerifyClient.connect(router.url);
       await assertRejects(
         async () => {
-          for await (const news of client.cutover({ pipelineId: "shop" })) {
+          for await (
+            const news of client.cutover({ pipelineId: "shop", freeze: false })
+          ) {
             if (!news.activity.startsWith("confirming")) continue;
             await sourceAdmin`alter role reader noreplication`;
           }

@@ -17,7 +17,12 @@ import { Moving, scriptOf } from "./moving.ts";
 /** Runs the output of `--check` with psql. */
 async function runCheck(moving: Moving): Promise<string> {
   const { id, router, server, targetUrl } = moving;
-  const { code, stdout, stderr } = await router.ctl("cutover", id, "--check");
+  const { code, stdout, stderr } = await router.ctl(
+    "cutover",
+    id,
+    "--no-freeze",
+    "--check",
+  );
   assertEquals(code, 1, stderr);
   await server.restore(stdout, targetUrl);
   return stdout;

@@ -1,5 +1,6 @@
 /** An application whose checks, indexes and views need the settings of its database. */
 import { assertEquals, assertMatch } from "@std/assert";
+import postgres from "postgres";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
 import { EmbeddedRouter } from "../../fixtures/routers/embedded_router.ts";
 import { shortenPolls } from "../../fixtures/time/short_polls.ts";
@@ -43,6 +44,11 @@ const order = (id: number) =>
   `insert into orders values (${id}, '2026-02-03 21:00', '2026-02-03', '-1 day +2 hours', array['a', null], 1 / 3.0,
     current_setting('app.tenant'), 'The Cats')`;
 
+async function withNewSession(url: string, query: string): Promise<object[]> {
+  const sql = postgres(url);
+  return [...await sql.unsafe(query).finally(() => sql.end())];
+}
+
 testOrSkip(
   postgresMissing ?? pgbouncerMissing,
   "the settings of the source",
@@ -69,9 +75,11 @@ testOrSkip(
       );
       const direct = { url: moving.targetUrl };
       await moving.mirror({}, direct);
-      const { warnings } = await moving.cutover(0, "--prepare");
-      const [, advice] = /another TimeZone: .*New_York.*(ALTER DATABASE .*?;)/
-        .exec(warnings.join())!;
+      await moving.cutover(0, "--prepare");
+      assertEquals(
+        await withNewSession(moving.targetUrl, "show timezone"),
+        [{ TimeZone: "America/New_York" }],
+      );
       assertEquals(
         (await target`select from pg_stats where tablename = 'orders_clean_idx'`)
           .length,
@@ -97,7 +105,6 @@ testOrSkip(
       assertEquals((await moving.cutover(0, "--prepare")).changes, 1);
 
       await source`refresh materialized view daily`;
-      await target.unsafe(advice!);
       assertEquals(
         (await moving.cutover(0)).warnings.filter((it) => /another/.test(it)),
         [],

@@ -96,7 +96,11 @@ testOrSkip(
     await moving.target`delete from conveyor.mirror_tables`;
     const pipeline = JSON.parse(moving.pipeline({}, lifting));
     await router.apply(JSON.stringify({ ...pipeline, id: "later" }));
-    const { code, stderr } = await router.ctl("cutover", "later");
+    const { code, stderr } = await router.ctl(
+      "cutover",
+      "later",
+      "--no-freeze",
+    );
     assertEquals(code, 0, stderr);
     assertEquals(await keysAt(moving.target), all);
   },

@@ -21,7 +21,13 @@ import { behaviourWarnings, listings } from "./behaviour.ts";
 import { brokenRows } from "./broken_rows.ts";
 import { withTypes } from "./column_types.ts";
 import { readZones } from "./zones.ts";
-import { typeObstacles, typeWarnings, type Zones } from "./type_notes.ts";
+import {
+  typeObstacles,
+  typeWarnings,
+  zoneObstacles,
+  type Zones,
+  zoneSteps,
+} from "./type_notes.ts";
 import { isRefusal } from "../../../builtin/postgres/mirror/alteration.ts";
 import type { Definition } from "../../../builtin/mysql/shown_table.ts";
 import { planSchema, type SchemaPlan } from "./plan.ts";
@@ -112,12 +118,18 @@ export class SchemaComparer {
     });
     this.#pairs = [...tables.values()];
     const { back, left } = this.returnOf(lifted);
+    const zones = this.#zones ?? await readZones(source, target);
+    const settings = zoneSteps(this.#pairs, zones, leaveOut);
+    // The step changes the zone of the target.
+    this.#zones = settings.length > 0 ? undefined : zones;
+    const hasZone = options.time_zone !== undefined;
     return {
       ...plan,
-      steps: [...plan.steps, ...back],
+      steps: [...settings, ...plan.steps, ...back],
       lateObstacles: [
         ...plan.lateObstacles,
         ...options.bytes_as_text ? [] : typeObstacles(this.#pairs, leaveOut),
+        ...hasZone ? [] : zoneObstacles(this.#pairs, zones),
       ],
       warnings: [
         ...plan.warnings,
@@ -125,8 +137,8 @@ export class SchemaComparer {
         ...behaviourWarnings(this.#pairs),
         ...typeWarnings(
           this.#pairs,
-          this.#zones ??= await readZones(source, target),
-          hasFlags,
+          zones,
+          { hasFlags, hasZone },
         ),
       ],
     };

@@ -26,7 +26,7 @@ export interface Program extends TableName {
   readonly table: string;
 }
 
-/** `--freeze` makes triggers in MariaDB. */
+/** The freeze makes triggers in MariaDB. */
 const programsSql = `
   select lower(table_type) as kind, table_schema as \`schema\`, table_name as name, '' as \`table\`
   from information_schema.tables where table_schema in (?) and table_type in ('VIEW', 'SEQUENCE')

@@ -1,5 +1,7 @@
 /** Names the columns that an application will not read as it did at the source. */
-import { leaveOutFlags } from "../../leave_out.ts";
+import type { Step } from "../../postgres/schema/types.ts";
+import { settingStep } from "../../postgres/steps.ts";
+import { isLeftOut, leaveOutFlags } from "../../leave_out.ts";
 import type { Obstacle } from "../../move.ts";
 import { columnHolds } from "../../../table/column_changes.ts";
 import { typeNamed, withSize } from "../../../table/postgres_types.ts";
@@ -25,7 +27,7 @@ const spatial = /^(geom|(multi)?(point|linestring|polygon))/;
 export function typeWarnings(
   tables: readonly TablePair[],
   zones: Zones,
-  hasFlags: boolean,
+  { hasFlags, hasZone }: Readonly<Record<"hasFlags" | "hasZone", boolean>>,
 ): string[] {
   const all = columnsOf(tables), [zone] = zones.mirror;
   const made = all.filter(({ table }) => !table.target.isAdopted);
@@ -33,16 +35,7 @@ export function typeWarnings(
     among.filter(test).map(({ label }) => label);
   const isBytes = (it: Column) => it.target.type === typeNames.bytes;
   const isPlain = (it: Column) => it.target.type === it.plainType;
-  const differs = (other: Zone) => other[1] !== zones.mirror[1];
-  const wallTimes = all.filter((it) => becomes(it, /^timestamp$/, "local"));
-  // The target fills these by the clock of its session.
-  const stamped = all.filter((it) =>
-    becomes(it, /^(datetime|timestamp)$/, "local") &&
-    (it.source.default === "now" || it.source.hasUpdateTime)
-  );
-  const instants = all.filter((it) =>
-    becomes(it, /^(datetime|timestamp)$/, "instant")
-  );
+  const { wallTimes, instants } = timeColumns(all);
   const flags = made.filter((it) => isFlag(it) && isPlain(it));
   const toBoolean = flags.map(({ table, target: { sql } }) =>
     `ALTER TABLE ${table.target.sql} ALTER ${sql} DROP DEFAULT, ALTER ${sql} TYPE boolean USING ${sql} <> 0;`
@@ -53,12 +46,10 @@ export function typeWarnings(
         `The mirror's "time_zone" is ${zone}, but the source's server has ${
           zones.source[0]
         }. If the application has that zone, set the option, or it will read other times in`
-      ]: names([...wallTimes, ...instants], () => differs(zones.source)),
-      [
-        `Sessions at the target have the zone ${
-          zones.target[0]
-        }. Unless the application sets its own, run there "ALTER DATABASE ${zones.database} SET timezone = '${zone}'", or it will read other times in`
-      ]: names([...instants, ...stamped], () => differs(zones.target)),
+      ]: names(
+        [...wallTimes, ...instants],
+        () => hasZone && differs(zones, zones.source),
+      ),
       [`The mirror has stored UTC in these, and not the time of ${zone}. Run "conveyor verify --repair" once`]:
         names(wallTimes, (it) => zone !== "UTC" && !it.table.target.isRecent),
       "These take shorter texts or fewer digits than at the source": names(
@@ -124,6 +115,54 @@ export function typeWarnings(
       }`,
     ],
   ];
+}
+
+/** Gives the application's sessions the mirror's zone, if a time depends on theirs. */
+export function zoneSteps(
+  tables: readonly TablePair[],
+  zones: Zones,
+  leaveOut: readonly string[],
+): Step[] {
+  const { instants, stamped } = timeColumns(columnsOf(tables));
+  const step = settingStep(zones.database, "TimeZone", zones.mirror[0]);
+  const isDue = instants.length + stamped.length > 0 &&
+    differs(zones, zones.target);
+  return isDue && !isLeftOut(leaveOut, step.key) ? [step] : [];
+}
+
+/** For a mirror without `time_zone`. Only the user knows whether the application sets a zone of its own. */
+export function zoneObstacles(
+  tables: readonly TablePair[],
+  zones: Zones,
+): Obstacle[] {
+  const { wallTimes, instants } = timeColumns(columnsOf(tables));
+  const [first] = [...wallTimes, ...instants];
+  if (!first || !differs(zones, zones.source)) return [];
+  const reason =
+    `The source's server has the zone ${
+      zones.source[0]
+    }, so the application may read other times, as in ${first.label}. ` +
+    'Give the mirror the zone of the application in "time_zone", even if it is UTC, and run "conveyor verify --repair"';
+  return [{ object: "time zone", reason }];
+}
+
+function differs({ mirror }: Zones, other: Zone): boolean {
+  return other[1] !== mirror[1];
+}
+
+function timeColumns(
+  all: readonly Column[],
+): Record<"wallTimes" | "stamped" | "instants", Column[]> {
+  const wallTimes = all.filter((it) => becomes(it, /^timestamp$/, "local"));
+  // The target fills these by the clock of its session.
+  const stamped = all.filter((it) =>
+    becomes(it, /^(datetime|timestamp)$/, "local") &&
+    (it.source.default === "now" || it.source.hasUpdateTime)
+  );
+  const instants = all.filter((it) =>
+    becomes(it, /^(datetime|timestamp)$/, "instant")
+  );
+  return { wallTimes, stamped, instants };
 }
 
 /** A column of `text` takes any value, but bytes only as hex digits. */

@@ -29,7 +29,11 @@ export async function readZones(
     target.answer(
       target.sql.unsafe(
         `select name, ${atTarget} as times, quote_ident(current_database()) as database
-        from unnest(array[$1, current_setting('TimeZone')]) name`,
+        from unnest(array[$1, coalesce((
+          select substr(entry, length('TimeZone=') + 1) from pg_db_role_setting join pg_database d on d.oid = setdatabase,
+            unnest(setconfig) as entry
+          where datname = current_database() and setrole = 0 and entry like 'TimeZone=%'
+        ), current_setting('TimeZone'))]) name`,
         [textParameter(target.sql, target.options.time_zone ?? "UTC")],
       ),
     ),
