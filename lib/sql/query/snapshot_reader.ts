@@ -32,7 +32,7 @@ import type {
 import { queryBlockBytes, queryEventBytes, queryEventRows } from "./limits.ts";
 import type { SnapshotOptions } from "./options.ts";
 import { RecordLines } from "./record_lines.ts";
-import { chosenTables, missedTables } from "./table_choice.ts";
+import { chosenTables, missedTables, refuseElsewhere } from "./table_choice.ts";
 import { checkNamedColumns, TypedResult } from "./typed_result.ts";
 
 export class SnapshotReader implements Reader {
@@ -80,6 +80,8 @@ export class SnapshotReader implements Reader {
     const wanted = wantsBlocks(this.#stage);
     const listed = await session.tables();
     const chosen = chosenTables(listed, this.#options, letters);
+    const missed = missedTables(listed, chosen, this.#options, letters);
+    if (!this.#dialect.hasDatabasesAsSchemas) refuseElsewhere(missed.elsewhere);
     const defined = this.#options.definitions
       ? await session.define(chosen)
       : [];
@@ -123,7 +125,7 @@ export class SnapshotReader implements Reader {
         { tables: loose.map(labelOf).join(", ") },
       );
     }
-    this.#reportMissed(listed, chosen);
+    this.#reportMissed(missed.views, chosen);
     if (tables.length === 1) await types?.announce(tables[0]!.type);
     await memory?.save(snapshotName, JSON.stringify(tables));
     return tables;
@@ -140,26 +142,14 @@ export class SnapshotReader implements Reader {
   }
 
   #reportMissed(
-    listed: readonly ListedTable[],
+    views: readonly ListedTable[],
     chosen: readonly ChosenTable[],
   ): void {
-    const { letters, hasDatabasesAsSchemas } = this.#dialect;
-    const { views, elsewhere } = missedTables(
-      listed,
-      chosen,
-      this.#options,
-      letters,
-    );
     const warn = (text: string, field: string, names: readonly string[]) => {
       if (names.length === 0) return;
       const list = [...new Set(names)].join(", ");
       this.#stage.log.warn(text, { [field]: list }, leftOut);
     };
-    warn(
-      "Tables of other schemas are left out. To copy them, put their schema before the *",
-      "schemas",
-      hasDatabasesAsSchemas ? [] : elsewhere.map(({ schema }) => schema),
-    );
     warn(
       "Views are left out. To copy the rows of one, name it",
       "views",

@@ -1,6 +1,7 @@
 /** Finds the tables that `snapshot` and `exclude` stand for. */
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { nearest } from "../../base/nearest.ts";
+import { optionText } from "../../base/option_words.ts";
 import type { TableName } from "../../connector/contract.ts";
 import {
   hasParts,
@@ -84,6 +85,26 @@ export function missedTables(
   return { views: of("view", true), elsewhere: of("table", false) };
 }
 
+/** A pattern without a schema can mean these tables or not. */
+export function refuseElsewhere(tables: readonly ListedTable[]): void {
+  if (tables.length === 0) return;
+  const patterns = [
+    ...new Set(tables.map(({ schema }) => `${patternOf(schema)}.*`)),
+  ];
+  throw refusal(
+    `A pattern without a schema also matches tables of other schemas, such as ${
+      labelOf(tables[0]!)
+    }. ` +
+      `To copy them, name the schemas, as in '*.*'. To leave them out, set ${
+        optionText("source", "exclude", patterns)
+      }`,
+  );
+}
+
+function patternOf(name: string): string {
+  return /^[a-z\d_]+$/.test(name) ? name : `"${name}"`;
+}
+
 function matching(
   tables: readonly ListedTable[],
   pattern: string,
@@ -117,7 +138,7 @@ function referredFirst(tables: readonly ChosenTable[]): ChosenTable[] {
 
 function noMatch(pattern: string, listed: readonly ListedTable[]): Error {
   const names = listed.map(({ schema, name }) =>
-    [schema, name].map((it) => /^[a-z\d_]+$/.test(it) ? it : `"${it}"`)
+    [schema, name].map(patternOf)
       .join(".")
   );
   const plain = (name: string) => name.replaceAll('"', "").toLowerCase();

@@ -262,8 +262,8 @@ const situations: Record<string, Situation> = {
     ], [2, 1]);
     await server.sql`create table public.cities_seen (n int)`;
     assertMatch(
-      await copy(folder, from(["cit*"]), into(server, "j")),
-      /other schemas.*geo/,
+      await copy(folder, from(["cit*"]), into(server, "j"), 78),
+      /other schemas, such as .*geo.cities/,
     );
     await copy(folder, from(["geo.cities"]), into(server, "j"));
     assertEquals(await server.count("j.cities"), 3);
