@@ -13,7 +13,7 @@ import {
 import { Faults } from "../records/pipeline/faults.ts";
 import { reachable, reversed } from "../records/pipeline/graph.ts";
 import { targetsOf } from "../records/pipeline/route.ts";
-import type { CompiledStage } from "../records/pipeline/types.ts";
+import type { CompiledStage, StageRoutes } from "../records/pipeline/types.ts";
 import { stagesBehind } from "./edge_checks.ts";
 import type { Plan } from "./plan.ts";
 import type { PlannedStage } from "./reading.ts";
@@ -81,6 +81,27 @@ export function isDirect(path: MirrorPath["path"]): boolean {
 export function needsWholeRows(plan: Plan, sourceId: string): boolean {
   return pathsOf(plan).some(({ path }) =>
     path.at(-1)!.id === sourceId && !isDirect(path)
+  );
+}
+
+/** True if a function, a service or a condition can look at the payloads of this source. Connectors know `unchanged`. */
+export function readsPayloads(plan: Plan, sourceId: string): boolean {
+  const own = [sourceId, sourceId + writerSuffix, sourceId + readerSuffix];
+  return stagesBehind(plan, own).some(({ id, index, config }) => {
+    const stage = plan.pipeline?.stages[index];
+    return !config.connector && !own.includes(id) ||
+      stage?.kind === "lookup" || stage && hasPayloadCondition(stage.routes);
+  });
+}
+
+function hasPayloadCondition(routes: StageRoutes): boolean {
+  const branches = routes.kind === "edges"
+    ? routes.edges
+    : routes.kind === "rules"
+    ? routes.rules
+    : [];
+  return branches.some(({ condition: { reads } }) =>
+    reads.has("json") || reads.has("payload")
   );
 }
 

@@ -2,11 +2,11 @@
 import { Code, ConveyorError, quote } from "../base/errors.ts";
 import { optionText } from "../base/option_words.ts";
 import type { BatchView } from "../data/batch_view.ts";
-import { notJson } from "../data/field.ts";
+import { notJson, payloadJson } from "../data/field.ts";
 import { scanJson } from "../data/json_scan.ts";
 import { folderFieldRefusal } from "../connector/sink/folder_fields.ts";
 import { unknownFieldRefusal } from "../connector/sink/unknown_fields.ts";
-import { removalRefusal } from "../connector/sink/removals.ts";
+import { requireShown, reshapedRemoval } from "../connector/sink/removals.ts";
 import { createdColumnsMax } from "./limits.ts";
 import type { TableOptions } from "./options.ts";
 import type { Column, Table } from "./table.ts";
@@ -114,15 +114,20 @@ export function textRefusal({ name, type }: Column): Error {
   );
 }
 
-/** For a record that has only its key. A function may have taken that from the old row of a delete. */
-export function bareKeyRefusal(
+/** Throws for a delete that a function has reshaped, unless its row would show that it is one. */
+export function refuseReshaped(
   batch: BatchView,
   i: number,
-  table: Table,
-): Error | undefined {
-  const isDelete = batch.recordType(i).endsWith(".delete") &&
-    ["postgres.lsn", "mysql.gtid"].some((name) => name in batch.metadata(i));
-  return isDelete ? removalRefusal("delete", table.name) : undefined;
+  { name, columns, unknownFields }: Table,
+): void {
+  const removal = reshapedRemoval(batch, i);
+  if (!removal) return;
+  const payload = () => Object(payloadJson(batch, i));
+  const written = columns.map(({ name, field }) =>
+    field ? field(batch, i) : payload()[name]
+  );
+  if (unknownFields === "add") written.push(payload());
+  requireShown(removal, written, name);
 }
 
 function refusal(message: string): Error {

@@ -21,10 +21,10 @@ import { bytesDoubt, documentDoubt } from "./doubts.ts";
 import { jsonNullsName } from "./json_nulls.ts";
 import { type Member, payloadOf, placeStrays } from "./members.ts";
 import {
-  bareKeyRefusal,
   emptyRefusal,
   fieldRefusal,
   keyRefusal,
+  refuseReshaped,
   versionRefusal,
 } from "./row_refusals.ts";
 import {
@@ -128,11 +128,12 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     const ofFields = this.#unknown.length > 0
       ? this.#fieldsRefusal(i)
       : undefined;
+    refuseReshaped(batch, i, table);
     const refusal = ofFields ??
       (cells.count === count
         ? emptyRefusal(table)
         : table.onConflict === "update"
-        ? this.#updateRefusal(i, cells.count - count)
+        ? this.#updateRefusal(i)
         : undefined);
     const after = this.#after;
     if (
@@ -152,7 +153,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
     (this.cells.deletes ??= new Set()).add(i);
   }
 
-  #updateRefusal(i: number, values: number): Error | undefined {
+  #updateRefusal(i: number): Error | undefined {
     const { keyColumns, keyMatchesNulls, versionColumn } = this.table;
     for (let k = 0; k < keyColumns.length; k++) {
       const column = keyColumns[k]!;
@@ -163,11 +164,7 @@ export class Rows<C extends StoredColumn = StoredColumn> {
       const isNull = first === char.n || first === 0 && !column.hasDefault;
       if (isNull ? !keyMatchesNulls : first === 0) return keyRefusal(column);
     }
-    if (!versionColumn) {
-      return values > keyColumns.length
-        ? undefined
-        : bareKeyRefusal(this.#batch, i, this.table);
-    }
+    if (!versionColumn) return undefined;
     const first = this.cells.firstByte(versionColumn, i);
     // An empty cell is the lowest version, as it is in a column of text.
     const takesNull = versionColumn.chosen && this.#batch.hasCells(i);

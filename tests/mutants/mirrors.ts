@@ -38,7 +38,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror gives a function no omitted value",
   job: "connectors/mirror/omitted_values",
   edits: [{
-    file: "lib/builtin/postgres/backfill/omitted_values.ts",
+    file: "lib/builtin/postgres/changes/omitted_values.ts",
     from: "i, payloads.get(i))",
     to: "i)",
   }],
@@ -54,7 +54,7 @@ export const mirrorMutants: readonly Mutant[] = [{
   name: "mirror forgets a row whose omitted value it cannot read",
   job: "connectors/mirror/omitted_values",
   edits: [{
-    file: "lib/builtin/postgres/backfill/omitted_values.ts",
+    file: "lib/builtin/postgres/backfill/mirror_values.ts",
     from: "table.id, keys)",
     to: "table.id, [])",
   }],
@@ -373,5 +373,69 @@ export const mirrorMutants: readonly Mutant[] = [{
     file: "lib/cutover/postgres/target_switch.ts",
     from: 'setval(name, value, "isCalled")',
     to: "setval(name, value, false)",
+  }],
+}, {
+  name: "mirror keeps the row of a dropped update",
+  job: "update/steps/mirrors",
+  edits: [{
+    file: "lib/records/flow/calls/dropped_changes.ts",
+    from: "if (!change) return false;",
+    to: "if (!known) return false;",
+  }],
+}, {
+  name: "mirror writes the old row of a dropped delete",
+  job: "update/steps/mirrors",
+  edits: [{
+    file: "lib/records/flow/calls/dropped_changes.ts",
+    from: 'change!.op === "delete"',
+    to: "false",
+  }],
+}, {
+  name: "a reshaped delete overwrites its row",
+  job: "update/steps/mirrors",
+  edits: [{
+    file: "lib/sql/rows.ts",
+    from: "refuseReshaped(batch, i, table);",
+    to: "",
+  }],
+}, {
+  name: "a delete loses its type in a function",
+  job: "update/steps/mirrors",
+  edits: [{
+    file: "lib/records/flow/calls/kept_removals.ts",
+    from: 'type !== "" && !lacksEntry',
+    to: "!lacksEntry",
+  }],
+}, {
+  name: "a function without a mirror gets no omitted value",
+  job: "update/steps/mirrors",
+  edits: [{
+    file: "lib/builtin/postgres/source.ts",
+    from: "stream.changes.rows = values;",
+    to: "",
+  }],
+}, {
+  name: "a pattern for tables leaves out other schemas",
+  job: "update/steps/mirrors",
+  edits: [{
+    file: "lib/sql/query/table_choice.ts",
+    from: "if (tables.length === 0) return;",
+    to: "return;",
+  }],
+}, {
+  name: "cutover leaves the source open by default",
+  job: "connectors/cutover/manual",
+  edits: [{
+    file: "lib/command/mirrors/cutover.ts",
+    from: '!flags.isSet("no-freeze")',
+    to: "false",
+  }],
+}, {
+  name: "cutover leaves the target in another time zone",
+  job: "connectors/cutover/settings",
+  edits: [{
+    file: "lib/cutover/postgres/move.ts",
+    from: "...this.#application!.steps,",
+    to: "",
   }],
 }];

@@ -9,6 +9,8 @@ import {
   deleteRefusal,
   hidesDeletes,
   refuseTombstone,
+  requireShown,
+  reshapedRemoval,
 } from "../../connector/sink/removals.ts";
 import type { Encode } from "../../connector/sink/write_encoded.ts";
 import type { ClickHouseOptions } from "./definition.ts";
@@ -18,6 +20,24 @@ import type { Column } from "./table.ts";
 import type { Dialect } from "./value_checks.ts";
 
 export function rowEncoder(
+  options: ClickHouseOptions,
+  tableColumns: readonly Column[],
+  dialect: Dialect,
+  doubts: Doubts,
+): Encode {
+  const encode = plainEncoder(options, tableColumns, dialect, doubts);
+  const fields = [...options.columns?.values() ?? [payloadJson]];
+  return (batch, i, out) => {
+    const removal = reshapedRemoval(batch, i);
+    if (removal) {
+      const written = fields.map((field) => field(batch, i));
+      requireShown(removal, written, options.table);
+    }
+    return encode(batch, i, out);
+  };
+}
+
+function plainEncoder(
   options: ClickHouseOptions,
   tableColumns: readonly Column[],
   dialect: Dialect,

@@ -143,7 +143,9 @@ export const postgresPeekTimeoutMs = 4_000;
 
 /** Keys of one query for the values that updates have omitted. More go into the next. */
 export const postgresOmittedKeysMax = 1_000;
-/** Changes wait this long for such values. Then they pass without them, and their rows are copied later. */
+/** The same without `existing_rows`, when each key has a statement of its own in a union. */
+export const postgresOmittedUnionMax = 100;
+/** Changes wait this long for such values. With `existing_rows`, they then pass, and their rows are copied later. */
 export const postgresOmittedWaitMs = 10_000;
 /** The connection for such values closes after this time without a query. */
 export const postgresOmittedIdleMs = 30_000;

@@ -84,6 +84,7 @@ import {
   replication,
   replicationDefaults,
 } from "./changes/settings.ts";
+import { StreamValues } from "./changes/stream_values.ts";
 import { WalStream } from "./wire/wal_stream.ts";
 import { unreadChanges } from "./changes/unread.ts";
 
@@ -271,11 +272,31 @@ class SlotReader implements Reader {
   }
 
   async *#events(
+    stream: Stream,
+    prepared: Prepared,
+  ): AsyncGenerator<ReadEvent> {
+    const values = new StreamValues(
+      this.#options,
+      this.#stage,
+      prepared.checksText ? "SQL_ASCII" : "UTF8",
+      stream.start.signal,
+    );
+    stream.changes.rows = values;
+    try {
+      yield* this.#passes(stream, prepared, values);
+    } finally {
+      await values.close();
+    }
+  }
+
+  async *#passes(
     { wal, changes, gaps, start: { signal, until } }: Stream,
     { slotStart, endLsn, checksText }: Prepared,
+    values: StreamValues,
   ): AsyncGenerator<ReadEvent> {
     for (let progressDueMs = 0, count = 0; !signal.aborted;) {
       await wal.ready(count);
+      await values.check();
       const hasRead = wal.read(changes.add);
       while (gaps.length > 0) yield gaps.shift()!;
       if (!hasRead) continue;
@@ -286,7 +307,7 @@ class SlotReader implements Reader {
       const records = changes.take();
       count = records?.batch.count ?? 0;
       if (records && checksText) this.#checkText(records);
-      if (records) yield records;
+      if (records) yield* values.completed(records);
       if (until && changes.hasPassed(endLsn)) {
         yield changes.progress(slotStart);
         return yield* wal.finish();

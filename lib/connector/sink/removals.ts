@@ -2,7 +2,13 @@
 import { Code, ConveyorError } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
 import { fieldNamed, type RecordField } from "../../data/field.ts";
+import { scanJson } from "../../data/json_scan.ts";
 import { readJson } from "../../data/json_reader.ts";
+import {
+  changeStreamEntries,
+  type Removal,
+  removalOfType,
+} from "../../data/removal_marks.ts";
 import { isTombstone, requireValue } from "../../data/tombstone.ts";
 
 type Fields = readonly (RecordField | undefined)[];
@@ -42,6 +48,38 @@ export function removalOf(payload: unknown): string | undefined {
   return after ? undefined : removals.get(op);
 }
 
+/** Undefined unless record `i` is a removal in a database whose payload a function has given another shape. */
+export function reshapedRemoval(
+  batch: BatchView,
+  i: number,
+): Removal | undefined {
+  const removal = removalOfType(batch.recordType(i));
+  if (!removal) return undefined;
+  const metadata = batch.metadata(i);
+  if (!changeStreamEntries.some((name) => name in metadata)) return undefined;
+  const { starts, ends } = batch.payloads;
+  const flags = scanJson(batch.view, starts[i]!, ends[i]!);
+  const payload = flags && readJson(batch, starts[i]!, ends[i]!, Number);
+  return removalOf(payload) && "before" in Object(payload)
+    ? undefined
+    : removal;
+}
+
+/** Throws unless one of the `written` values names the operation, as in a table that keeps a history. */
+export function requireShown(
+  removal: Removal,
+  written: readonly unknown[],
+  table: string,
+): void {
+  const operation = new RegExp(`[."]${removal}\\\\?"`, "i");
+  if (operation.test(JSON.stringify(written))) return;
+  throw new ConveyorError(
+    Code.InvalidArgument,
+    `The record is a ${removal}, and the sink would write it into ${table} like any other. ` +
+      "Let the function drop it. To mark the row instead, let the function return another recordType",
+  );
+}
+
 /** Throws for a tombstone of Kafka, unless the fields show it: by its metadata, or by its key with an empty text. */
 export function refuseTombstone(
   batch: BatchView,
@@ -58,10 +96,10 @@ export function refuseTombstone(
   if (!isShown) requireValue(batch, i);
 }
 
-export function removalRefusal(removal: string, table: string): Error {
+function removalRefusal(removal: string, table: string): Error {
   return new ConveyorError(
     Code.InvalidArgument,
     `The record is a ${removal}, and the sink does not delete rows of ${table}. ` +
-      "Delete them there, or let a function turn the record into an update that marks the row",
+      "Delete them there, or let a function turn the record into an update that marks the row, with another recordType",
   );
 }

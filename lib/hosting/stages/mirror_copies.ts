@@ -16,6 +16,7 @@ import {
   mirrorStages,
   needsWholeRows,
   pathsOf,
+  readsPayloads,
   sinksBehind,
 } from "../../plan/mirror_paths.ts";
 import type { Plan } from "../../plan/plan.ts";
@@ -87,7 +88,8 @@ export function storedSinksBehind(
     takeBlocks,
     writeText: feedsOnlyText(plan, stageId),
     replaceRows,
-    needWholeRows: needsWholeRows(plan, stageId),
+    needWholeRows: needsWholeRows(plan, stageId) ||
+      readsPayloads(plan, stageId),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Finds the page, the group and the inputs of each record, and refuses the records that cannot be counted. */
+import { changeStreamEntries } from "../../data/removal_marks.ts";
 import { hash } from "node:crypto";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { BatchView } from "../../data/batch_view.ts";
@@ -88,7 +89,7 @@ export class EventReader {
     const part = isEnvelope ? opField.part : "type";
     if (this.#definition.by.some(({ field }) => field.part === part)) return;
     const metadata = batch.metadata(i);
-    if (isEnvelope || "postgres.lsn" in metadata || "mysql.gtid" in metadata) {
+    if (isEnvelope || changeStreamEntries.some((name) => name in metadata)) {
       throw changeRefusal(
         `the change ${quote(op)} of a row`,
         `Let a function drop such changes, or use a mirror with a view. To count the changes themselves, add ${part} to "by"`,

@@ -365,7 +365,7 @@ async function bytesBecomeTexts(create: Create): Promise<void> {
   await statusWith(moving, /cannot keep the value .*xff/);
 }
 
-async function zoneIsNamed(create: Create): Promise<void> {
+async function zoneIsSet(create: Create): Promise<void> {
   await using moving = await create("zoned");
   await moving.source(
     "create table posts (id int primary key, at datetime)",
@@ -500,7 +500,7 @@ for (const flavor of flavors) {
         "a bit is a boolean, or is named": flagsWork,
         "columns of the application that differ are named": ownColumnsAreNamed,
         "the advice for UUIDs and durations works": adviceWorks,
-        "another zone of the target is named": zoneIsNamed,
+        "the target gets the mirror's zone": zoneIsSet,
         "a default of a time without a zone is not shifted": wallTimeDefaults,
         "both ends of a foreign key can be compared": keysKeepTheirEnds,
         "bytes become the texts of the application": bytesBecomeTexts,

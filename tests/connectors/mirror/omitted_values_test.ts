@@ -172,19 +172,12 @@ testOrSkip(missing, "a function gets omitted values", async (t) => {
     await arrival();
   });
 
-  await step("beside another sink, after the advised statement", async () => {
+  await step("beside another sink", async () => {
     const log = { url: moving.targetUrl, table: "log", create: true };
     await apply([{ id: "log", connector: { postgres: log } }], [
       computing,
       "read -> log",
     ]);
-    const warning = () => warnings().find((it) => it.includes("is no mirror"));
-    await until(async () => {
-      await source`update posts set views = views + 1 where id = 1`;
-      return warning() !== undefined;
-    });
-    const [advice] = /alter table .* identity full/.exec(warning()!)!;
-    await source.unsafe(advice.replaceAll("\\", ""));
     await source`update posts set views = 0 where id = 1`;
     await arrival();
   });

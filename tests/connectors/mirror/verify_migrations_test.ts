@@ -86,7 +86,7 @@ testOrSkip(postgresMissing, "verify after migrations", async (t) => {
   );
 
   await t.step(
-    "the log tells how to remove the row of a dropped update",
+    "a dropped update removes its row",
     async () => {
       const first = () =>
         file.values("select min(id) from public_orders").join();
@@ -96,13 +96,6 @@ testOrSkip(postgresMissing, "verify after migrations", async (t) => {
       });
       await mirror.assertSound();
       await sql`update orders set login = 'gone' where id = 1`;
-      await until(() =>
-        router.process.lines.some((line) =>
-          /Update was dropped.*conveyor recopy shop.*public.orders/.test(line)
-        )
-      );
-      assertEquals(first(), "1");
-      await router.ctl("recopy", "shop");
       await until(() => first() === "2");
     },
   );

@@ -132,7 +132,7 @@ function hasLineEnd(view: DataView, at: number): boolean {
 export function writeJsonNulls(
   payload: ByteWriter,
   view: DataView,
-  { json }: DescribedTable,
+  { json }: Pick<DescribedTable, "json">,
   row: Tuple,
 ): void {
   let count = 0;

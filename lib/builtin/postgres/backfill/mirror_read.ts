@@ -41,7 +41,8 @@ import { ChunkReader } from "./chunk_reader.ts";
 import { PostgresCopier, type PostgresForms } from "./copier.ts";
 import { type CopyState, rulesOf, stateOf } from "./copy_state.ts";
 import type { DescribedTable } from "./described_table.ts";
-import { OmittedValues } from "./omitted_values.ts";
+import { MirrorValues } from "./mirror_values.ts";
+import { OmittedValues } from "../changes/omitted_values.ts";
 import { StreamTables } from "./stream_tables.ts";
 import { hasLostPartition } from "./table_marks.ts";
 
@@ -64,7 +65,7 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
   readonly #catalog: Catalog;
   readonly #announcer: Announcer;
   readonly #reader: ChunkReader;
-  readonly #omitted: OmittedValues;
+  readonly #omitted: OmittedValues<DescribedTable>;
   #stream!: Stream;
   /** The changes of the last `pass`. */
   #count = 0;
@@ -92,12 +93,16 @@ export class PostgresRead extends MirrorRead<PostgresForms> {
     });
     const parts = { sql, catalog, reader, slot, stage };
     const copier = this.copier = new PostgresCopier(parts, state);
-    const omitted = this.#omitted = new OmittedValues({
+    const finder = new MirrorValues({
       ...parts,
       copier,
-      signal: start.signal,
       inTime: (work) => this.inTime(work),
     });
+    const omitted = this.#omitted = new OmittedValues(
+      finder,
+      stage,
+      start.signal,
+    );
     this.observer = new StreamTables(copier, catalog, this.marks, omitted);
     this.#announcer = new Announcer(catalog, this.records);
     this.reporter = new CopyReporter({

@@ -18,7 +18,7 @@ import {
 } from "./described_table.ts";
 import { columnSum } from "./layouts.ts";
 import { readMessage } from "./messages.ts";
-import type { OmittedValues } from "./omitted_values.ts";
+import type { OmittedValues } from "../changes/omitted_values.ts";
 import { readingOf } from "./relation_reading.ts";
 import { nameSum } from "./table_marks.ts";
 
@@ -30,7 +30,7 @@ export class StreamTables implements ChangeObserver {
   readonly #copier: PostgresCopier;
   readonly #catalog: Catalog;
   readonly #marks: ChangeMarks<PostgresForms>;
-  readonly #omitted: OmittedValues;
+  readonly #omitted: OmittedValues<DescribedTable>;
   /** For each table, the description for which the catalog was last read. */
   readonly #learned = new Map<number, string>();
   readonly #relations = new Map<number, Relation>();
@@ -47,7 +47,7 @@ export class StreamTables implements ChangeObserver {
     copier: PostgresCopier,
     catalog: Catalog,
     marks: ChangeMarks<PostgresForms>,
-    omitted: OmittedValues,
+    omitted: OmittedValues<DescribedTable>,
   ) {
     this.#omitted = omitted;
     this.#marks = marks;

@@ -94,7 +94,19 @@ export interface ChangeObserver {
   finish(batch: BatchBuilder, view: DataView, after?: Tuple): void;
 }
 
+/** Sees the open record of each insert and update, if the source copies no rows. */
+export interface RowObserver {
+  note(
+    batch: BatchBuilder,
+    view: DataView,
+    relation: Relation,
+    after: Tuple,
+    xid: number,
+  ): void;
+}
+
 export class ChangeRecords {
+  rows: RowObserver | undefined;
   /** Without an observer, the tables that the server has described. The reader removes them. */
   readonly newTables: Relation[] = [];
   readonly #observer: ChangeObserver | undefined;
@@ -116,6 +128,7 @@ export class ChangeRecords {
   readonly #position = firstPosition();
   #seconds = 0;
   #nanos = 0;
+  #xid = 0;
   #inTransaction = false;
   #batch: BatchBuilder | undefined;
   /** The position of each record in the batch. */
@@ -231,6 +244,7 @@ export class ChangeRecords {
           view.getUint32(at + 12) + epochMicros;
         this.#seconds = Math.floor(micros / 1e6);
         this.#nanos = (micros - this.#seconds * 1e6) * 1_000;
+        this.#xid = view.getUint32(at + 16);
         this.#inTransaction = true;
         this.#observer?.begin(view, at);
         return moveBetween(this.#position, view, at);
@@ -345,6 +359,7 @@ export class ChangeRecords {
     const value = append(fields, lsnName).open(0x12);
     writeCommitLsn(fields, position).close(value).close(entry);
     observer?.finish(batch, view, after);
+    if (after) this.rows?.note(batch, view, relation, after, this.#xid);
     batch.eventTime(this.#seconds, this.#nanos);
     batch.end();
   }

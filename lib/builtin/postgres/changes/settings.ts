@@ -2,7 +2,7 @@
 import { postgresSenderTimeoutMs } from "../limits.ts";
 
 /** The text of values must not depend on the settings of the server. */
-const valueText = {
+export const valueText = {
   DateStyle: "ISO",
   IntervalStyle: "iso_8601",
   TimeZone: "UTC",

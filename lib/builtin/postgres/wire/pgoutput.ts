@@ -129,6 +129,16 @@ export function readTuple(view: DataView, start: number, tuple: Tuple): number {
   return at;
 }
 
+export function lacksValues(
+  { columns }: Pick<Relation, "columns">,
+  row: Tuple,
+): boolean {
+  for (let i = 0; i < columns.length; i++) {
+    if (row[columns[i]!.index] === notSent) return true;
+  }
+  return false;
+}
+
 /** True if one of the columns has a value in both rows, and the values differ. */
 export function hasChanged(
   view: DataView,

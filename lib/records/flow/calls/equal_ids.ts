@@ -3,7 +3,10 @@
  * Plans calls so that their results can be told apart. If records of a batch have equal ids, each record gets a tag in
  * its id. If the service does not repeat tags, a call ends before the second record with an id.
  */
-import type { RecordJoin } from "../../../../proto/record_join.ts";
+import type {
+  RecordJoin,
+  RecordRanges,
+} from "../../../../proto/record_join.ts";
 import { RecordRewriter } from "../../../data/record_rewriter.ts";
 import { hashOfNames } from "../lineage.ts";
 import { firstPositions, type LaneBatch } from "./lane_batch.ts";
@@ -51,7 +54,7 @@ export function joinTagged(
   join: RecordJoin,
   batch: LaneBatch,
   positions: Uint32Array,
-  rewritten?: RecordRewriter,
+  rewritten?: RecordRanges,
 ): void {
   tagged.reset();
   positions.forEach((position, n) => {

@@ -10,6 +10,7 @@ import { grown, type RecordIds } from "../../../../proto/record_ids.ts";
 import type { RecordJoin } from "../../../../proto/record_join.ts";
 import type { RecordView } from "../../../../proto/record_view.ts";
 import { laneRecordsKept } from "../../limits.ts";
+import type { DroppedChanges } from "./dropped_changes.ts";
 import type { Failure } from "../failure.ts";
 import type { RecordBuffer, Records } from "../record_buffer.ts";
 import { RecordState } from "../../../../proto/messages/trace.ts";
@@ -50,6 +51,8 @@ export class LaneBatch {
   refused = 0;
   /** True once a record was unclear. Records with equal ids then go in separate calls. */
   wasUnclear = false;
+  /** Set once a transform before a mirror has dropped a record. */
+  dropped: DroppedChanges | undefined;
   /** Time of each record's first failure, by position, in ms since the epoch. */
   readonly firstFailureMs: Map<number, number> = new Map();
   /** Buffers of outputs. A buffer is released when all its records are forwarded. */
@@ -359,6 +362,7 @@ export class LaneBatch {
     if (this.failures.size > 0) this.failures.clear();
     this.refused = 0;
     this.wasUnclear = false;
+    this.dropped = undefined;
     if (this.firstFailureMs.size > 0) this.firstFailureMs.clear();
     if (this.slots.length <= keptMax) return;
     this.bufferOf = this.indexes = this.slots = none;

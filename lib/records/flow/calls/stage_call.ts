@@ -46,6 +46,8 @@ export interface MadeRecords {
   /** Positions of records that end here. The service filtered them, or the stage drops them. */
   readonly filtered: Uint32Array;
   readonly dropped: Uint32Array;
+  /** Positions that count as done in this answer, but need another call. */
+  readonly again?: Uint32Array | undefined;
   /** Number of records that a lookup passes on without an answer. */
   readonly missed?: number;
   /** The answer, if its bytes can be freed. */

@@ -4,8 +4,17 @@
  * the original one and share its ack. They are not decoded. A function answers by position instead.
  */
 import { Code, ConveyorError } from "../../../base/errors.ts";
-import { malformedAnswer, readAnswer } from "../../../data/function_answer.ts";
+import { ByteWriter } from "../../../data/byte_writer.ts";
+import {
+  endAnswer,
+  malformedAnswer,
+  readAnswer,
+} from "../../../data/function_answer.ts";
 import { replicasKeptMax } from "../../limits.ts";
+import { type ChangeForm, DroppedChanges } from "./dropped_changes.ts";
+import { KeptRemovals } from "./kept_removals.ts";
+import { batchCodec } from "../../../../proto/shared_codecs.ts";
+import { RecordView } from "../../../../proto/record_view.ts";
 import { callIds, joinTagged, tagOf } from "./equal_ids.ts";
 import type { Failure } from "../failure.ts";
 import { type LaneBatch, RecordStatus } from "./lane_batch.ts";
@@ -67,6 +76,10 @@ export class TransformCall implements StageCall {
   readonly #isTagged: boolean;
   readonly #filtered: number[] = [];
   readonly #split: SplitRecord[] = [];
+  /** Set if the call is for changes that the transform has dropped before. */
+  readonly #form: ChangeForm | undefined;
+  readonly #again: number[] = [];
+  readonly #removals: KeptRemovals | undefined;
 
   /** `stageHash` identifies the stage in lineages. */
   constructor(
@@ -78,7 +91,9 @@ export class TransformCall implements StageCall {
     { id, hide = String }: Pick<ServiceInstance, "id" | "hide">,
     isClosure = false,
   ) {
-    this.#isFunction = isClosure || settings.selector.hosted !== undefined;
+    this.#form = batch.dropped?.formAt(positions[0]!);
+    this.#isFunction = isClosure || settings.selector.hosted !== undefined ||
+      this.#form === "delete";
     this.#settings = settings;
     this.#stageHash = stageHash;
     this.#views = transforms;
@@ -90,29 +105,54 @@ export class TransformCall implements StageCall {
       : "apart";
     const ids = callIds(
       batch,
-      positions,
+      batch.dropped?.alike(positions) ?? positions,
       this.#isFunction ? "in order" : equalIds,
     );
     this.positions = this.sent = ids.positions;
     this.#isTagged = ids.isTagged;
+    this.#removals = KeptRemovals.of(batch, ids.positions);
   }
 
-  encode(batchId: string): Uint8Array {
+  encode(batchId: string): Uint8Array | undefined {
+    if (this.#form === "delete") return undefined;
     const { selector: { serviceName }, config } = this.#settings;
-    if (this.#isTagged) joinTagged(join, this.#batch, this.positions);
+    const inserts = this.#form && viewOfBatch(this.#changedRecords());
+    if (this.#isTagged) joinTagged(join, this.#batch, this.positions, inserts);
+    else if (inserts) join.addAll(inserts);
     else this.#batch.joinTo(join, this.positions);
     const request = join.processRequest(serviceName, batchId, config, true);
     join.clear();
     return request;
   }
 
-  decode(answer: Uint8Array): MadeRecords {
-    if (this.#isFunction) return this.#decodeFunction(answer);
+  decode(given: Uint8Array | undefined): MadeRecords {
+    const answer = given ?? this.#answerWithDeletes();
+    const view = this.#views.take();
+    const made = this.#isFunction
+      ? this.#decodeFunction(view, answer)
+      : this.#decodeService(view, answer);
+    return this.#removals?.mark(view) ? { ...made, spent: answer } : made;
+  }
+
+  /** A serialized RecordBatch with the dropped changes in their present form. */
+  #changedRecords(): Uint8Array {
+    const dropped = this.#batch.dropped!;
+    const records = Array.from(this.positions, (at) => dropped.recordAt(at));
+    return batchCodec.encode({ records });
+  }
+
+  #answerWithDeletes(): Uint8Array {
+    const outputs = new ByteWriter().raw(this.#changedRecords());
+    return endAnswer(outputs, this.positions.length, []).slice();
+  }
+
+  #decodeService(view: TransformResultView, answer: Uint8Array): MadeRecords {
     const batch = this.#batch;
     const { positions } = this;
-    const view = this.#views.take().reset(answer);
+    view.reset(answer);
     if (
       positions.length === batch.count && !this.#isTagged &&
+      !this.#form && !this.#removals &&
       areIdsOf(view.idsIfOneOutputEach(), batch, positions) &&
       !view.outputs.ids.hasNameless
     ) {
@@ -147,7 +187,7 @@ export class TransformCall implements StageCall {
     else if (isRepeated) known.add(this.#instanceId);
   }
 
-  #decodeFunction(answer: Uint8Array): MadeRecords {
+  #decodeFunction(view: TransformResultView, answer: Uint8Array): MadeRecords {
     const batch = this.#batch;
     const { positions } = this;
     const { outputs: { length }, outcomes, halt } = readAnswer(
@@ -160,8 +200,7 @@ export class TransformCall implements StageCall {
       const options = { retryDelayMs: halt.waitMs || undefined };
       throw new ConveyorError(Code.Unavailable, halt.message, options);
     }
-    const view = this.#views.take().reset(answer);
-    const outputs = view.outputs.addBatch(0, length);
+    const outputs = view.reset(answer).outputs.addBatch(0, length);
     let count = 0;
     let isSplit = false;
     for (const outcome of outcomes) {
@@ -180,16 +219,16 @@ export class TransformCall implements StageCall {
       const outcome = outcomes[n];
       if (halt && !waits && n === outcomes.length) {
         const failure = { code: "UNKNOWN", message: halt.message };
-        batch.fail(position, RecordStatus.Failed, failure);
+        this.#fail(position, RecordStatus.Failed, failure);
       } else if (outcome === undefined) batch.markNotTried(position);
       else if (typeof outcome === "string") {
-        batch.fail(position, RecordStatus.FailedForGood, {
+        this.#fail(position, RecordStatus.FailedForGood, {
           code: "INVALID_ARGUMENT",
           message: outcome,
         });
       } else {
         const end = start + outcome;
-        this.#setOutputs(position, slots, start, end);
+        this.#setOutputs(position, view, slots, start, end);
         if (typeof lineage !== "number" && start < end) {
           this.#setLineages(lineage, position, view, start, end);
         }
@@ -213,6 +252,9 @@ export class TransformCall implements StageCall {
       split: this.#split,
       filtered: Uint32Array.from(this.#filtered),
       dropped: none,
+      again: this.#again.length > 0
+        ? Uint32Array.from(this.#again).sort()
+        : undefined,
     };
   }
 
@@ -231,7 +273,7 @@ export class TransformCall implements StageCall {
       const failed = view.recordAtFault[result]
         ? RecordStatus.FailedForGood
         : RecordStatus.Failed;
-      return batch.fail(position, failed, {
+      return this.#fail(position, failed, {
         code: "INVALID_ARGUMENT",
         message: this.#hide(view.error(result)) ||
           `the transform returned status ${status} without a message`,
@@ -246,20 +288,45 @@ export class TransformCall implements StageCall {
     if (failure) {
       return batch.fail(position, RecordStatus.FailedForGood, failure);
     }
-    this.#setOutputs(position, slots, start, end);
+    this.#setOutputs(position, view, slots, start, end);
+  }
+
+  #fail(position: number, status: RecordStatus, failure: Failure): void {
+    if (this.#batch.dropped?.isQuestion(position)) this.#end(position);
+    else this.#batch.fail(position, status, failure);
+  }
+
+  #end(position: number): void {
+    this.#batch.setOutputs(position, 0, 0);
+    this.#filtered.push(position);
+  }
+
+  /** Only the stages on the way to a mirror stop at a failure. */
+  #drop(position: number): void {
+    if (!this.#settings.stopsAtFailure) return this.#end(position);
+    const batch = this.#batch, { view } = batch.buffer(position);
+    batch.dropped ??= new DroppedChanges();
+    if (!batch.dropped.drop(position, view, batch.indexes[position]!)) {
+      return this.#end(position);
+    }
+    batch.setOutputs(position, 0, 0);
+    this.#again.push(position);
   }
 
   #setOutputs(
     position: number,
+    view: TransformResultView,
     slots: Uint32Array,
     start: number,
     end: number,
   ): void {
     const batch = this.#batch;
+    if (start === end) return this.#drop(position);
+    if (batch.dropped?.isQuestion(position)) return this.#end(position);
+    this.#removals?.note(position, view, start, end);
     const slot = batch.slots[position]!;
     for (let i = start; i < end; i++) slots[i] = slot;
     batch.setOutputs(position, start, end);
-    if (start === end) this.#filtered.push(position);
     if (end - start > 1) this.#split.push({ slot, more: end - start - 1 });
   }
 
@@ -325,6 +392,10 @@ export class TransformCall implements StageCall {
       lineages[i] = childLineage(lineage, this.#stageHash, place, shares(i));
     }
   }
+}
+
+function viewOfBatch(bytes: Uint8Array): RecordView {
+  return new RecordView().reset(bytes).addBatch(0, bytes.length);
 }
 
 /** Moves the outputs to a new buffer, without the tags that the transform has copied with their ids. */

@@ -3,7 +3,6 @@ import type { SourceAccount } from "../acks/budget.ts";
 import { type LaneBatch, RecordStatus } from "../calls/lane_batch.ts";
 import type { MadeRecords, WrittenRecords } from "../calls/stage_call.ts";
 import { childLineage, hashOfNames } from "../lineage.ts";
-import { countEnded } from "./ended_records.ts";
 import type { NextStep } from "./retries.ts";
 import type { LaneStage } from "./lane_stage.ts";
 
@@ -110,7 +109,8 @@ export class BatchOutcomes {
   /** Counts and settles records that end here without reaching a sink. */
   #end(positions: Uint32Array, how: "filtered" | "dropped"): void {
     if (positions.length === 0) return;
-    countEnded(this.#stage, this.#batch, positions, how);
+    this.#stage.counters[how] += positions.length;
+    this.#stage.run.context.counters[how] += positions.length;
     this.#settle(positions);
   }
 

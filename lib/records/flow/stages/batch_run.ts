@@ -326,6 +326,22 @@ export class BatchRun {
       this.#outcomes.settleWritten(result, call.positions);
       if (result.left) return notAllTaken(this.#calling, result.left, ended);
     }
+    const step = this.#planRest(answer, call, ended, mayBeOpen);
+    if (result.kind === "made" && result.again) {
+      batch.setAll(result.again, RecordStatus.Open);
+      this.#calls.append(result.again);
+    }
+    return step;
+  }
+
+  /** Ends an answered call, and plans its records that are not done. */
+  #planRest(
+    answer: Uint8Array | undefined,
+    call: StageCall,
+    ended: ServiceCall,
+    mayBeOpen: boolean,
+  ): NextStep | undefined {
+    const { batch } = this;
     if (
       mayBeOpen && batch.statuses[call.positions[0]!] === RecordStatus.NotTried
     ) {

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { DescribedTable } from "../../../../../lib/builtin/postgres/backfill/described_table.ts";
-import { PartialUpdates } from "../../../../../lib/builtin/postgres/backfill/partial_updates.ts";
+import { PartialUpdates } from "../../../../../lib/builtin/postgres/changes/partial_updates.ts";
 import { writeAfter } from "../../../../../lib/builtin/postgres/changes/change_records.ts";
 import {
   columnOf,

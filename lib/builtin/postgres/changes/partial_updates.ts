@@ -11,16 +11,24 @@ import { sameRange } from "../../../base/same_bytes.ts";
 import type { BatchBuilder } from "../../../data/batch_builder.ts";
 import { ByteWriter } from "../../../data/byte_writer.ts";
 import type { Key } from "../../../mirror/backfill/progress.ts";
-import { writeAfter } from "../changes/change_records.ts";
-import { writeCell } from "../changes/row_json.ts";
+import { writeAfter } from "./change_records.ts";
+import { writeCell } from "./row_json.ts";
 import { type Column, notSent, sqlNull, type Tuple } from "../wire/pgoutput.ts";
-import { keyOf } from "./chunk.ts";
-import { type DescribedTable, writeJsonNulls } from "./described_table.ts";
+import { keyOf } from "../backfill/chunk.ts";
+import {
+  type DescribedTable,
+  writeJsonNulls,
+} from "../backfill/described_table.ts";
 
-export interface PartialUpdate {
+export type UpdatedTable = Pick<
+  DescribedTable,
+  "columns" | "key" | "written" | "json"
+>;
+
+export interface PartialUpdate<T extends UpdatedTable> {
   /** Of its record in the batch. */
   readonly index: number;
-  readonly table: DescribedTable;
+  readonly table: T;
   readonly key: Key;
   readonly row: Tuple;
   /** The bytes of the payload before the value of `after`. */
@@ -33,8 +41,8 @@ export interface PresentRow {
   readonly cells: readonly number[];
 }
 
-export class PartialUpdates {
-  readonly all: PartialUpdate[] = [];
+export class PartialUpdates<T extends UpdatedTable> {
+  readonly all: PartialUpdate<T>[] = [];
   /** The stream reuses its memory. No value starts at `notSent`. */
   readonly #values = new ByteWriter().byte(0);
   readonly #scratch = new ByteWriter();
@@ -43,7 +51,7 @@ export class PartialUpdates {
   add(
     { count, payload, borders }: BatchBuilder,
     view: DataView,
-    table: DescribedTable,
+    table: T,
     after: Tuple,
   ): void {
     this.#scratch.length = 0;
@@ -62,7 +70,7 @@ export class PartialUpdates {
     });
   }
 
-  payloadOf(update: PartialUpdate, { view, cells }: PresentRow): Uint8Array {
+  payloadOf(update: PartialUpdate<T>, { view, cells }: PresentRow): Uint8Array {
     const { table, row, head } = update;
     const values = this.#values;
     const keptBytes = values.length;
