@@ -22,8 +22,7 @@ export const globalFlags: readonly Flag[] = [
     name: "access-dir",
     value: "DIR",
     variable: "CONVEYOR_ACCESS_DIR",
-    help:
-      'folder of "access init", for https addresses (default: ./access, if it exists)',
+    help: 'folder of "access init", for https addresses (default: ./access)',
   },
   {
     name: "tls-ca",

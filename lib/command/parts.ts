@@ -62,6 +62,7 @@ export const parts = {
   "./serve/serve": () => import("./serve/serve.ts"),
   "./services/check_service": () => import("./services/check_service.ts"),
   "./services/proto": () => import("./services/proto.ts"),
+  "./session": () => import("./session.ts"),
   "./sources/gaps": () => import("./sources/gaps.ts"),
   "./sources/offsets": () => import("./sources/offsets.ts"),
   "./sources/trigger": () => import("./sources/trigger.ts"),

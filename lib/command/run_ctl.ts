@@ -18,7 +18,6 @@ import {
   printable,
   renderTable,
 } from "./output.ts";
-import { Session } from "./session.ts";
 import { processTerminal, type Terminal } from "./terminal.ts";
 
 /** Resolves with the exit code of the process. `program` is its name in the help. */
@@ -70,6 +69,7 @@ export async function runCtl(
         }
         const output = flags.text("output") ?? command.output ?? "table";
         const render = await rendererOf(output as Output);
+        const { Session } = await load("./session");
         await using session = new Session(flags, variable);
         const call: Call = {
           words,
