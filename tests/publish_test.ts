@@ -132,7 +132,7 @@ Deno.test("publish: the export of the router reaches no driver, and seven packag
       "yaml",
     ],
   );
-  assertEquals(packagesIn(reachedFrom(["server.ts"], true)).length, 22);
+  assertEquals(packagesIn(reachedFrom(["server.ts"], true)).length, 24);
 });
 
 Deno.test("publish: every import is one that JSR and npm's tools read", () => {

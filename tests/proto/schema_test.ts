@@ -102,12 +102,18 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.common.Record",
     // The tag that tells equal ids apart.
     "conveyor.common.RecordId",
+    // Pipelines that leave their shared sources.
+    "conveyor.router.ChangePipelinesRequest",
+    // The options that follow from the stages behind a source.
+    "conveyor.router.ConnectorConfig",
     // The stages that a replay skips.
     "conveyor.router.DeadLetter",
     "conveyor.router.DeadLetterCount",
     "conveyor.router.DeadLetterFilter",
     "conveyor.router.DeadLetterStats",
     "conveyor.router.DeadLetterStatsRequest",
+    // A pipeline that leaves its shared sources.
+    "conveyor.router.DisablePipelineRequest",
     "conveyor.router.DiscardDeadLettersRequest",
     "conveyor.router.DiscardResult",
     // The list of problems, here and below.
@@ -126,6 +132,8 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.router.WayBack",
     "conveyor.sidecar.GetActivityRequest",
     "conveyor.sidecar.GetActivityResponse",
+    // Whether a source still reads.
+    "conveyor.sidecar.GetPendingRecordsResponse",
     // The question whether a source lies wholly in pods.
     "conveyor.sidecar.GetSourceNeedsRequest",
     "conveyor.sidecar.GetSourceNeedsResponse",

@@ -1,4 +1,4 @@
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { PipelineIndex } from "../../../lib/metadata/state/pipeline_index.ts";
 import { book, checked, orders } from "../../fixtures/state/checked_plans.ts";
 import { linePlan } from "../../fixtures/state/stored_plans.ts";
@@ -14,8 +14,8 @@ Deno.test("a check reads none of the many pipelines that share its source and si
     return found;
   };
   try {
-    const { warnings } = await checked(line("new"), stored);
-    assertMatch(warnings.join(), /50 other pipelines/);
+    const check = () => checked(line("new"), stored);
+    await assertRejects(check, Error, "50 other pipelines");
     assertEquals(read, 0);
   } finally {
     PipelineIndex.prototype.find = find;

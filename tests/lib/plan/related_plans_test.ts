@@ -1,11 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { keyFaults } from "../../../lib/plan/key_collisions.ts";
 import type { Plan } from "../../../lib/plan/plan.ts";
-import {
-  deletedSharingSink,
-  keyRivals,
-  sharingSink,
-} from "../../../lib/plan/related_plans.ts";
+import { keyRivals, sharingSink } from "../../../lib/plan/related_plans.ts";
 import { othersAmong } from "../../../lib/plan/shared_uses.ts";
 import {
   linePlan,
@@ -44,7 +40,7 @@ Deno.test("keyRivals() finds a pipeline exactly if the keys of a connector colli
   assert(collisions > 10);
 });
 
-Deno.test("sharingSink() and deletedSharingSink() find only the pipelines with the same target", () => {
+Deno.test("sharingSink() finds only the pipelines with the same target", () => {
   const into = (id: string, options: object) =>
     linePlan(id, [on("generate"), on("file", options)]);
   const machine = machineWith([
@@ -60,5 +56,4 @@ Deno.test("sharingSink() and deletedSharingSink() find only the pipelines with t
     machine.run({ deletePipeline: { pipelineId, author: "ada", force: true } });
   }
   assertEquals(idsOf(sharingSink(plan, state.pipelines)), ["c"]);
-  assertEquals(idsOf(deletedSharingSink(plan, state)), ["a"]);
 });

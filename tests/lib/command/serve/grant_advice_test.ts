@@ -9,7 +9,7 @@ Deno.test("grantAdvice() names all that a router on a network lacks, and nothing
   const { plan } = await loadGiven({
     id: "a",
     stages: [
-      { id: "in", connector: { file: { path: "inbox/*.csv" } } },
+      { id: "in", connector: { file: { path: "inbox/*.csv", types: "auto" } } },
       { id: "ask", function: { code, secrets, hosts: ["api.example.com"] } },
       {
         id: "out",

@@ -8,7 +8,7 @@ import { inFolder } from "../../../fixtures/process/in_folder.ts";
 
 /** `head` is the id, and further keys. */
 const fileOf = (head: string) =>
-  `{ id: ${head}, enabled: true, stages: [{ id: in, source: s }, { id: out, sink: t }], edges: [in -> out] }`;
+  `{ id: ${head}, enabled: true, stages: [{ id: in, source: s }, { id: out, sink: t, own_keys: true }], edges: [in -> out] }`;
 
 /** Starts a pod with these files, or without a folder. Resolves with the ids of the enabled pipelines. */
 type Start = (

@@ -1,8 +1,5 @@
 import { assertEquals } from "@std/assert";
-import {
-  hasOnePuller,
-  pulledSources,
-} from "../../../../lib/metadata/state/selection.ts";
+import { pulledSources } from "../../../../lib/metadata/state/selection.ts";
 import type { ServicesView } from "../../../../lib/metadata/state/services.ts";
 import type { RegisteredService } from "../../../../lib/metadata/state/types.ts";
 import type { MessageInit } from "../../../../proto/codec.ts";
@@ -151,24 +148,4 @@ Deno.test("State.sourceIdsOf() and checkpointsOf() return what the stages of a p
     machine.state.checkpointsOf(pipeline).map(({ serviceId }) => serviceId),
     ["archive", "enrich-1"],
   );
-});
-
-Deno.test("hasOnePuller() holds only for one pulled source with one partition", () => {
-  const machine = new Machine();
-  const metadata = { labels: { "conveyor/partitions": "2" } };
-  add(machine, "a", source("whole"));
-  add(machine, "b", source("pushing", []));
-  add(machine, "c", { ...source("divided"), metadata });
-  for (const id of ["d", "e"]) add(machine, id, source("two"));
-  const found = ["whole", "pushing", "divided", "two", "absent"].filter((
-    serviceName,
-  ) =>
-    hasOnePuller(machine.state, {
-      serviceName,
-      groupId: "",
-      labels: {},
-      loadBalance: 0,
-    })
-  );
-  assertEquals(found, ["whole"]);
 });

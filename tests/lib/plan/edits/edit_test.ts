@@ -5,7 +5,10 @@ import { planFrom } from "../../../fixtures/flow/plans.ts";
 import { StateCluster } from "../../../fixtures/state/state_cluster.ts";
 
 function file(id: string, was = "", source = "shop") {
-  const stages = { in: `source: ${source}`, out: "sink: store" };
+  const stages = {
+    in: `source: ${source}`,
+    out: "sink: store, own_keys: true",
+  };
   return planFrom(stages, "in -> out", was && `was: ${was}`).named(id);
 }
 

@@ -44,6 +44,7 @@ Deno.test("heartbeat() returns each change of the assignments once, whichever no
   assertEquals(inShort(await next(c!)), []);
   await a!.calls.unary(adminService.methods.disablePipeline, {
     pipelineId: "orders",
+    leave: true,
   });
   await create(b!, pipelineConfig({ id: "more" }));
   const { commands } = await next(a!);
