@@ -83,7 +83,7 @@ export function exactTime(column: Column, value: unknown): unknown {
   if (utc !== undefined) return utc;
   throw refusal(
     `${quote(value)}, whose time zone the column would drop`,
-    "Convert it in a function, or give the column a time zone",
+    "Convert it in a function, or give the column a type with a zone",
   );
 }
 

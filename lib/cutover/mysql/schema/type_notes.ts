@@ -143,7 +143,7 @@ export function zoneObstacles(
       zones.source[0]
     }, so the application may read other times, as in ${first.label}. ` +
     'Give the mirror the zone of the application in "time_zone", even if it is UTC, and run "conveyor verify --repair"';
-  return [{ object: "time zone", reason }];
+  return [{ object: "time zone of the application", reason }];
 }
 
 function differs({ mirror }: Zones, other: Zone): boolean {
