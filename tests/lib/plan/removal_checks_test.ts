@@ -1,4 +1,5 @@
-import { assertMatch } from "@std/assert";
+import { assert, assertMatch } from "@std/assert";
+import { configCodec } from "../../../proto/shared_codecs.ts";
 import {
   assertDoes,
   book,
@@ -40,12 +41,12 @@ Deno.test("when_done on the files of another source gets a warning, in either or
     reader("in/"),
     linePlan("p", [file("in/"), book]),
   );
-  await assertDoes(
-    "warns",
-    graph({ removing, all: file("in/"), book }, [
-      "removing -> book",
-      "all -> book",
-    ]),
-  );
+  const both = graph({ removing, all: file("in/"), book }, [
+    "removing -> book",
+    "all -> book",
+  ]);
+  const { bytes, warnings } = await checked(both);
+  assertMatch(`${warnings}`, /"when_done".*stage "all"/);
+  assert(!configCodec.decode(bytes).stages.some((it) => it.ownKeys));
   await assertDoes("nothing", diamond({ orders: removing }));
 });

@@ -21,7 +21,6 @@ const wire: PushWire = {
   acked: () => new Uint8Array(1),
   granted: () => new Uint8Array(0),
   pressed: () => new Uint8Array(0),
-  warned: () => new Uint8Array(0),
 };
 
 /** A push stream into a flow with room for ten records, and a sink that takes 50 ms. */
