@@ -15,6 +15,7 @@ export const checks: RecipeChecks = {
       });
       await using target = await PostgresServer.start(rights);
       await source.query(
+        "set global log_bin_trust_function_creators = 1",
         "create table Users (ID bigint unsigned auto_increment primary key, IsActive bool, SeenAt datetime)",
         "insert into Users values (7, 1, '2026-01-02 03:04:05')",
       );
