@@ -4,6 +4,8 @@
  * What a caller may do. A `source` pushes records. A `service` registers and processes records. A
  * `viewer` reads status, but no records. A `node` is a router. A `sidecar` has the part of
  * `node` that a sidecar needs. An `operator` may call every method.
+ *
+ * @internal
  */
 export type Role =
   | "source"
