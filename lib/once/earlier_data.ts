@@ -20,6 +20,7 @@ import { runStep } from "../hosting/stages/hosted_connector.ts";
 import { resumedSources } from "../hosting/stages/replicated_cursors.ts";
 import type { StartedRecords } from "../router/start_records.ts";
 import { writtenBy } from "./once_run.ts";
+import { type Patience, targetHasData } from "./target_question.ts";
 
 /** In the memory of a sink: "true" if it has written no record yet, so that its empty target lacks nothing. */
 const unusedName = "unused";
@@ -41,13 +42,14 @@ export async function checkEarlierData(
   records: StartedRecords,
   keepsState: boolean,
   onDirectory: (text: string) => string,
+  patience: Patience,
 ): Promise<() => Promise<void>> {
   const { host, flow } = records;
   const resumed = await resumedSources(plan, host.cursors);
   const withCursor = keepsState ? await keptCursors(plan, records) : [];
   const followers: (Sink & { sources: PlannedStage[]; isUnused: boolean })[] =
     [];
-  for (const sink of sinksOf(plan, records)) {
+  for (const sink of sinksOf(plan, records, patience)) {
     const { stage, memory } = sink;
     // A source that removes its files is a queue, and so can its target be.
     const all = sourcesOf(plan, stage).filter((it) => !it.facts.removesFilesBy);
@@ -110,16 +112,19 @@ async function keptCursors(
 }
 
 /** The sinks whose options say nothing about the rows that their targets have. */
-function sinksOf(plan: Plan, { host }: StartedRecords): readonly Sink[] {
+function sinksOf(
+  plan: Plan,
+  { host }: StartedRecords,
+  patience: Patience,
+): readonly Sink[] {
   return hostedStages(plan).flatMap((hosted) => {
     const stage = plan.stages.find(({ id }) => id === hosted.stageId);
     if (hosted.kind !== "connector" || hosted.role !== "sink" || !stage) {
       return [];
     }
     if (stage.facts.mayHaveData || stage.facts.table?.isReplaced) return [];
-    // The run itself reports a server that does not answer.
-    const hasData = () =>
-      runStep(host, hosted, "hasData").catch(() => undefined);
+    const ask = () => runStep(host, hosted, "hasData");
+    const hasData = () => targetHasData(stage.id, ask, patience);
     return [{ stage, memory: host.memoryOf(hosted), hasData }];
   });
 }

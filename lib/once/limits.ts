@@ -10,6 +10,8 @@ export const onceQuickLookMs = 5;
 export const lastingTroubleMs = 1_000;
 /** Unless `--wait` is given, `once` gives up at a record that has failed for this time. */
 export const blockedWaitMs = 10_000;
+/** Pause before `once` asks a server that was away again whether its target has data. */
+export const targetQuestionPauseMs = 500;
 /** `once` shows this much of the payload of a blocked record. */
 export const shownPayloadBytes = 300;
 /**

@@ -71,6 +71,13 @@ export const tableMutants: readonly Mutant[] = [
     "false",
   ),
   mutant(
+    "a run skips its check while the server is away",
+    steps,
+    "once/target_question.ts",
+    "!hasCode(error, ...awayCodes)",
+    "true",
+  ),
+  mutant(
     "a dropped table gets only the new rows",
     steps,
     "once/earlier_data.ts",

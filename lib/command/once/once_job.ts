@@ -135,7 +135,13 @@ export async function runJob(
   if (replayed === undefined) {
     const advised = (text: string) => onDirectory(dataDir, text);
     stack.defer(
-      await checkEarlierData(plan, router.records, !isBorrowing, advised),
+      await checkEarlierData(
+        plan,
+        router.records,
+        !isBorrowing,
+        advised,
+        options,
+      ),
     );
   }
   const run = new OnceRun(router, plan.running.pipeline!, options);

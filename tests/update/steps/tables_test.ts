@@ -1,10 +1,12 @@
 /** Goal: the changelog's steps for tables work. Method: each runs on a program as the manual of 0.1.3 shows it. */
+import { connect, createServer } from "node:net";
 import { DatabaseSync } from "node:sqlite";
 import { assertEquals, assertMatch } from "@std/assert";
 import {
   postgresMissing,
   PostgresServer,
 } from "../../connectors/servers/postgres.ts";
+import { freePort } from "../../fixtures/process/free_ports.ts";
 import { runInProcess } from "../../fixtures/process/in_process.ts";
 import { OnceFolder } from "../../fixtures/process/once_folder.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -160,6 +162,26 @@ testOrSkip(postgresMissing, "the steps for PostgreSQL", async (t) => {
       await query("insert into users default values returning id"),
       "42",
     );
+  });
+
+  await t.step("a second load is refused after an outage too", async () => {
+    await sql`create table loaded as select 1 as id`;
+    const port = freePort();
+    const out = postgres("loaded", {
+      url: url.replace(`:${server.port}/`, `:${port}/`),
+    });
+    shop.write("in.jsonl", '{"id":1}\n')
+      .pipeline({ read: file("in.jsonl"), out });
+    assertMatch(await shop.ends(69, "once p.yaml --wait 0s"), /"out" waited/);
+    await using run = shop.start("once p.yaml");
+    await run.line("Stage waiting");
+    await using _door = createServer((near) => {
+      const far = connect(server.port, "127.0.0.1");
+      near.on("error", () => far.destroy()).pipe(far);
+      far.on("error", () => near.destroy()).pipe(near);
+    }).listen(port, "127.0.0.1");
+    assertEquals(await run.ended(), 78);
+    assertEquals(await query("select id from loaded"), "1");
   });
 
   await t.step("a cell with a document becomes that document", async () => {
