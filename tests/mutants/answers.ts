@@ -33,6 +33,14 @@ export const answerMutants: readonly Mutant[] = [{
     to: "isPlain = true",
   }],
 }, {
+  name: "answers: a retention that is unknown for a moment counts as endless",
+  job: "lib/builtin/kafka/retentions",
+  edits: [{
+    file: "lib/builtin/kafka/topic_checks.ts",
+    from: "if (!error.canRetry) continue;",
+    to: "if (error) continue;",
+  }],
+}, {
   name: "answers: Kafka gets a time that has expired",
   job: "connectors/kafka/kafka",
   args: ["has expired"],

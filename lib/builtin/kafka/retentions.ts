@@ -6,7 +6,7 @@ import {
   kafkaRetentionAgeMs,
 } from "./limits.ts";
 import type { OutgoingMessages } from "./outgoing_messages.ts";
-import { settingsOf } from "./topic_checks.ts";
+import { lastingSettingsOf } from "./topic_checks.ts";
 import type { TopicClient } from "./topic_client.ts";
 
 export class Retentions {
@@ -14,7 +14,7 @@ export class Retentions {
   readonly #knownMs = new Map<string, number>();
   #askAgainMs = 0;
 
-  /** Gives the time `nowMs` to each message that has already expired in its topic. */
+  /** Gives the time `nowMs` to each message that has already expired in its topic. Rejects with Unavailable. */
   async renewExpired(
     client: TopicClient,
     backlogs: readonly Backlog[],
@@ -52,7 +52,7 @@ async function retentionOf(
   client: TopicClient,
   topic: string,
 ): Promise<number> {
-  const setting = await settingsOf(client, topic);
+  const setting = await lastingSettingsOf(client, topic);
   const ms = Number(setting("retention.ms"));
   const expires = ms > 0 && setting("cleanup.policy").includes("delete") &&
     setting("message.timestamp.type") === "CreateTime";

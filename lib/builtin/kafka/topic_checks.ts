@@ -1,11 +1,12 @@
 /** Asks the brokers whether a stage can work with its topic. */
-import { Code, ConveyorError, quote } from "../../base/errors.ts";
+import { Code, ConveyorError, hasCode, quote } from "../../base/errors.ts";
 import { wordsOf } from "./broker_errors.ts";
 import type { TopicOptions } from "./definition.ts";
 import { fetchVersions } from "./fetch_request.ts";
 import { produceVersions } from "./produce_request.ts";
 import { describeConfigs } from "./requests.ts";
 import { existing, type Topic, TopicClient } from "./topic_client.ts";
+import { ProtocolError } from "./wire/errors.ts";
 
 /** The bits of `Topic.rights`. A broker that reports rights always sets `Describe`. */
 const rightBits = { Read: 1 << 3, Write: 1 << 4, Describe: 1 << 8 };
@@ -101,6 +102,37 @@ export async function settingsOfAll(
   client: TopicClient,
   names: readonly string[],
 ): Promise<(topic: string, key: string) => string> {
+  return settingsIn(await askSettings(client, names).catch(() => []));
+}
+
+/** As `settingsOf`, but it rejects with Unavailable if the brokers can tell the settings later. */
+export async function lastingSettingsOf(
+  client: TopicClient,
+  topic: string,
+): Promise<(key: string) => string> {
+  const results = await askSettings(client, [topic]).catch((error) => {
+    if (hasCode(error, Code.Unavailable)) throw error;
+    return [];
+  });
+  for (const { errorCode, errorMessage } of results) {
+    const error = new ProtocolError(errorCode, errorMessage);
+    if (!error.canRetry) continue;
+    throw new ConveyorError(
+      Code.Unavailable,
+      `Cannot read the settings of Kafka topic ${quote(topic)}: ${
+        wordsOf(error)
+      }`,
+    );
+  }
+  return settingsIn(results).bind(null, topic);
+}
+
+type TopicSettings = Awaited<ReturnType<typeof describeConfigs>>["results"];
+
+async function askSettings(
+  client: TopicClient,
+  names: readonly string[],
+): Promise<TopicSettings> {
   const keys = [
     "retention.ms",
     "cleanup.policy",
@@ -110,8 +142,14 @@ export async function settingsOfAll(
   const topics = names.map((name) => ({ name, keys }));
   const answer = await client.askAny((connection) =>
     describeConfigs(connection, { topics })
-  ).catch(() => undefined);
+  );
+  return answer.results;
+}
+
+function settingsIn(
+  results: TopicSettings,
+): (topic: string, key: string) => string {
   return (topic, key) =>
-    answer?.results.find(({ name }) => name === topic)?.configs
+    results.find(({ name }) => name === topic)?.configs
       .find(({ name }) => name === key)?.value ?? "";
 }
