@@ -17,6 +17,7 @@ import type { PostgresColumn } from "./table.ts";
 export interface ColumnSequence {
   /** Quoted for SQL. */
   readonly name: string;
+  /** As a signed number, which the lock needs. */
   readonly oid: number;
   readonly step: string;
   readonly min: string;
@@ -137,7 +138,7 @@ export async function moveSequences(
 function moveSql({ sequence, id }: Move): string {
   const { oid, step, mayUpdate } = sequence;
   const isDenied = mayUpdate
-    ? `setval(${oid}::oid, (next + div(id - next, ${step}) * ${step})::bigint) is null`
+    ? `setval((${oid})::oid, (next + div(id - next, ${step}) * ${step})::bigint) is null`
     : "true";
   return `select ${isDenied} as denied
     from (select id, ${
@@ -150,12 +151,12 @@ function moveSql({ sequence, id }: Move): string {
 function nextSql(
   { name, oid, step, maySelect, mayUse, mayUpdate }: ColumnSequence,
 ): string {
-  const drawn = `nextval(${oid}::oid)`;
+  const drawn = `nextval((${oid})::oid)`;
   if (maySelect) {
     return `(select last_value::numeric + is_called::int * ${step} from ${name})`;
   }
   if (mayUse) {
-    return `coalesce(pg_sequence_last_value(${oid}::oid)::numeric + ${step}, ${drawn})`;
+    return `coalesce(pg_sequence_last_value((${oid})::oid)::numeric + ${step}, ${drawn})`;
   }
   return mayUpdate ? drawn : "id";
 }
