@@ -90,11 +90,16 @@ export function isEncoding(label: string): boolean {
   }
 }
 
+/** A decoder takes these labels for Windows-1252, and so would misread the bytes of UTF-8 without an error. */
+const ascii = /^((us-)?ascii|ansi_x3\.4-1968)$/i;
+
 /** The label in a header `Content-Type`. It can be unknown. */
 export function charsetOf(contentType: string): string | undefined {
   if (!contentType.includes(";")) return undefined;
   try {
-    return new MIMEType(contentType).params.get("charset") || undefined;
+    const label = new MIMEType(contentType).params.get("charset");
+    if (!label) return undefined;
+    return ascii.test(label) ? "utf-8" : label;
   } catch {
     return undefined;
   }

@@ -16,7 +16,7 @@ export function isData(names: Cells, below: Cells | undefined): boolean {
   const from = names.findIndex(isValue), values = names.filter(isValue);
   if (from < 0) return false;
   if (below && isUnlike(names, below, from)) return false;
-  if (arePeriods(values)) return !!below && arePeriods([below[from]!]);
+  if (arePeriods(values)) return !!below && hasPeriods(names, below);
   const steps = values.map((value) => parseFloat(value)).map((value, at, all) =>
     value - all[at - 1]!
   ).slice(1);
@@ -27,14 +27,24 @@ export function isData(names: Cells, below: Cells | undefined): boolean {
   return !isScale;
 }
 
-/** True if the name at `from` is another kind of value than its cell, or if several words stand above values. */
+/** True if the cells below the periods are periods too. An amount can look like a year, so one such cell is not enough. */
+function hasPeriods(names: Cells, below: Cells): boolean {
+  const cells = below.filter((cell, at) =>
+    isValue(cell) && isValue(names[at] ?? "")
+  );
+  const periods = cells.filter((cell) => arePeriods([cell]));
+  return periods.some((cell) => cell.includes("-")) ||
+    periods.length > 0 && periods.length === cells.length;
+}
+
+/** True if the name at `from` is another kind of value than its cell, or if several words stand above values. A missing number shows nothing. */
 function isUnlike(names: Cells, below: Cells, from: number): boolean {
   const cell = below[from] ?? "";
   const isDate = (text: string) => /\d[/-]\d|\d\.\d\d?\.\d/.test(text);
   const words = names.filter((name, at) =>
     isWord(name) && isValue(below[at] ?? "")
   );
-  return !isValue(cell) || isDate(cell) !== isDate(names[from]!) ||
+  return isWord(cell) || isDate(cell) !== isDate(names[from]!) ||
     words.length > 1;
 }
 

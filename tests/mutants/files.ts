@@ -11,6 +11,23 @@ export const fileMutants: readonly Mutant[] = [{
   job: "lib/plan/cell_paths",
   filter: "decide about its cells",
 }, {
+  name: "files: a missing number makes the first row a header",
+  edits: [{
+    file: "lib/formats/header_faults.ts",
+    from: "return isWord(cell) ||",
+    to: "return !isValue(cell) ||",
+  }],
+  job: "lib/formats/header_faults",
+}, {
+  name: "files: UTF-8 that is stated as ASCII becomes Windows-1252",
+  edits: [{
+    file: "lib/formats/format.ts",
+    from: 'ascii.test(label) ? "utf-8" : label',
+    to: "label",
+  }],
+  job: "lib/builtin/file/stream_source",
+  filter: "charset of its type",
+}, {
   name: "files: a table gets cells as text",
   edits: [{
     file: "lib/plan/cell_paths.ts",

@@ -247,6 +247,7 @@ Deno.test("a download has the charset of its type, unless a mark or the option n
   );
   assertEquals(await read(stated, Buffer.from(`\ufeff${utf8}`)), town);
   assertEquals(await read(stated, utf8, { encoding: "utf-8" }), town);
+  assertEquals(await read("US-ASCII", utf8), town);
   await assertRejects(() => read("x", utf8), Error, 'unknown charset "x"');
 });
 
