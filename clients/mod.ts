@@ -10,6 +10,7 @@ export type {
   CallMetadata,
   ConveyorErrorOptions,
   FieldViolation,
+  RelatedNames,
 } from "../lib/base/errors.ts";
 export type { RetryPolicy } from "../lib/base/retry.ts";
 export type {
@@ -248,6 +249,7 @@ export type {
   Record,
   RecordBatch,
   RecordId,
+  Related,
   ServiceIdentity,
   Watermark,
 } from "../proto/messages/common.ts";

@@ -33,6 +33,18 @@ export interface FieldViolation {
   readonly description: string;
 }
 
+/** Names that belong to a message. Sent as `conveyor.common.Related` with the status. */
+export interface RelatedNames {
+  /** "pipeline", "source", "service" or "sidecar". */
+  readonly kind: string;
+  /** The names that the caller's token reaches. */
+  readonly names: string[];
+  /** The number of the other names. */
+  readonly hidden: number;
+  /** The command that the message advises for them, such as "enable"; else empty. */
+  readonly command: string;
+}
+
 /** Metadata of a call. Names are in lower case. Values are bytes if the name ends in `-bin`, else text. */
 export type CallMetadata = Readonly<
   Record<string, readonly (string | Uint8Array)[]>
@@ -44,6 +56,8 @@ export interface ConveyorErrorOptions {
   readonly cause?: unknown;
   /** Fields that broke a rule. @default [] */
   readonly details?: readonly FieldViolation[];
+  /** The names that belong to the message. @default [] */
+  readonly related?: readonly RelatedNames[];
   /** Trailing metadata of the failed call. @default {} */
   readonly metadata?: CallMetadata;
   /** Time to wait before a retry, in ms. @default undefined */
@@ -74,6 +88,8 @@ export class ConveyorError extends Error {
   readonly code: Code;
   /** Fields that broke a rule. Empty unless the request was invalid. */
   readonly details: readonly FieldViolation[];
+  /** The pipelines, services or sidecars that belong to the message, as far as the caller's token reaches them. */
+  readonly related: readonly RelatedNames[];
   /** Trailing metadata of the call, if a peer sent the error. */
   readonly metadata: CallMetadata;
   /** Time to wait before a retry, in ms. Sent as `google.rpc.RetryInfo` with the status. */
@@ -89,6 +105,7 @@ export class ConveyorError extends Error {
     );
     this.code = code;
     this.details = options.details ?? [];
+    this.related = options.related ?? [];
     this.metadata = options.metadata ?? {};
     this.retryDelayMs = options.retryDelayMs;
     this.problem = options.problem;

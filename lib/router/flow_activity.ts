@@ -75,8 +75,8 @@ export class FlowActivity implements PipelineActivity, ServiceActivity {
     );
   }
 
-  sidecarStatuses: PipelineActivity["sidecarStatuses"] = (pipelineId) =>
-    this.#other.sidecars.statuses(pipelineId);
+  sidecarStatuses: PipelineActivity["sidecarStatuses"] = (...asked) =>
+    this.#other.sidecars.statuses(...asked);
 
   lags: PipelineActivity["lags"] = (signal) => this.#other.lags(signal);
 

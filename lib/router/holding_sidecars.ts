@@ -8,6 +8,7 @@ import { Code, ConveyorError, quote } from "../base/errors.ts";
 import type { NamedState } from "../metadata/state/name_facts.ts";
 import { sidecarsToAsk } from "../metadata/state/sidecar_reach.ts";
 import type { Dial } from "../net/rpc/dial.ts";
+import { hiddenName } from "../net/access/shown_sentences.ts";
 import { askSidecars } from "./ask_sidecars.ts";
 import type { HoldingSidecars } from "./handlers/checkpoint_handler.ts";
 import { activityTimeoutMs } from "./limits.ts";
@@ -21,7 +22,7 @@ export function holdingSidecars(
   dial: Dial,
 ): HoldingSidecars {
   return {
-    skipRefused: async (skipped) => {
+    skipRefused: async (skipped, reach) => {
       const asked = sidecarsToAsk(state, skipped.sourceId);
       const answers = await askSidecars(asked, {
         method,
@@ -33,10 +34,13 @@ export function holdingSidecars(
         if (!(answer instanceof ConveyorError) || hasEnded(answer)) {
           continue;
         }
+        const sidecar = reach?.has(sidecarId) === false
+          ? hiddenName
+          : quote(sidecarId);
         throw new ConveyorError(
           Code.Unavailable,
           "Cannot skip refused records at sidecar " +
-            `${quote(sidecarId)}. Run the command again. Reason: ` +
+            `${sidecar}. Run the command again. Reason: ` +
             `${answer.message}`,
           { cause: answer },
         );

@@ -278,6 +278,6 @@ function isSame(a: Readonly<Pipeline>, b: Readonly<Pipeline>): boolean {
   return a.version === b.version && sameBytes(a.config, b.config);
 }
 
-function isBehind(error: unknown): boolean {
+export function isBehind(error: unknown): boolean {
   return hasCode(error, Code.Aborted);
 }

@@ -54,6 +54,7 @@ import { nameFactsOf } from "../metadata/state/name_facts.ts";
 import { startServices } from "./start_services.ts";
 import { StartedParts } from "./started_parts.ts";
 import { invalidPipelines } from "./problems/process_finders.ts";
+import { followRenames } from "./follow_renames.ts";
 
 /** A running router. */
 export class RunningRouter {
@@ -177,6 +178,7 @@ export class RunningRouter {
     if (isRecovered(store.identity.clusterId)) onPeers();
     const { metadata, state } = node.replicated;
     options.guard.access.facts = nameFactsOf(state);
+    started.add(followRenames(node.replicated, options.guard));
     const records = this.#records = await startRecords(options, node, started);
     const own = new OwnAddress({
       ...node,

@@ -15,9 +15,19 @@ import type {
   SidecarCommand,
   SidecarHeartbeatRequest,
 } from "../../proto/messages/sidecar.ts";
-import { Code, ConveyorError, hasCode, messageOf } from "../base/errors.ts";
+import {
+  Code,
+  ConveyorError,
+  hasCode,
+  messageOf,
+  reasonIn,
+} from "../base/errors.ts";
 import { log } from "../base/log.ts";
-import { newRequestId, requestIdKey } from "../base/metadata_keys.ts";
+import {
+  beyondLimitsKey,
+  newRequestId,
+  requestIdKey,
+} from "../base/metadata_keys.ts";
 import { inTime, pause } from "../base/pause.ts";
 import { systemRandom } from "../base/random.ts";
 import { backoffMs } from "../base/retry.ts";
@@ -47,10 +57,10 @@ export interface ClusterAssignmentsParts {
   /** The status of the sidecar, as last checked. */
   readonly state: () => SidecarState;
   /**
-   * Another sidecar has the id, so this one must stop. Called once. After it, the sidecar sends
-   * nothing to the cluster.
+   * The sidecar must stop: another one has its id, or its token does not reach its names. Called once.
+   * After it, the sidecar sends nothing to the cluster.
    */
-  readonly replaced: (reason: ConveyorError) => void;
+  readonly dismissed: (reason: ConveyorError) => void;
   /** Time between heartbeats. The cluster may ask for a shorter one. */
   readonly heartbeatIntervalMs: number;
 }
@@ -134,6 +144,7 @@ export class ClusterAssignments {
         failures = 0;
       } catch (error) {
         if (signal.aborted) return;
+        if (isBeyondLimits(error)) return this.#dismiss(refused(error));
         failures++;
         const leaseMs = this.#intervalMs * leaseTtlPerHeartbeat;
         this.#parts.assigned.missRouters(leaseMs);
@@ -147,6 +158,13 @@ export class ClusterAssignments {
         await this.#pause(pauseMs);
       }
     }
+  }
+
+  #dismiss(reason: ConveyorError): void {
+    this.#registrationId = "";
+    this.#closing.abort();
+    this.#parts.dismissed(reason);
+    this.#registered.resolve();
   }
 
   async #register(): Promise<void> {
@@ -209,9 +227,7 @@ export class ClusterAssignments {
         log.warn("Registration lost, registering again");
         return;
       }
-      this.#closing.abort();
-      this.#parts.replaced(replaced(sidecarId, answer.replacedBy));
-      return;
+      return this.#dismiss(replaced(sidecarId, answer.replacedBy));
     }
     this.#take(answer, () => {
       for (const command of answer.commands) this.#apply(command);
@@ -306,6 +322,22 @@ function replaced(sidecarId: string, holder: string): ConveyorError {
   return new ConveyorError(
     Code.AlreadyExists,
     `Sidecar "${sidecarId}" replaced: ${holder} has registered under the same id`,
+  );
+}
+
+/** An unknown token can be one that has not reached this router yet. A name beyond its limits stays refused. */
+function isBeyondLimits(error: unknown): error is ConveyorError {
+  return hasCode(error, Code.PermissionDenied) &&
+    beyondLimitsKey in error.metadata;
+}
+
+function refused(cause: ConveyorError): ConveyorError {
+  return new ConveyorError(
+    Code.PermissionDenied,
+    `The router refuses this sidecar: ${
+      reasonIn(cause)
+    }. Change that name, or give the sidecar a token that reaches it`,
+    { cause },
   );
 }
 

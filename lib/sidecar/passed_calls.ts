@@ -113,8 +113,8 @@ export class PassedCalls {
     if (!isOwn || sidecarId !== this.#sidecarId) {
       throw new ConveyorError(
         Code.NotFound,
-        `Service ${quote(serviceName)} at ${quote(localEndpoint)} of sidecar ${
-          quote(sidecarId)
+        `Service ${quote(serviceName)} at ${
+          quote(localEndpoint)
         } is not in this pod`,
       );
     }

@@ -11,10 +11,5 @@ export function factsOfPod(
     presentIds: (id) =>
       assignments().filter(({ pipelineId }) => pipelineId === id)
         .map(({ config }) => config?.shownId ?? id),
-    isInUse: (name) =>
-      assignments().some(({ pipelineId, config, stages }) =>
-        [pipelineId, config?.shownId].includes(name) ||
-        stages.some(({ serviceName }) => serviceName === name)
-      ),
   };
 }

@@ -6,7 +6,7 @@ import { requireDeno } from "../base/platform.ts";
 import type { Renewal } from "../net/access/guard.ts";
 import { optionsFor } from "../net/options_for.ts";
 import { RouterChannel } from "../../clients/router_channel.ts";
-import type { ConveyorError } from "../base/errors.ts";
+import { Code, type ConveyorError } from "../base/errors.ts";
 import { log } from "../base/log.ts";
 import { warnAboutRelease } from "../net/runtime/deno_release.ts";
 import { RunningSidecar, type SidecarAddresses } from "./running_sidecar.ts";
@@ -45,6 +45,7 @@ export class Sidecar implements AsyncDisposable {
   #running: RunningSidecar | undefined;
   #starting: Promise<SidecarAddresses> | undefined;
   #closing: Promise<void> | undefined;
+  #dismissal: ConveyorError | undefined;
 
   /** Checks the options. InvalidArgument names the invalid one. */
   constructor(options: SidecarOptions) {
@@ -55,7 +56,8 @@ export class Sidecar implements AsyncDisposable {
 
   /**
    * Starts the sidecar. Resolves with the addresses to dial when the cluster has registered it,
-   * however long that takes. Rejects with Unavailable if an address is in use.
+   * however long that takes. Rejects with Unavailable if an address is in use, and with
+   * PermissionDenied if its token does not reach its id and services.
    */
   start(): Promise<SidecarAddresses> {
     return this.#starting ??= this.#start();
@@ -63,7 +65,8 @@ export class Sidecar implements AsyncDisposable {
 
   /**
    * Starts the sidecar and resolves when it has closed. Rejects with AlreadyExists if another
-   * sidecar has registered under the same id: this one then drains and closes.
+   * sidecar has registered under the same id, and with PermissionDenied if its token has lost one of
+   * its names. It drains and closes first.
    */
   async run(): Promise<void> {
     await this.start();
@@ -99,11 +102,13 @@ export class Sidecar implements AsyncDisposable {
         routers,
         optionsFor(routers[0]!, { ...connect, ...dial }),
       ),
-      (reason) => this.#replaced(reason),
+      (reason) => this.#dismissed(reason),
     );
     this.#running = running;
     try {
-      return await running.start();
+      const addresses = await running.start();
+      if (this.#dismissal) throw this.#dismissal;
+      return addresses;
     } catch (error) {
       await this.close();
       throw error;
@@ -118,11 +123,13 @@ export class Sidecar implements AsyncDisposable {
   }
 
   /** Even if this sidecar is closing already, it must leave the id to the other one. */
-  #replaced(reason: ConveyorError): void {
+  #dismissed(reason: ConveyorError): void {
     if (this.#closing !== undefined) return;
-    log.error("Sidecar replaced: draining, as another one has its id", {
-      reason: reason.message,
-    });
+    const event = reason.code === Code.AlreadyExists
+      ? "Sidecar replaced: draining, as another one has its id"
+      : "Sidecar refused: draining, as its token does not reach its names";
+    log.error(event, { reason: reason.message });
+    this.#dismissal = reason;
     // Logged for programs that do not await `run`.
     this.#stopped.promise.catch(() => {});
     this.#closing = this.#close(reason);

@@ -12,16 +12,13 @@ import { sidecarSourcesKeptMax } from "./limits.ts";
 import { log } from "../base/log.ts";
 
 export class SourceRefusals implements RefusalPort {
-  readonly #sidecarId: string;
   readonly #hasSource: (sourceId: string) => boolean;
   readonly #reasons: Map<string, string> = new Map();
 
   /** `hasSource` tells whether a source is one of the pod's services. */
   constructor(
-    sidecarId: string,
     hasSource: (sourceId: string) => boolean,
   ) {
-    this.#sidecarId = sidecarId;
     this.#hasSource = hasSource;
   }
 
@@ -46,9 +43,9 @@ export class SourceRefusals implements RefusalPort {
   refused(sourceId: string, pipelineId: string): string {
     const reason = this.#hasSource(sourceId)
       ? noPipelineReason(sourceId, pipelineId)
-      : `source ${quote(sourceId)} is not a service of sidecar ${
-        quote(this.#sidecarId)
-      }: add "${sourceId}=source" to LOCAL_SERVICES`;
+      : `source ${
+        quote(sourceId)
+      } is not a service of this sidecar: add "${sourceId}=source" to LOCAL_SERVICES`;
     if (this.#reasons.get(sourceId) === reason) return reason;
     this.#reasons.delete(sourceId);
     this.#reasons.set(sourceId, reason);

@@ -228,3 +228,22 @@ export enum HealthStatus {
 
 /** An empty message. */
 export type Empty = object;
+
+/**
+ * Names that belong to a sentence, and that the file of its pipeline does not
+ * have. The sentence only counts them, so that a limited token can read it. An
+ * error has each entry as a detail of its status.
+ */
+export interface Related {
+  /** "pipeline", "source", "service" or "sidecar". */
+  kind: string;
+  /** The names that the caller's token reaches. */
+  names: string[];
+  /** The number of the other names. */
+  hidden: number;
+  /**
+   * If the sentence advises "conveyor disable PIPELINES --leave" for these
+   * names: "disable --leave".
+   */
+  command: string;
+}

@@ -8,7 +8,7 @@ export interface Status {
   code: number;
   /** Error message for people. */
   message: string;
-  /** Details for programs: BadRequest or RetryInfo. */
+  /** Details for programs: BadRequest, RetryInfo or conveyor.common.Related. */
   details: Any[];
 }
 

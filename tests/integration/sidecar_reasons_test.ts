@@ -71,7 +71,7 @@ Deno.test("a sidecar reports why records wait or are refused, to the source and 
   await refusalOf(
     "stranger",
     "",
-    'source "stranger" is not a service of sidecar "pod-1": add "stranger=source" to LOCAL_SERVICES',
+    'source "stranger" is not a service of this sidecar: add "stranger=source" to LOCAL_SERVICES',
   );
 
   // Another pipeline that accepts the record must not delay its ack.

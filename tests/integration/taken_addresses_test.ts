@@ -162,11 +162,11 @@ async function untilProblem(
   wrong: readonly number[],
 ): Promise<void> {
   const admin = await setup.admin();
-  const text = `service "${other}" has that address now`;
+  const text = new RegExp(`has that address now.*service "${other}"`);
   await until(async () => {
     assertEquals(wrong, []);
     const { open } = await admin.problems();
-    return open.some((it) => `${it.text} ${it.detail}`.includes(text));
+    return open.some((it) => text.test(it.detail));
   });
 }
 

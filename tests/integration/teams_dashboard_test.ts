@@ -141,7 +141,7 @@ Deno.test("the dashboard shows a limited login only its team", {
   }
   const step = (name: string, run: typeof sharesNoFrame) =>
     t.step(name, () => run(teams, follower));
-  await step("a group with a hidden name is discarded", discardsGroup);
+  await step("a group has its service's text, and is discarded", discardsGroup);
   await step("a refusal is logged and counted", countsRefusal);
   await t.step({
     name: "the page says why it has no view",
@@ -162,7 +162,6 @@ async function untilAllIsKnown(root: DashboardLogin): Promise<void> {
     /"kind":"dead_letters","severity":"\w+","pipeline":"zebra-pipe"/,
     /"pipeline":"shop-podded"[^}]*"places":\["sidecar zebra-pod"/,
     /"id":"shop-pipe"[^}]*"deadLetters":[1-9]/,
-    /conveyor disable shop-pipe zebra-spy/,
   ];
   let text = "";
   await until(async () => {
@@ -233,9 +232,11 @@ async function discardsGroup(teams: TwoTeams, node: RouterNode) {
   await teams.push("shop");
   const alice = await logIn(teams, node, "alice");
   const { text } = await alice.ask("GET /api/letters");
-  const { groups: { rows: [group] }, count }: LetterPage = JSON.parse(text);
+  const { groups: { rows: [group] }, count, letters }: LetterPage = JSON.parse(
+    text,
+  );
   const { pipeline, reason } = group!;
-  assertStringIncludes(reason, 'see service "**********"');
+  assertStringIncludes(letters[0]!.reason, 'unknown pipeline "nightly"');
   const discard = async (reason: string) =>
     JSON.parse(
       (await alice.ask("POST /api/discard", { pipeline, reason })).text,
@@ -246,7 +247,9 @@ async function discardsGroup(teams: TwoTeams, node: RouterNode) {
 
 async function countsRefusal(teams: TwoTeams, node: RouterNode) {
   const count = async () => {
-    const response = await fetch(`${await node.dashboard()}metrics`);
+    const response = await fetch(`${await node.dashboard()}metrics`, {
+      headers: { authorization: `Bearer ${teams.tokens.root}` },
+    });
     const series = /^conveyor_calls_without_role_total (\d+)/m;
     return Number(series.exec(await response.text())![1]);
   };

@@ -5,13 +5,15 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import {
   AdminClient,
+  CheckpointClient,
   Code,
+  DeadLetterClient,
   RegistryClient,
   ServiceType,
   Sidecar,
   SourceClient,
 } from "@conveyor/grpc";
-import { asConveyorError, type ConveyorError } from "../../lib/base/errors.ts";
+import { asConveyorError, ConveyorError } from "../../lib/base/errors.ts";
 import { configureLog } from "../../lib/base/log.ts";
 import { permittedAt } from "../../lib/net/access/method_roles.ts";
 import type { Role } from "../../lib/net/access/roles.ts";
@@ -21,7 +23,11 @@ import { codecOf } from "../../proto/codec.ts";
 import { type Field, Type } from "../../proto/declarations.ts";
 import { schema } from "../../proto/schema.ts";
 import { rawCodec } from "../../proto/service.ts";
-import { jointService } from "../../proto/services.ts";
+import {
+  adminService,
+  jointService,
+  recordTailService,
+} from "../../proto/services.ts";
 import { rejection } from "../fixtures/assertions/rejection.ts";
 import {
   servedPaths,
@@ -39,6 +45,7 @@ import {
   numbers,
   RouterSetup,
 } from "../fixtures/routers/router_setup.ts";
+import { until } from "../fixtures/time/until.ts";
 
 configureLog({ level: "ERROR" });
 const tokens = tokensFor() + teamTokens("shop");
@@ -322,4 +329,109 @@ Deno.test("a batch is refused whole if a later record has the source id of anoth
     assertStringIncludes(error.message, 'the call names "payroll"');
   }
   assertEquals(stored, []);
+});
+
+Deno.test("a tail ends when a rename gives its pipeline to another team", async () => {
+  const { setup, admin } = await shopRouter();
+  await using _ = setup;
+  const channel = await Channel.connect(setup.url, shop("operator"));
+  setup.own({ [Symbol.asyncDispose]: () => channel.close() });
+  const rename = (was: string, id: string) =>
+    admin.updatePipeline(was, {
+      ...pipelineThrough(id, "shop-web", "shop-store"),
+      was,
+    });
+  await rename("shop-web", "shop-site");
+  const request = { pipelineId: "shop-site", stageId: "s1" };
+  const tail = channel.stream(
+    recordTailService.methods.tail,
+    onlyItem(request),
+  );
+  await tail.next();
+
+  await rename("shop-site", "shop-front");
+  const source = setup.own(
+    await SourceClient.connect(setup.url, "shop-web", full("source")),
+  );
+  await source.push(numbers(1));
+  assertEquals((await tail.next()).value.records.length, 1);
+
+  await rename("shop-front", "hr-site");
+  const { message } = await rejection(Array.fromAsync(tail), Code.Unavailable);
+  assertStringIncludes(message, 'but the call names "shop-site"');
+});
+
+Deno.test("the global watermark and the holders count only what a token reaches", async () => {
+  const { setup, admin } = await shopRouter();
+  await using _ = setup;
+  const marks = async (as) =>
+    setup.own(await CheckpointClient.connect(setup.url, as));
+  const [all, own] = [await marks(full("source")), await marks(shop("source"))];
+  await all.reportWatermark({
+    sourceId: "payroll",
+    timestamp: { seconds: 1n },
+  });
+  const slowest = async (client) => {
+    const mark = { sourceId: "shop-web", timestamp: { seconds: 9n } };
+    return (await client.reportWatermark(mark)).currentGlobalWatermark.sourceId;
+  };
+  assertEquals([await slowest(all), await slowest(own)], [
+    "payroll",
+    "shop-web",
+  ]);
+
+  await setup.sink("picky", () => {
+    throw new ConveyorError(Code.InvalidArgument, "bad");
+  }, {
+    register: {
+      router: setup.url,
+      service: { serviceId: "picky-1", name: "picky" },
+      connect: full("service"),
+    },
+  });
+  for (const [id, count] of [["shop-bad", 1], ["hr-bad", 2]]) {
+    await admin.createPipeline(pipelineThrough(id, id, "picky"));
+    await using source = await SourceClient.connect(
+      setup.url,
+      id,
+      full("source"),
+    );
+    await source.push(numbers(count));
+  }
+  const held = async (as) => {
+    await using letters = await DeadLetterClient.connect(setup.url, as);
+    return (await letters.holders())[0].count;
+  };
+  await until(async () => await held(full("viewer")) === 3n);
+  assertEquals(await held(shop("viewer")), 1n);
+});
+
+Deno.test("a refusal has the other readers in `related`, as far as the token reaches them", async () => {
+  const { setup, admin } = await shopRouter();
+  await using _ = setup;
+  await admin.createPipeline(pipelineThrough("hr-spy", "shop-web", "hr-store"));
+  const refusal = async (as) => {
+    const channel = await Channel.connect(setup.url, as);
+    setup.own({ [Symbol.asyncDispose]: () => channel.close() });
+    const { disablePipeline } = adminService.methods;
+    const call = channel.unary(disablePipeline, { pipelineId: "shop-web" });
+    return await rejection(call, Code.FailedPrecondition);
+  };
+  const [whole, limited] = [
+    await refusal(full("operator")),
+    await refusal(shop("operator")),
+  ];
+  assertEquals(limited.message, whole.message);
+  assertEquals(whole.related[0].names, ["hr-spy", "shop-web"]);
+  assertEquals(limited.related, [{
+    kind: "pipeline",
+    names: ["shop-web"],
+    hidden: 1,
+    command: "disable",
+  }]);
+  const { message } = await rejection(
+    admin.disablePipeline("shop-web"),
+    Code.FailedPrecondition,
+  );
+  assertStringIncludes(message, 'run "conveyor disable hr-spy shop-web"');
 });

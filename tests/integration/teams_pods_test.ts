@@ -30,6 +30,7 @@ import {
 import { ctl } from "../fixtures/process/ctl.ts";
 import { numberOf, numbers } from "../fixtures/routers/router_setup.ts";
 import { until } from "../fixtures/time/until.ts";
+import { ServerProcess } from "../fixtures/process/server_process.ts";
 
 configureLog({ level: "ERROR" });
 const unchecked = { sanitizeOps: false, sanitizeResources: false };
@@ -420,6 +421,79 @@ Deno.test(
         ?.trouble ?? "";
     await until(async () => (await trouble()).includes("are locked"));
     assertStringIncludes(await trouble(), text);
+    stop.abort();
+    await source.close().catch(() => {});
+  },
+);
+
+Deno.test(
+  "a sidecar exits with 77 if its token does not reach its names",
+  unchecked,
+  async () => {
+    await using cluster = await new Cluster().start();
+    await rejection(cluster.pod("hr-1", shopPod, web), Code.PermissionDenied);
+
+    const tokenFile = await Deno.makeTempFile();
+    cluster.defer(() => Deno.remove(tokenFile));
+    await Deno.writeTextFile(tokenFile, shopPod);
+    const pod = cluster.use(
+      new ServerProcess([
+        ...["--sidecar-id", "shop-1", "--local-services", "shop-web=source"],
+        ...["--cluster-endpoint", cluster.url, "--node-token-file", tokenFile],
+        ...["--listen-host", "127.0.0.1", "--pod-ip", "127.0.0.1"],
+        ...["--grpc-port", "0", "--http-addr", "127.0.0.1:0"],
+      ], { script: "lib/sidecar/main.ts" }),
+    );
+    await pod.url();
+    cluster.router.renew({
+      tokens: tokensFor() + teamTokens("shop", "shop-1"),
+    });
+    assertStringIncludes(await pod.line("Sidecar refused"), "shop-web");
+    assertEquals(await pod.ended(), 77);
+  },
+);
+
+Deno.test(
+  "a team's status and its producer get no name of a shared sidecar or of another reader",
+  unchecked,
+  async () => {
+    await using cluster = await new Cluster().start();
+    const down = {
+      name: "shop-store",
+      type: "sink",
+      url: "http://127.0.0.1:1",
+    };
+    await cluster.pod("zebra-pod", tokenOf("node"), down);
+    for (const id of ["hr-zebra", "shop-a"]) {
+      const config = pipelineThrough(
+        id,
+        web.name,
+        id === "shop-a" ? down.name : "zebra-sink",
+      );
+      await cluster.admin.createPipeline(config);
+    }
+    const as = (role) => ({ bearerToken: teamToken("shop", role) });
+    const source = await SourceClient.connectToSidecar(
+      cluster.url,
+      web.name,
+      as("source"),
+    );
+    const stop = new AbortController();
+    source.push(numbers(1), stop).catch(() => {});
+    const seenBy = async (admin) =>
+      Deno.inspect([
+        await admin.getPipeline("shop-a", { includeSidecars: true }),
+        await admin.problems({ pipelineId: "shop-a" }),
+      ], { depth: 9 });
+    await until(async () =>
+      /stage_waiting/.test(await seenBy(cluster.admin)) &&
+      source.refusal !== undefined
+    );
+    const viewer = cluster.use(
+      await AdminClient.connect(cluster.url, as("viewer")),
+    );
+    assertEquals((await seenBy(viewer)).match(/zebra|\*/), null);
+    assertStringIncludes(source.refusal, "stages of another pipeline");
     stop.abort();
     await source.close().catch(() => {});
   },

@@ -34,6 +34,84 @@ export const leakMutants: readonly Mutant[] = [{
     to: "",
   }],
 }, {
+  name: "teams: a stream outlasts the rename of its pipeline",
+  job: "integration/teams_methods",
+  filter: "when a rename",
+  edits: [{
+    file: "lib/net/access/call_limit.ts",
+    from: "return lost && outOfReach(lost[0]);",
+    to: "return undefined;",
+  }],
+}, {
+  name: "teams: the global watermark counts all sources",
+  job: "integration/teams_methods",
+  filter: "count only",
+  edits: [{
+    file: "lib/metadata/state/watermarks.ts",
+    from: "counts?.(sourceId) === false",
+    to: "false",
+  }],
+}, {
+  name: "teams: a holder counts the dead letters of all teams",
+  job: "integration/teams_methods",
+  filter: "count only",
+  edits: [{
+    file: "lib/router/letters/cluster_letter_handler.ts",
+    from: "counts.of(id, reach)",
+    to: "counts.of(id)",
+  }],
+}, {
+  name: "teams: an error has the related names of all teams",
+  job: "integration/teams_methods",
+  filter: "other readers",
+  edits: [{
+    file: "lib/net/access/call_limit.ts",
+    from: "shownRelated(error.related, this.#reach)",
+    to: "error.related",
+  }],
+}, {
+  name: "teams: a producer learns of another team's reader",
+  job: "integration/teams_pods",
+  filter: "get no name",
+  edits: [{
+    file: "lib/router/handlers/data_plane_handler.ts",
+    from: "init, call.reach)",
+    to: "init)",
+  }],
+}, {
+  name: "teams: a refused sidecar hides why it has stopped",
+  job: "integration/teams_pods",
+  filter: "exits with 77",
+  edits: [{
+    file: "lib/sidecar/sidecar.ts",
+    from: "if (this.#dismissal) throw this.#dismissal;",
+    to: "",
+  }],
+}, {
+  name: "teams: a limited token reads what an older router wrote about others",
+  job: "lib/net/access/shown_sentences",
+  edits: [{
+    file: "lib/net/access/shown_sentences.ts",
+    from: "namesOthers ? withheldSentence : text",
+    to: "text",
+  }],
+}, {
+  name: "teams: a sidecar may call the pod of another team",
+  job: "lib/router/pod_directory",
+  edits: [{
+    file: "lib/router/replicas/pod_directory.ts",
+    from: " && reach.has(sidecarId)",
+    to: "",
+  }],
+}, {
+  name: "teams: a sidecar learns the sources of other pods",
+  job: "lib/router/handlers/sidecar_share",
+  edits: [{
+    file: "lib/router/handlers/sidecar_share.ts",
+    from: " && it.localEndpoint",
+    to: "",
+  }],
+}, {
   name: "a limited source can push the records of another team",
   job: "integration/teams_methods",
   filter: "refused whole",

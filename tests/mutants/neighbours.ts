@@ -160,8 +160,8 @@ export const neighbourMutants: readonly Mutant[] = [{
   name: "neighbours: the advice for a pause names the reader of another team",
   job: "integration/teams_marker",
   edits: [{
-    file: "lib/net/access/hidden_names.ts",
-    from: "conveyor (?:disable|enable)",
-    to: "conveyor enable",
+    file: "lib/router/problems/shown_problems.ts",
+    from: "shownRelated(related, reach)",
+    to: "related",
   }],
 }];

@@ -105,9 +105,9 @@ export const sharedSourceMutants: readonly Mutant[] = [{
   name: "shared sources: a refusal names a foreign reader",
   job: "lib/router/edits/reader_refusal",
   edits: [{
-    file: "lib/router/edits/reader_refusal.ts",
-    from: "return isReached",
-    to: "return readers",
+    file: "lib/net/access/shown_sentences.ts",
+    from: "reach?.has(name, kind) ?? true",
+    to: "true",
   }],
 }, {
   name: "shared sources: a restore lets a source read on",

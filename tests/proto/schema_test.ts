@@ -102,6 +102,8 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.common.Record",
     // The tag that tells equal ids apart.
     "conveyor.common.RecordId",
+    // The names beside a sentence, here and in StageStatus.
+    "conveyor.common.Related",
     // Pipelines that leave their shared sources.
     "conveyor.router.ChangePipelinesRequest",
     // The options that follow from the stages behind a source.
@@ -129,6 +131,7 @@ Deno.test("schema adds only what the wire contract permits", () => {
     "conveyor.router.ReplayDeadLettersRequest",
     "conveyor.router.ReplayResult",
     "conveyor.router.ReplayStatus",
+    "conveyor.router.StageStatus",
     "conveyor.router.WayBack",
     "conveyor.sidecar.GetActivityRequest",
     "conveyor.sidecar.GetActivityResponse",

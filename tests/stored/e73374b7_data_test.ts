@@ -69,7 +69,7 @@ async function checkState(
     await untilDetails(
       router,
       "ticks",
-      "no working replica has all partitions of: eu",
+      'no working replica has all partitions of 1 source (source "eu")',
     );
   });
 

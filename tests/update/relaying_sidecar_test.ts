@@ -128,7 +128,7 @@ test("records wait for a sink whose sidecar passes no calls, also those that the
     atRouter.push(numbers(10, 111)),
   ].map((push) => push.then(() => acked++));
   const problem =
-    'sink "store" is behind sidecar "plain", which passes no calls';
+    /sink "store" is behind a sidecar, which passes no calls.*sidecar "plain"/;
   // "line" waits in the flow of "middle" only if its records were relayed. A call would have returned them.
   const places = {
     line: "sidecar middle",
@@ -138,7 +138,7 @@ test("records wait for a sink whose sidecar passes no calls, also those that the
   for (const [id, place] of Object.entries(places)) {
     await until(async () => {
       const { stdout } = await ctl(["problems", id, "--router", setup.url]);
-      return stdout.includes(problem) && stdout.includes(place);
+      return problem.test(stdout) && stdout.includes(place);
     });
   }
   assertEquals([stored, acked], [[], 0]);

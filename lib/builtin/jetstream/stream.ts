@@ -19,6 +19,7 @@ import {
   requireJetStream,
   unlessMissing,
 } from "../nats/connection.ts";
+import { relatedNames } from "../../base/related.ts";
 import type { BufferOptions } from "./definition.ts";
 import { subjectPrefix } from "./messages.ts";
 
@@ -56,9 +57,13 @@ export async function checkStream(
   const fault = serverFault(nats, options) ??
     (info && streamFault(info.config, pipelineId));
   if (fault === undefined) return info;
+  const owner = info?.config.metadata?.[ownerKey] ?? pipelineId;
   throw new ConveyorError(
     Code.FailedPrecondition,
     `Cannot use stream "${options.stream}" as a buffer: ${fault}`,
+    {
+      related: owner === pipelineId ? [] : [relatedNames("pipeline", [owner])],
+    },
   );
 }
 
@@ -138,10 +143,8 @@ function streamFault(
 ): string | undefined {
   const owner = config.metadata?.[ownerKey];
   if (owner !== pipelineId) {
-    const user = owner === undefined
-      ? "another program"
-      : `pipeline ${quote(owner)}`;
-    return `it belongs to ${user}; choose a new name, and the router creates the stream`;
+    const user = owner === undefined ? "program" : "pipeline";
+    return `it belongs to another ${user}; choose a new name, and the router creates the stream`;
   }
   for (const [name, value] of Object.entries(lossless)) {
     const found = config[name as keyof typeof lossless];

@@ -24,6 +24,7 @@ import type { FunctionSettings } from "../../records/pipeline/types.ts";
 import { AddressedService } from "../addresses/addressed_service.ts";
 import { runStep } from "../stages/hosted_connector.ts";
 import type { ConnectorHost, ConnectorStage } from "../stages/remote_driver.ts";
+import { withRelated } from "../../base/related.ts";
 import { lackOf, presenceOf } from "./stage_needs.ts";
 
 /** These errors last until someone changes the pipeline, the router's flags or the server. */
@@ -105,7 +106,10 @@ async function checkStage(
       : Presence.None;
     return { ...check, warnings: [...warnings], presence };
   } catch (thrown) {
-    const { code, message, problem } = asConveyorError(thrown);
+    const error = asConveyorError(thrown);
+    const { code, problem } = error;
+    // Only a token without limits applies a pipeline.
+    const message = withRelated(error.message, error.related);
     if (!refusals.has(code)) {
       host.local?.unchecked.push(message);
       return { ...check, warnings: [`not checked. ${message}`] };

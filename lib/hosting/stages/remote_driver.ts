@@ -402,10 +402,13 @@ export class RemoteDriver implements Tenant {
   }
 
   #hidden(thrown: unknown): ConveyorError {
-    const { code, message, retryDelayMs, problem } = asConveyorError(thrown);
+    const { code, message, retryDelayMs, related, problem } = asConveyorError(
+      thrown,
+    );
     const explain = (text: string) => this.#explain(text, code);
     return new ConveyorError(code, explain(message), {
       retryDelayMs,
+      related,
       problem: problem && withoutSecrets(problem, explain),
     });
   }

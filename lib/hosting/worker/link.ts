@@ -27,6 +27,7 @@ export type LinkMessage =
       readonly code: Code;
       readonly message: string;
       readonly retryDelayMs: number | undefined;
+      readonly related?: ConveyorError["related"];
       readonly problem?: Problem | undefined;
     }
   );
@@ -115,8 +116,18 @@ export class Link<
   }
 
   #sendError(id: number, thrown: unknown): void {
-    const { code, message, retryDelayMs, problem } = asConveyorError(thrown);
-    this.#send({ kind: "error", id, code, message, retryDelayMs, problem });
+    const { code, message, retryDelayMs, related, problem } = asConveyorError(
+      thrown,
+    );
+    this.#send({
+      kind: "error",
+      id,
+      code,
+      message,
+      retryDelayMs,
+      related,
+      problem,
+    });
   }
 
   #unsent({ kind, id }: LinkMessage, error: unknown): void {

@@ -1,6 +1,5 @@
 // Pure
 /** What the state knows about names, for the limits of tokens. */
-import type { Pipeline } from "../../../proto/messages/state.ts";
 import type { NameFacts } from "../../net/access/reach.ts";
 import { outlineOf } from "./pipeline_outline.ts";
 import { sourceStages } from "./selection.ts";
@@ -15,9 +14,9 @@ export type NamedState = Pick<
 export function nameFactsOf(state: NamedState): NameFacts {
   return {
     presentIds: (id) => presentIds(state, id),
+    storedId: (id) => state.pipelines.shownAs(id)?.pipelineId,
     serviceName: (id) => state.services.get(id)?.identity.name,
     readers: (sourceId, mayBe) => readersOf(state, sourceId, mayBe),
-    isInUse: (name) => name !== "" && isInUse(state, name),
   };
 }
 
@@ -43,24 +42,4 @@ function readersOf(
       sourceStages(it).some(({ service }) => mayBe(service))
     );
   return readers.map(({ pipelineId }) => pipelineId);
-}
-
-function isInUse(
-  { history, pipelines, services, sidecars }: NamedState,
-  name: string,
-): boolean {
-  const owner = name.slice(0, Math.max(0, name.lastIndexOf("/")));
-  return [name, owner].some((id) =>
-    pipelines.get(id) ?? pipelines.shownAs(id)
-  ) ||
-    history.of(name).length > 0 ||
-    pipelines.index(byServices).count(name) > 0 ||
-    services.get(name) !== undefined || sidecars.get(name) !== undefined ||
-    services.replicaOf(name) !== undefined || sidecars.list(name).length > 0 ||
-    services.list({ name, includeUnhealthy: true }).length > 0;
-}
-
-function byServices(pipeline: Readonly<Pipeline>): string[] {
-  return outlineOf(pipeline).stages
-    .flatMap(({ service, groupId }) => [service, groupId]).filter(Boolean);
 }

@@ -72,7 +72,10 @@ export interface WatermarksView {
   /** The watermarks of all sources, in order of the sources' ids. */
   all(): KnownWatermark[];
   /** The lowest watermark reported at or after `activeSinceMs`. */
-  global(activeSinceMs: number): KnownWatermark | undefined;
+  global(
+    activeSinceMs: number,
+    counts?: (sourceId: string) => boolean,
+  ): KnownWatermark | undefined;
 }
 
 /** The watermarks, by source and partition. */
@@ -104,11 +107,15 @@ export class Watermarks implements Aggregate, WatermarksView {
       .flat();
   }
 
-  global(activeSinceMs: number): KnownWatermark | undefined {
+  global(
+    activeSinceMs: number,
+    counts?: (sourceId: string) => boolean,
+  ): KnownWatermark | undefined {
     const lowest = new Uint32Array(rowWords);
     const words = new Uint32Array(rowWords);
     let found: { sourceId: string; partition: number } | undefined;
     for (const [sourceId, table] of this.#tables.entries()) {
+      if (counts?.(sourceId) === false) continue;
       for (const partition of table.walk(words)) {
         if (reportedOf(words) < activeSinceMs) continue;
         if (found && compareTimes(words, lowest) >= 0) continue;

@@ -4,6 +4,7 @@ import type { LogLine } from "../../base/log.ts";
 import type { Problem } from "../../base/problem.ts";
 import { timestampOf } from "../../base/wire_time.ts";
 import { problemTextCharsMax } from "../limits.ts";
+import type { Related } from "../../../proto/messages/common.ts";
 import { type ProblemKind, problemKinds } from "./kinds.ts";
 import { shellWord } from "../../base/option_words.ts";
 
@@ -23,8 +24,8 @@ export interface Finding extends Pick<Problem, "stage"> {
   readonly cause?: string | undefined;
   /** Replaces the advice of the kind. */
   readonly nextStep?: string | undefined;
-  /** The shown ids that PIPELINE stands for in the next step. @default its own pipeline */
-  readonly together?: readonly string[];
+  /** The names that belong to `detail` and `nextStep`. Those may name only what the pipeline's file names. */
+  readonly related?: readonly Related[] | undefined;
   /** True if records still flow, so that the finding explains no other. */
   readonly stopsNothing?: boolean;
   readonly line?: OwnLine;
@@ -53,7 +54,6 @@ export function listed(
   const { severity, advice } = problemKinds[kind];
   const pipelineId = ids?.pipelineId ?? pipeline;
   const stageId = ids?.stage(stage) ?? stage;
-  const { together = [pipelineId] } = finding;
   return {
     kind,
     severity,
@@ -63,11 +63,12 @@ export function listed(
     text: shortened(finding.text),
     detail: shortened(ids?.text(detail) ?? detail),
     advice: (finding.nextStep ?? advice).replace(
-      /PIPELINE|STAGE/g,
-      (word) => word === "STAGE" ? stageId : together.map(shellWord).join(" "),
+      /\bPIPELINE\b|STAGE/g,
+      (word) => word === "STAGE" ? stageId : shellWord(pipelineId),
     ),
     beganAt: timestampOf(beganMs),
     places: [place],
+    related: [...finding.related ?? []],
   };
 }
 

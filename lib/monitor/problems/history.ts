@@ -22,7 +22,10 @@ export interface HistoryFile {
 }
 
 /** The file is a JSON array of these. Later versions must read this form. */
-interface Stored extends Omit<ListedProblem, "beganAt" | "endedAt" | "detail"> {
+interface Stored
+  extends Omit<ListedProblem, "beganAt" | "endedAt" | "detail" | "related"> {
+  /** Only those of the advice. */
+  readonly related?: ListedProblem["related"];
   readonly beganMs: number;
   readonly endedMs: number;
   readonly isOpen: boolean;
@@ -135,7 +138,8 @@ export class ProblemHistory {
   #stored(problem: ListedProblem, isOpen: boolean): Stored {
     const { beganAt: _began, detail: _detail, endedAt, ...kept } = problem;
     const endedMs = endedAt ? endMsOf(problem) : this.#clock.nowMs();
-    return { ...kept, beganMs: beginMsOf(problem), endedMs, isOpen };
+    const related = kept.related.filter(({ command }) => command !== "");
+    return { ...kept, related, beganMs: beginMsOf(problem), endedMs, isOpen };
   }
 }
 
@@ -143,6 +147,7 @@ function endedOf({ beganMs, endedMs, isOpen, ...kept }: Stored): Ended {
   const problem = {
     ...kept,
     places: [...kept.places],
+    related: kept.related ?? [],
     detail: isOpen ? "it was open when the router stopped" : "",
     beganAt: timestampOf(beganMs),
     endedAt: timestampOf(endedMs),

@@ -5,6 +5,7 @@ import type {
 } from "../../../proto/messages/router.ts";
 import { msOf } from "../../base/wire_time.ts";
 import { problemsListedMax } from "../limits.ts";
+import { mergedRelated } from "../../base/related.ts";
 import { keyOf, shortened } from "./finding.ts";
 import { problemKinds } from "./kinds.ts";
 
@@ -63,6 +64,7 @@ function joined(first: ListedProblem, later: ListedProblem): ListedProblem {
     ...first,
     ...endMsOf(later) > endMsOf(first) && { endedAt: later.endedAt },
     detail: shortened(details.filter(Boolean).join("; ")),
+    related: mergedRelated([...first.related, ...later.related]),
     places: [...new Set([...first.places, ...later.places])].sort(),
   };
 }

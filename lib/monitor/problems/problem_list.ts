@@ -19,6 +19,7 @@ import {
   undecidedMsMax,
 } from "../limits.ts";
 import type { Metric } from "../sample.ts";
+import { problemWithRelated } from "../../base/related.ts";
 import { type Finder, type Finding, listed, type ShownIds } from "./finding.ts";
 import { ProblemHistory } from "./history.ts";
 import { problemKinds } from "./kinds.ts";
@@ -188,7 +189,9 @@ export class ProblemList {
     const problem = this.#listed(entry);
     if (!entry.isOpen) this.#begin(entry, problem);
     entry.loggedMs = nowMs;
-    const { kind, severity, text, detail, advice } = problem;
+    const { kind, severity, text, detail, advice } = problemWithRelated(
+      problem,
+    );
     this.#log.warn(line?.message ?? "Problem opened", {
       ...line?.fields ??
         { ...idsIn(problem), what: text, ...detail && { detail } },

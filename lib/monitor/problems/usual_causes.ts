@@ -36,10 +36,12 @@ export function explained(
     readonly code: string;
     readonly message: string;
     readonly nextStep?: string;
+    readonly related?: Finding["related"];
   },
-): Pick<Finding, "cause" | "detail" | "nextStep"> {
-  const { code, message } = failure;
+): Pick<Finding, "cause" | "detail" | "nextStep" | "related"> {
+  const { code, message, related } = failure;
   const { detail, nextStep = failure.nextStep } = splitAdvice(message);
   const found = [...new Set(detail.match(known))].slice(0, phrasesMax);
-  return { cause: [code, ...found].join(", "), detail, nextStep };
+  const cause = [code, ...found].join(", ");
+  return { cause, detail, nextStep, ...related && { related } };
 }

@@ -1,7 +1,7 @@
 /**
  * Checks the role of each gRPC call when its headers arrive, before any message is read, and gives
  * the call of a limited token its limits. Streams can last for days, so they are checked again when
- * the tokens change.
+ * the tokens change, and when a pipeline is renamed.
  */
 import { plainClient } from "../../base/address_forms.ts";
 import type { PeerCertificate } from "node:tls";
@@ -34,6 +34,8 @@ export class CallGate {
   readonly #warnings = new RareWarnings();
   /** For each open stream, the function that checks it again. */
   readonly #streams = new PassingMap<number, () => void>();
+  /** For each open stream of a limited token, the function that checks its names again. */
+  readonly #limitedStreams = new PassingMap<number, () => void>();
   #streamsOpened = 0;
   #callsWithoutRole = 0;
 
@@ -67,27 +69,38 @@ export class CallGate {
             const code = Code.PermissionDenied as number;
             return call.sendStatus({ code, details });
           }
+          const endFor = (details: string | undefined): void => {
+            if (details === undefined) return;
+            // UNAVAILABLE makes the client call again. It may have a new token by now.
+            call.sendStatus({ code: Code.Unavailable as number, details });
+            listener.onCancel();
+          };
           if (typeof caller !== "string") {
             const limits = caller.only && this.#limitsOf(path, call, caller);
             const { name, role } = caller;
             gatedCalls.set(metadata, { caller: name, role, limits });
+            if (limits && number !== undefined) {
+              const check = () => endFor(limits.refusalAfterRename());
+              this.#limitedStreams.set(number, check);
+            }
           }
           if (number !== undefined) {
             this.#streams.set(number, () => {
               const now = identify();
-              const details = this.#refusalOf(path, call, now) ??
-                this.#changeOfLimits(caller, now);
-              if (details === undefined) return;
-              // UNAVAILABLE makes the client call again. It may have a new token by now.
-              call.sendStatus({ code: Code.Unavailable as number, details });
-              listener.onCancel();
+              endFor(
+                this.#refusalOf(path, call, now) ??
+                  this.#changeOfLimits(caller, now),
+              );
             });
           }
           listener.onReceiveMetadata(metadata);
         },
         // grpc-js calls this at every end of a call.
         onCancel: () => {
-          if (number !== undefined) this.#streams.delete(number);
+          if (number !== undefined) {
+            this.#streams.delete(number);
+            this.#limitedStreams.delete(number);
+          }
           listener.onCancel();
         },
       });
@@ -97,6 +110,12 @@ export class CallGate {
   /** Ends the streams of callers that have lost their role, or have other limits now. */
   checkStreams(): void {
     for (const check of this.#streams.values()) check();
+  }
+
+  /** As `Guard.checkNames`. */
+  checkNames(): void {
+    if (!this.#access.isRequired) return;
+    for (const check of this.#limitedStreams.values()) check();
   }
 
   /** As `Guard.refusalBeyondLimits`. */
@@ -134,6 +153,8 @@ export class CallGate {
     return {
       reach: this.#access.reachOf(caller)!,
       check: (request) => refuse(limit.refusalOf(request)),
+      refusalAfterRename: () =>
+        this.#beyondLimits(path, call, caller, limit.refusalAfterRename()),
       takeOverSourceIds: () => {
         limit.skipRecords();
         return (sourceId) => refuse(limit.refusalOfSource(sourceId));

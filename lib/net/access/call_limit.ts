@@ -1,9 +1,8 @@
 /** Holds one call of a limited token to its names: each request, each answer, and the error. */
 import { codecOf } from "../../../proto/codec.ts";
-import { type Field, type Rpc, Type } from "../../../proto/declarations.ts";
+import type { Rpc } from "../../../proto/declarations.ts";
 import { schema } from "../../../proto/schema.ts";
 import { ConveyorError, quote } from "../../base/errors.ts";
-import { withoutForeignNames } from "./hidden_names.ts";
 import {
   methodNames,
   type NamesRow,
@@ -11,12 +10,8 @@ import {
   recordSources,
 } from "./method_names.ts";
 import type { NameKind, Reach } from "./reach.ts";
-import {
-  type Choice,
-  choiceOfFields,
-  choiceOfPaths,
-  visitTexts,
-} from "./text_fields.ts";
+import { shownRelated } from "./shown_sentences.ts";
+import { type Choice, choiceOfPaths, visitTexts } from "./text_fields.ts";
 
 interface NameField {
   readonly path: string;
@@ -31,19 +26,6 @@ interface Rule extends NamesRow {
   /** The same without the ids of pushed records. */
   readonly namesBesideRecords: Choice<NameField>;
   readonly required: readonly NameField[];
-  readonly sentences: Choice<true>;
-}
-
-/** Fields with errors and other sentences. All other texts stay as they are, because they can be a user's data. */
-const sentenceField =
-  /^(advice|alert|conditionFailure|detail|doubt|effects|error|errorMessage|lagWarnings|message|note|place|places|process|reason|subject|summary|text|trouble|unanswered|waitsFor|warnings?|wayOut|what)$/;
-const usersMessage =
-  /^(Record|PipelineConfig|PassedError|FileDescriptorResponse)$/;
-
-function holdsSentences({ name, resolvedType }: Field): boolean {
-  return resolvedType instanceof Type
-    ? !usersMessage.test(resolvedType.name)
-    : sentenceField.test(name);
 }
 
 const rules = new Map<string, Rule>();
@@ -72,7 +54,6 @@ function ruleAt(path: string): Rule | undefined {
       fields.filter((it) => it.path !== recordSources),
     ),
     required: fields.filter(({ isRequired }) => isRequired),
-    sentences: choiceOfFields(rpc.response, holdsSentences),
   };
   rules.set(path, rule);
   return rule;
@@ -94,6 +75,9 @@ export class CallLimit {
   #acceptedSource = "";
   /** The last plain name that was in reach. All records of a stream usually have the same source id. */
   #accepted: Uint8Array = new Uint8Array();
+  /** The names of the first request, which says what a stream is about. Each has a test of its reach. */
+  readonly #subjects = new Map<string, () => boolean>();
+  #isFirst = true;
 
   /** `refusalOfMethod` must have found no reason against `path`. */
   constructor(path: string, reach: Reach) {
@@ -117,30 +101,35 @@ export class CallLimit {
   /** Why the request is out of reach. Undefined if it is not. Throws WireError if it is malformed. */
   refusalOf(request: Uint8Array): string | undefined {
     const { refusal, rpc } = this.#rule;
-    return this.#refusalOfNames(request) ??
+    const ofNames = this.#refusalOfNames(request);
+    this.#isFirst = false;
+    return ofNames ??
       refusal?.(codecOf(rpc.request).decode(request) as never, this.#reach);
+  }
+
+  /** A rename can move a name out of reach. Later requests of the stream are then checked anew. */
+  refusalAfterRename(): string | undefined {
+    this.#accepted = new Uint8Array();
+    this.#acceptedSource = "";
+    const lost = this.#subjects.entries()
+      .find(([, isReached]) => !isReached());
+    return lost && outOfReach(lost[0]);
   }
 
   /** The answer as the caller may see it. Undefined if a stream must leave it out. */
   shownAnswer(answer: Uint8Array): Uint8Array | undefined {
     if (this.#reach.patterns.matchesAll) return answer;
     const { shown, rpc } = this.#rule;
-    if (shown === undefined) return this.#withoutForeignNames(answer);
+    if (shown === undefined) return answer;
     const codec = codecOf(rpc.response);
     const part = shown(codec.decode(answer) as never, this.#reach);
-    return part && this.#withoutForeignNames(codec.encode(part));
+    return part && codec.encode(part);
   }
 
   shownError(error: unknown): unknown {
     if (!(error instanceof ConveyorError)) return error;
-    const shown = (text: string) => withoutForeignNames(text, this.#reach);
-    const { code, message, metadata, retryDelayMs } = error;
-    const details = error.details.map(({ field, description }) => ({
-      field,
-      description: shown(description),
-    }));
-    const options = { details, metadata, retryDelayMs };
-    return new ConveyorError(code, shown(message), options);
+    const related = shownRelated(error.related, this.#reach);
+    return new ConveyorError(error.code, error.message, { ...error, related });
   }
 
   #refusalOfNames(request: Uint8Array): string | undefined {
@@ -167,25 +156,15 @@ export class CallLimit {
     if (isPlain && isAt(this.#accepted, bytes, start, end)) return undefined;
     const name = decoder.decode(bytes.subarray(start, end));
     if (this.#reach.has(name, field.kind)) {
+      if (this.#isFirst) {
+        this.#subjects.set(name, this.#reach.follow(name, field.kind));
+      }
       if (isPlain) this.#accepted = encoder.encode(name);
       return undefined;
     }
     return field.kind === "sharedSource" && this.#reach.has(name)
       ? `a pipeline with another name may read ${quote(name)} too`
       : outOfReach(name);
-  }
-
-  #withoutForeignNames(answer: Uint8Array): Uint8Array {
-    let shown = answer;
-    visitTexts(answer, this.#rule.sentences, (_, start, end) => {
-      const text = decoder.decode(answer.subarray(start, end));
-      const hidden = withoutForeignNames(text, this.#reach);
-      if (hidden === text) return;
-      // Several calls can share the bytes of an answer.
-      if (shown === answer) shown = new Uint8Array(answer);
-      encoder.encodeInto(hidden, shown.subarray(start, end));
-    });
-    return shown;
   }
 }
 

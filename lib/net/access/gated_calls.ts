@@ -21,6 +21,8 @@ export interface CallLimits {
   /** Undefined if a stream must leave the answer out. */
   shownAnswer(answer: Uint8Array): Uint8Array | undefined;
   shownError(error: unknown): unknown;
+  /** Why an open stream is out of reach by now. */
+  refusalAfterRename(): string | undefined;
 }
 
 /** By the headers of the call, which are the only object that both see. */

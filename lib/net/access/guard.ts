@@ -158,6 +158,11 @@ export class Guard {
     }
   }
 
+  /** Ends the streams of limited tokens that have lost their pipeline to a rename. */
+  checkNames(): void {
+    this.#gate?.checkNames();
+  }
+
   /** Counts and logs a call that is out of reach for the reason `why`. Returns its refusal, or undefined if it is served. */
   refusalBeyondLimits(
     call: OtherCall,

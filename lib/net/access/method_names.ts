@@ -154,9 +154,14 @@ export const methodNames: Readonly<
     ResetSourceToTime: bySharedSource,
   },
   "conveyor.router.RouterAdmin": {
-    ...allOf(byPipeline, "GetPipeline", "EnablePipeline", "DisablePipeline"),
-    ListPipelines: limitedByHandler,
-    GetClusterStatus: { fields: { "problems.pipelineId": "pipeline?" } },
+    GetPipeline: { ...byPipeline, shown: shown.pipeline },
+    EnablePipeline: byPipeline,
+    DisablePipeline: { ...byPipeline, shown: shown.disabled },
+    ListPipelines: { ...limitedByHandler, shown: shown.pipelines },
+    GetClusterStatus: {
+      fields: { "problems.pipelineId": "pipeline?" },
+      shown: shown.cluster,
+    },
     GetMetrics: { shown: shown.metrics },
     ...allOf(applying, "CreatePipeline", "UpdatePipeline", "DeletePipeline"),
   },
@@ -164,6 +169,7 @@ export const methodNames: Readonly<
     ChangePipelines: {
       fields: { enable: "pipeline?", disable: "pipeline?" },
       refusal: refusalOfChanges,
+      shown: shown.changes,
     },
   },
   "conveyor.router.DashboardLinks": { CreateLink: nameless },
@@ -187,14 +193,16 @@ export const methodNames: Readonly<
     },
   },
   "conveyor.router.DeadLetters": {
-    ...allOf(byFilter, "List", "Search", "Stats", "Replay", "Discard"),
+    ...allOf(byFilter, "Stats", "Discard"),
+    ...allOf({ ...byFilter, shown: shown.failed }, "List", "Replay"),
+    Search: { ...byFilter, shown: shown.letterGroups },
     Get: { shown: shown.deadLetter },
     SetAside: byPipeline,
     Keep: {
       fields: { "letters.pipelineId": "storedPipeline?" },
       refusal: refusalOfLetters,
     },
-    ListHolders: nameless,
+    ListHolders: limitedByHandler,
     Move: clusterWide,
   },
   "conveyor.trace.RecordTraces": {
@@ -202,7 +210,7 @@ export const methodNames: Readonly<
   },
   "conveyor.tail.RecordTail": {
     Tail: { ...byPipeline, shown: shown.tail },
-    GetStageErrors: byPipeline,
+    GetStageErrors: { ...byPipeline, shown: shown.stageErrors },
   },
   "conveyor.backup.BackupService": allOf(
     clusterWide,
@@ -215,7 +223,7 @@ export const methodNames: Readonly<
     "DeleteSnapshot",
   ),
   "conveyor.cluster.ClusterService": {
-    ...allOf(nameless, "ListNodes", "Status"),
+    ...allOf({ shown: shown.members }, "ListNodes", "Status"),
     ...allOf(clusterWide, "Propose", "ReadIndex", "RenewLeases", "AddNode"),
     ...allOf(clusterWide, "PromoteLearner", "RemoveNode", "TransferLeadership"),
   },

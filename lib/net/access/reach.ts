@@ -9,6 +9,8 @@ export interface NameFacts {
    * later pipeline can have too. The pipeline that is stored under `id` comes first.
    */
   presentIds(id: string): readonly string[];
+  /** The id under which the pipeline with this present id is stored. */
+  storedId(id: string): string | undefined;
   /** The name of the registered service with this id. */
   serviceName(serviceId: string): string | undefined;
   /**
@@ -19,16 +21,14 @@ export interface NameFacts {
     sourceId: string,
     mayBe: (name: string) => boolean,
   ): readonly string[];
-  /** True if a pipeline, a source, a service or a sidecar has this name. */
-  isInUse(name: string): boolean;
 }
 
 /** For a process without the state of the cluster. */
 export const noFacts: NameFacts = {
   presentIds: () => [],
+  storedId: () => undefined,
   serviceName: () => undefined,
   readers: () => [],
-  isInUse: () => false,
 };
 
 /**
@@ -81,6 +81,17 @@ export class Reach {
     }
   }
 
+  /** Returns a test that follows the pipeline in `name` through later renames. */
+  follow(name: string, kind: NameKind): () => boolean {
+    const storedId = (id: string) => this.#facts.storedId(id) ?? id;
+    if (kind === "pipeline") {
+      const id = storedId(name);
+      return () => this.has(id, "storedPipeline");
+    }
+    const stored = name.replace(/^.*(?=\/)/s, storedId);
+    return () => this.has(stored, kind);
+  }
+
   /** True if the service with this id has a name in reach. The id itself need not match. */
   hasServiceWithId(serviceId: string): boolean {
     return this.#hasName(this.#facts.serviceName(serviceId) ?? serviceId);
@@ -90,12 +101,6 @@ export class Reach {
   hasProcess(process: string): boolean {
     const [, sidecarId] = /^sidecar (.*)/s.exec(process) ?? [];
     return sidecarId === undefined || this.#hasName(sidecarId);
-  }
-
-  /** True if something outside the patterns has this name. */
-  isForeign(name: string): boolean {
-    return !this.has(name) && !this.has(name, "pipeline") &&
-      this.#facts.isInUse(name);
   }
 
   #hasName(name: string): boolean {

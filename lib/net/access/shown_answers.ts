@@ -5,15 +5,30 @@ import type {
   GetPipelineCheckpointsResponse,
 } from "../../../proto/messages/checkpoint.ts";
 import type { Watermark } from "../../../proto/messages/common.ts";
-import type { DeadLetter } from "../../../proto/messages/dead_letters.ts";
+import type {
+  DeadLetter,
+  FoundDeadLetters,
+} from "../../../proto/messages/dead_letters.ts";
+import type { ChangePipelinesResponse } from "../../../proto/messages/joint_changes.ts";
 import type {
   GetServiceEndpointsResponse,
   ListServicesResponse,
   RegisteredService,
   ServiceEvent,
 } from "../../../proto/messages/registry.ts";
-import type { GetMetricsResponse } from "../../../proto/messages/router.ts";
-import type { TailResponse } from "../../../proto/messages/tail.ts";
+import type {
+  DisablePipelineResponse,
+  GetClusterStatusResponse,
+  GetMetricsResponse,
+  GetPipelineResponse,
+  ListPipelinesResponse,
+  PipelineStatus,
+  StageStatus,
+} from "../../../proto/messages/router.ts";
+import type {
+  StageErrors,
+  TailResponse,
+} from "../../../proto/messages/tail.ts";
 import {
   RecordState,
   type RecordTrace,
@@ -21,8 +36,114 @@ import {
 import type { MessageInit } from "../../../proto/codec.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import type { Reach } from "./reach.ts";
+import {
+  hiddenName,
+  shownProcess,
+  shownRelated,
+  shownSentence,
+} from "./shown_sentences.ts";
 
-const hiddenName = "(hidden)";
+export function pipeline(
+  answer: GetPipelineResponse,
+  reach: Reach,
+): GetPipelineResponse {
+  return { ...answer, status: answer.status && statusOf(answer.status, reach) };
+}
+
+export function pipelines(
+  answer: ListPipelinesResponse,
+  reach: Reach,
+): ListPipelinesResponse {
+  const statuses = answer.statuses.map((each) => statusOf(each, reach));
+  return { ...answer, statuses };
+}
+
+function statusOf(status: PipelineStatus, reach: Reach): PipelineStatus {
+  const shown = (stages: Readonly<Record<string, StageStatus>>) =>
+    Object.fromEntries(
+      Object.entries(stages).map(([id, stage]) => [id, {
+        ...stage,
+        trouble: shownSentence(stage.trouble, reach),
+        related: shownRelated(stage.related, reach),
+      }]),
+    );
+  return {
+    ...status,
+    stageStatuses: shown(status.stageStatuses),
+    sidecarStatuses: shown(status.sidecarStatuses),
+  };
+}
+
+/** A place is a process and its address. */
+export function disabled(
+  answer: DisablePipelineResponse,
+  reach: Reach,
+): DisablePipelineResponse {
+  const pending = answer.pending.map((each) => {
+    const process = each.place.replace(/ at \S*$/, "");
+    return reach.hasProcess(process)
+      ? each
+      : { ...each, place: shownProcess(process, reach) };
+  });
+  return { ...answer, pending };
+}
+
+export function changes(
+  answer: ChangePipelinesResponse,
+  reach: Reach,
+): ChangePipelinesResponse {
+  return {
+    ...answer,
+    disabled: answer.disabled.map((each) => disabled(each, reach)),
+  };
+}
+
+/** `shownProblems` has limited the problems. The reason against going back is about the pipelines of all teams. */
+export function cluster(answer: GetClusterStatusResponse): object {
+  const { wayBack } = answer;
+  return { ...members(answer), wayBack: wayBack && { ...wayBack, reason: "" } };
+}
+
+/** The note on an absent router lists its dead letters and files, of all teams. */
+export function members(answer: { readonly nodes: readonly object[] }): object {
+  const nodes = answer.nodes.map((node) => ({ ...node, note: undefined }));
+  return { ...answer, nodes };
+}
+
+export function stageErrors(
+  { errors, stuck }: StageErrors,
+  reach: Reach,
+): StageErrors {
+  return {
+    errors: errors.map((each) => withShownReason(each, reach)),
+    stuck: stuck && withShownReason(stuck, reach),
+  };
+}
+
+export function letterGroups(
+  answer: FoundDeadLetters,
+  reach: Reach,
+): FoundDeadLetters {
+  return {
+    ...answer,
+    groups: answer.groups.map((each) => withShownReason(each, reach)),
+  };
+}
+
+function withShownReason<Part extends { readonly reason: string }>(
+  part: Part,
+  reach: Reach,
+): Part {
+  return { ...part, reason: shownSentence(part.reason, reach) };
+}
+
+/** A dead letter, or the result of its replay. */
+export function failed<Answer extends { readonly errorMessage: string }>(
+  answer: Answer,
+  reach: Reach | undefined,
+): Answer {
+  return { ...answer, errorMessage: shownSentence(answer.errorMessage, reach) };
+}
 
 export function services(
   answer: ListServicesResponse,
@@ -68,21 +189,21 @@ interface Watermarks {
   readonly currentGlobalWatermark?: Watermark | undefined;
 }
 
-/** The global watermark is that of the slowest source. Its time stays, and its source is hidden. */
+/** A router finds the global watermark among the sources in reach. A router of 0.1.3 takes all sources. */
 export function watermarks<Answer extends Watermarks>(
   answer: Answer,
   reach: Reach,
 ): Answer {
-  const nameless = (global: Watermark) =>
-    reach.has(global.sourceId) ? global : { ...global, sourceId: "" };
+  const own = (global: Watermark) =>
+    reach.has(global.sourceId) ? global : undefined;
   const { watermarks, globalWatermark, currentGlobalWatermark } = answer;
   return {
     ...answer,
     ...watermarks &&
       { watermarks: watermarks.filter(({ sourceId }) => reach.has(sourceId)) },
-    ...globalWatermark && { globalWatermark: nameless(globalWatermark) },
+    ...globalWatermark && { globalWatermark: own(globalWatermark) },
     ...currentGlobalWatermark &&
-      { currentGlobalWatermark: nameless(currentGlobalWatermark) },
+      { currentGlobalWatermark: own(currentGlobalWatermark) },
   };
 }
 
@@ -108,7 +229,7 @@ export function pipelineCheckpoints(
 
 /** The request has only the id of the letter. */
 export function deadLetter(letter: DeadLetter, reach: Reach): DeadLetter {
-  if (reach.has(letter.pipelineId, "pipeline")) return letter;
+  if (reach.has(letter.pipelineId, "pipeline")) return failed(letter, reach);
   throw new ConveyorError(
     Code.NotFound,
     `Cannot find dead letter ${
@@ -131,7 +252,10 @@ export function trace(
     .difference(new Set([RecordState.Settled, RecordState.Refused]));
   return {
     places: [
-      ...own,
+      ...own.map((place) => ({
+        ...withShownReason(place, reach),
+        process: shownProcess(place.process, reach),
+      })),
       ...Array.from(states, (state) => ({ state, pipelineId: hiddenName })),
     ],
     unanswered: withKeys(answer.unanswered, (each) => reach.hasProcess(each)),

@@ -40,28 +40,6 @@ function only<Mark>(id: number, mark: Mark): Choice<Mark> {
   return Object.assign([], { [id]: { mark } });
 }
 
-/** Chooses each text field that `isChosen` accepts, at any depth. It does not enter the messages that it refuses. */
-export function choiceOfFields(
-  type: Type,
-  isChosen: (field: Field) => boolean,
-): Choice<true> {
-  const choice: Choice<true> = [];
-  for (const field of type.fields.filter(isChosen)) {
-    const { id, keyType, resolvedType } = field;
-    const inner = resolvedType instanceof Type
-      ? choiceOfFields(resolvedType, isChosen)
-      : [];
-    const value = field.type === "string"
-      ? { mark: true as const }
-      : inner.length > 0
-      ? { inner }
-      : undefined;
-    if (value === undefined) continue;
-    choice[id] = keyType ? { inner: [undefined, undefined, value] } : value;
-  }
-  return choice;
-}
-
 /** Calls `visit` for each chosen text, also for each repeat of a field. Throws WireError if the bytes are malformed. */
 export function visitTexts<Mark>(
   bytes: Uint8Array,

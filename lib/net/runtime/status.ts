@@ -220,12 +220,14 @@ export function errorFromStatus(
     });
   }
   const trailer = metadata[detailsKey]?.[0];
-  const { violations: details, retryDelayMs } = decodeStatusDetails(
-    trailer instanceof Uint8Array ? trailer : new Uint8Array(0),
-  );
+  const { violations: details, retryDelayMs, related = [] } =
+    decodeStatusDetails(
+      trailer instanceof Uint8Array ? trailer : new Uint8Array(0),
+    );
   return new ConveyorError(knownCode(status.code), message, {
     metadata,
     details,
+    related,
     retryDelayMs,
     problem,
   });
@@ -245,10 +247,11 @@ export function statusFromError(thrown: unknown): Partial<grpc.StatusObject> {
   }
   const metadata = sendableMetadata(thrown.metadata);
   const { code, retryDelayMs } = thrown;
-  const { message, details: violations } = boundedStatus(thrown);
-  if (violations.length > 0 || retryDelayMs !== undefined) {
+  const { message, details: violations, related = [] } = boundedStatus(thrown);
+  if (violations.length + related.length > 0 || retryDelayMs !== undefined) {
     const trailer = encodeStatusDetails(code, message, {
       violations,
+      related,
       retryDelayMs,
     });
     metadata.set(detailsKey, Buffer.from(trailer));

@@ -5,23 +5,28 @@
  */
 import type { FieldViolation } from "../../base/errors.ts";
 import { statusBytesMax } from "../limits.ts";
+import type { Related } from "../../../proto/messages/common.ts";
 
 /** An error without its code. */
 export interface StatusText {
   readonly message: string;
   readonly details: readonly FieldViolation[];
   readonly retryDelayMs?: number | undefined;
+  readonly related?: readonly Related[];
 }
 
 /** Bytes added to each violation, and to all of them together. */
 const violationOverhead = 12;
 const detailsOverhead = 128;
+/** Bytes of an entry of related names, without the names. */
+const relatedOverhead = 128;
 
 /** Shortens the text and the details until they fit, and adds how much is missing. */
 export function boundedStatus(
-  { message, details, retryDelayMs }: StatusText,
+  { message, details, retryDelayMs, related = [] }: StatusText,
 ): StatusText {
-  const hasDetails = details.length > 0 || retryDelayMs !== undefined;
+  const hasDetails = details.length + related.length > 0 ||
+    retryDelayMs !== undefined;
   // With details, the text is sent twice, because clients check that both are equal.
   const text = shortened(
     message.toWellFormed(),
@@ -29,13 +34,14 @@ export function boundedStatus(
     hasDetails ? textBytes : escapedBytes,
   );
   if (!hasDetails) return { message: text, details };
-  return {
-    message: text,
-    details: fitting(
-      details,
-      statusBytesMax - textBytes(text) - detailsOverhead,
-    ),
-  };
+  const leftBytes = statusBytesMax - textBytes(text) - detailsOverhead;
+  const namesBytes = relatedBytes(related);
+  // A command with only some of its names would do something else.
+  if (namesBytes === 0 || namesBytes > leftBytes) {
+    return { message: text, details: fitting(details, leftBytes) };
+  }
+  const fitted = fitting(details, leftBytes - namesBytes);
+  return { message: text, details: fitted, related };
 }
 
 /** As many `details` as fit into `bytesMax`, and the number of the others. */
@@ -77,6 +83,12 @@ function shortened(
     length += character.length;
   }
   return text.slice(0, length) + note(length);
+}
+
+function relatedBytes(related: readonly Related[]): number {
+  // Each name has a tag and a length.
+  const names = related.flatMap(({ names }) => names).map((it) => `..${it}`);
+  return encodedBytes(names.join("")) + related.length * relatedOverhead;
 }
 
 function violationBytes({ field, description }: FieldViolation): number {

@@ -11,12 +11,16 @@ import { InvariantViolation } from "../../base/invariant.ts";
 import type { Problem } from "../../base/problem.ts";
 import { letters } from "../../base/released_texts.ts";
 import { holderIn } from "../../net/service_header.ts";
+import type { Related } from "../../../proto/messages/common.ts";
+import { mergedRelated, relatedNames } from "../../base/related.ts";
 
 /** Why a record or a call failed. */
 export interface Failure {
   /** Name of a gRPC status code, as DeadLetter.error_code has it. */
   readonly code: string;
   readonly message: string;
+  /** The sidecars and services that belong to the message. */
+  readonly related?: readonly Related[];
   readonly problem?: Problem;
   /** The next step of its problem, if the message has none. */
   readonly nextStep?: string;
@@ -52,9 +56,11 @@ export function codeName(code: Code): string {
 
 /** Describes an error as a failure. */
 export function failureOf(error: ConveyorError): Failure {
+  const related = mergedRelated(relatedTo(error));
   const failure = {
     code: codeNames[error.code],
     message: error.message,
+    ...related.length > 0 && { related },
     ...isRefusedConnection(error) && { nextStep: advice.refused.text },
     ...holderIn(error) && { isSetupFault: true },
     ...error instanceof UnansweredError && error.reason === "lost" &&
@@ -63,6 +69,16 @@ export function failureOf(error: ConveyorError): Failure {
   const problem = [error, error.cause].map((each) => Object(each).problem)
     .find((each) => each?.kind);
   return problem ? { ...failure, problem } : failure;
+}
+
+/** A sidecar passes on the trailer that names the holder of an address. */
+function relatedTo(error: ConveyorError): readonly Related[] {
+  const holder = holderIn(error);
+  return [
+    ...error.related,
+    ...error.cause instanceof ConveyorError ? relatedTo(error.cause) : [],
+    ...holder ? [relatedNames("service", [holder])] : [],
+  ];
 }
 
 /** The answer of a service does not count, because it can have the same phrase about another address. */

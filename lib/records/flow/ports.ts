@@ -193,6 +193,7 @@ export interface ServiceDirectory {
 export interface PickedMember {
   readonly picked?: Picked<ServedKind>;
   readonly absence?: string;
+  readonly related?: Failure["related"];
 }
 
 /** Chooses for the stages with `load_balance: partition`. */

@@ -24,9 +24,7 @@ export class CalledName implements CalledService {
     return new UnansweredError(
       "unsent",
       Code.Unavailable,
-      `Cannot call service ${name} at "${url}": service ${
-        quote(holder)
-      } has that address now. If ${name} is running, let it register an address of its own`,
+      `Cannot call service ${name} at "${url}": another service has that address now. If ${name} is running, let it register an address of its own`,
       { metadata: callForOther(holder).metadata },
     );
   }

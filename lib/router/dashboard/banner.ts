@@ -5,6 +5,7 @@ import type {
   ProblemReport,
 } from "../../../proto/messages/router.ts";
 import { msOf } from "../../base/wire_time.ts";
+import { problemWithRelated } from "../../base/related.ts";
 import { rowsMax } from "./limits.ts";
 import type { Banner, ProblemRow, Rows, Severity } from "./types.ts";
 
@@ -40,7 +41,7 @@ export function worstOf(
 }
 
 function rowOf(problem: ListedProblem): ProblemRow {
-  const { kind, text, detail, advice, places } = problem;
+  const { kind, text, detail, advice, places } = problemWithRelated(problem);
   return {
     kind,
     severity: worstOf([problem])!,

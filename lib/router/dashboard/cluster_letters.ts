@@ -7,6 +7,8 @@ import {
 import { invalidArgument } from "../../base/errors.ts";
 import { msOf } from "../../base/wire_time.ts";
 import type { Reach } from "../../net/access/reach.ts";
+import { failed } from "../../net/access/shown_answers.ts";
+import { shownSentence } from "../../net/access/shown_sentences.ts";
 import {
   filtersOf,
   onRouters,
@@ -17,7 +19,6 @@ import {
 import { lettersPerPage, rowsMax, shownBytesMax } from "./limits.ts";
 import type { Places } from "./places.ts";
 import type { Query } from "./query.ts";
-import { shownTexts } from "./shown_texts.ts";
 import type { DiscardTally, Letter, LetterPage, ReplayTally } from "./types.ts";
 
 /** The groups of the dead letters that the query selects, and the newest of these before the id `before`. */
@@ -39,7 +40,7 @@ export async function listLetters(
     const newest = ids.get(id)!.filter((each) => !before || each < before)
       .slice(-lettersPerPage - 1);
     for await (const letter of lettersAt(places, id, newest, signal)) {
-      found.push(letterOf(letter, id));
+      found.push(letterOf(failed(letter, reach), id));
     }
   });
   found.sort((a, b) => a.id < b.id ? 1 : -1);
@@ -75,7 +76,13 @@ export async function replayLetters(
         const isSettled = result.status === ReplayStatus.Settled;
         tally[isSettled ? "settled" : "failed"]++;
         if (isSettled || reasons.has(id)) continue;
-        reasons.set(id, result.errorMessage || "The dead letter is gone");
+        reasons.set(
+          id,
+          shownSentence(
+            result.errorMessage || "The dead letter is gone",
+            reach,
+          ),
+        );
       }
     }
   });
@@ -119,13 +126,12 @@ export async function* letterLines(
   const encoder = new TextEncoder();
   const line = (value: unknown): Uint8Array =>
     encoder.encode(formText(value) + "\n");
-  const failure = (error: string) => line(shownTexts({ error }, reach));
+  const failure = (error: string) => line({ error });
   for (const error of warnings) yield failure(error);
   for (const [nodeId, own] of ids) {
     try {
       for await (const letter of lettersAt(places, nodeId, own, closing)) {
-        const errorMessage = shownTexts(letter.errorMessage, reach);
-        yield line(letterForm({ ...letter, errorMessage }));
+        yield line(letterForm(failed(letter, reach)));
       }
     } catch (error) {
       yield failure(routerFailure(nodeId, error));

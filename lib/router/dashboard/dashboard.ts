@@ -8,6 +8,7 @@ import type { State } from "../../metadata/state/state.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import type { CallContext } from "../../net/rpc/handler.ts";
 import { audit } from "../handlers/audit.ts";
+import { sentenceFor } from "../../net/access/shown_sentences.ts";
 import {
   discardLetters,
   letterLines,
@@ -25,7 +26,6 @@ import { type OwnRouter, Places, type PlacesParts } from "./places.ts";
 import { Query } from "./query.ts";
 import { type LimitGuard, requestLimit } from "./request_limit.ts";
 import { isRoute, type Route } from "./route_names.ts";
-import { shownTexts } from "./shown_texts.ts";
 import { stageFailures } from "./stage_failures.ts";
 import { Survey } from "./survey.ts";
 import type { Session, StageFailures, Switched } from "./types.ts";
@@ -163,13 +163,16 @@ export class Dashboard {
     try {
       return await this.#serve(call);
     } catch (error) {
-      if (!reach || !(error instanceof ConveyorError)) throw error;
-      throw new ConveyorError(error.code, shownTexts(error.message, reach));
+      if (!(error instanceof ConveyorError) || error.related.length === 0) {
+        throw error;
+      }
+      const { code, message, related } = error;
+      throw new ConveyorError(code, sentenceFor(message, related, reach));
     }
   }
 
   async #serve(call: Call): Promise<Response> {
-    const { route, headers, query, session, reach } = call;
+    const { route, headers, query, session } = call;
     switch (route) {
       case "GET /api/session":
         return json(session);
@@ -190,12 +193,12 @@ export class Dashboard {
           ),
         );
       case "GET /api/errors":
-        return json(await this.#failures(call), reach);
+        return json(await this.#failures(call));
       case "POST /api/pause":
       case "POST /api/resume":
-        return json(await this.#switch(call), reach);
+        return json(await this.#switch(call));
       case "POST /api/aside":
-        return json(await this.#setAside(call), reach);
+        return json(await this.#setAside(call));
       case "GET /api/file": {
         requireFileReader(session);
         const { pipelineText } = await import("./pipeline_text.ts");
@@ -224,10 +227,10 @@ export class Dashboard {
   }
 
   /** An error can quote a record, so errors need the same role as dead letters. */
-  #failures({ query, session }: Call): Promise<StageFailures> {
+  #failures({ query, session, reach }: Call): Promise<StageFailures> {
     requireOperator(session);
     const { traffic } = this.#survey;
-    return stageFailures(this.#state, this.#places, traffic, query);
+    return stageFailures(this.#state, this.#places, traffic, query, reach);
   }
 
   /** The context of an operator's call. Throws for any other browser. */
@@ -263,13 +266,13 @@ export class Dashboard {
         const tally = await replayLetters(places, query, signal, reach);
         const { settled, failed } = tally;
         audit(by, "letters replay", { search, settled, failed });
-        return json(tally, reach);
+        return json(tally);
       }
       case "POST /api/discard": {
         const tally = await discardLetters(places, query, signal, reach);
         const { discarded } = tally;
         audit(by, "letters discard", { search, discarded });
-        return json(tally, reach);
+        return json(tally);
       }
       case "GET /api/download": {
         const selection = await selectLetters(places, query, signal, reach);
@@ -280,7 +283,7 @@ export class Dashboard {
         return file;
       }
       default:
-        return json(await listLetters(places, query, signal, reach), reach);
+        return json(await listLetters(places, query, signal, reach));
     }
   }
 
@@ -348,8 +351,8 @@ function respond(type: string, body: BodyInit, status = 200): Response {
   });
 }
 
-function json(value: object, reach?: Reach): Response {
-  return respond("application/json", JSON.stringify(shownTexts(value, reach)));
+function json(value: object): Response {
+  return respond("application/json", JSON.stringify(value));
 }
 
 function withCookie(cookie: string): Response {

@@ -9,10 +9,13 @@ import { inTime } from "../../base/pause.ts";
 import { msOf } from "../../base/wire_time.ts";
 import type { Reach } from "../../net/access/reach.ts";
 import { letterIdsMax } from "../../records/limits.ts";
+import {
+  shownSentence,
+  withheldSentence,
+} from "../../net/access/shown_sentences.ts";
 import { lettersTimeoutMs } from "./limits.ts";
 import type { Places } from "./places.ts";
 import type { Query } from "./query.ts";
-import { shownTexts } from "./shown_texts.ts";
 import type { ReasonGroup } from "./types.ts";
 
 export interface Selection {
@@ -30,8 +33,8 @@ export async function selectLetters(
   reach: Reach | undefined,
 ): Promise<Selection> {
   const asked = query.text("reason");
-  // The page sends a reason back as it was shown. The routers cannot find one with a hidden name.
-  const isHidden = reach !== undefined && /\*|\(hidden\)/.test(asked);
+  // The page sends a reason back as it was shown. The routers cannot find one that was withheld.
+  const isHidden = reach !== undefined && asked === withheldSentence;
   const id = query.text("id"), upTo = query.text("upTo");
   const request = {
     filter: {
@@ -57,7 +60,7 @@ export async function selectLetters(
       ) {
         if (signal.aborted) return;
         for (const group of found.groups) {
-          const reason = shownTexts(group.reason, reach);
+          const reason = shownSentence(group.reason, reach);
           if (isHidden && reason !== asked) continue;
           const some = group.deadLetterIds.filter((id) => !upTo || id <= upTo);
           if (some.length === 0) continue;

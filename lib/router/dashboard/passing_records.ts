@@ -7,7 +7,6 @@ import { shownBytes } from "./cluster_letters.ts";
 import { passingPerSecond } from "./limits.ts";
 import type { OwnRouter } from "./places.ts";
 import type { Query } from "./query.ts";
-import { shownTexts } from "./shown_texts.ts";
 import type { PassingRecords } from "./types.ts";
 
 const { response } = recordTailService.methods.tail;
@@ -40,7 +39,7 @@ export function passingRecords(
       );
       if (left.signal.aborted) return;
       if (event && mayRead()) {
-        const text = JSON.stringify(shownTexts(event, context.reach));
+        const text = JSON.stringify(event);
         return events.enqueue(new TextEncoder().encode(`data: ${text}\n\n`));
       }
       events.close();

@@ -15,6 +15,7 @@ import {
 } from "../../records/pipeline/buffer_stages.ts";
 import { copyReports } from "../../hosting/stages/copy_reports.ts";
 import { type OpenGaps, openGaps } from "../../hosting/stages/open_gaps.ts";
+import { sentenceFor, shownProcess } from "../../net/access/shown_sentences.ts";
 import { worstOf } from "./banner.ts";
 import { causesOf } from "./blame.ts";
 import { overviewGraphsMax, rowsMax } from "./limits.ts";
@@ -42,6 +43,7 @@ const ranks = ["critical", "warning", "used", "idle", "disabled"] as const;
 /** What is known about the pipelines, besides their files. */
 interface Facts {
   readonly survey: ShownSurvey;
+  readonly reach: Reach | undefined;
   readonly gaps: readonly OpenGaps[];
   /** The open problems, by the shown id of their pipeline. */
   readonly problems: ReadonlyMap<string, readonly ListedProblem[]>;
@@ -56,7 +58,7 @@ export async function overview(
 ): Promise<Overview> {
   const { traffic } = survey;
   const problems = Map.groupBy(open, ({ pipelineId }) => pipelineId);
-  const facts = { survey, gaps: openGaps(state), problems };
+  const facts = { survey, reach, gaps: openGaps(state), problems };
   const rankOf = ({ pipelineId, enabled }: Readonly<Pipeline>) => {
     const severity = worstOf(
       problems.get(shownIds(state.pipelines, pipelineId).pipelineId),
@@ -104,7 +106,7 @@ export async function pipelineView(
   const stageId = stored.stage(query.text("stage"));
   const series = stageId === "" ? traffic : traffic.stages.get(stageId);
   const problems = Map.groupBy(open, ({ pipelineId }) => pipelineId);
-  const facts = { survey, gaps: openGaps(state, id), problems };
+  const facts = { survey, reach, gaps: openGaps(state, id), problems };
   const graph = await graphOf(state, pipeline, facts, query);
   const readers = graph.stages.filter((stage) =>
     graph.buffer && stage.id.endsWith(readerSuffix)
@@ -195,10 +197,14 @@ function rowOf(
   };
 }
 
-function reasonsOf(places: ReadonlyMap<string, readonly string[]>): Reason[] {
+function reasonsOf(
+  places: ReadonlyMap<string, readonly string[]>,
+  reach: Reach | undefined,
+  related?: StageTraffic["related"],
+): Reason[] {
   return [...places.keys()].sort().map((reason) => ({
-    reason,
-    places: places.get(reason)!.toSorted(),
+    reason: sentenceFor(reason, related?.get(reason), reach),
+    places: places.get(reason)!.map((each) => shownProcess(each, reach)).sort(),
   }));
 }
 
@@ -208,7 +214,7 @@ async function graphOf(
   facts: Facts,
   query: Query,
 ): Promise<PipelineGraph> {
-  const { survey, gaps, problems } = facts;
+  const { survey, reach, gaps, problems } = facts;
   const { pipelineId, version } = pipeline;
   const shown = shownIds(state.pipelines, pipelineId);
   const stored = storedIds(state.pipelines, shown.pipelineId);
@@ -235,8 +241,8 @@ async function graphOf(
       deadLetters: letterCount(
         letters.filter((each) => each.stage === stage.id),
       ),
-      troubles: reasonsOf(troubles),
-      limits: reasonsOf(traffic.limits),
+      troubles: reasonsOf(troubles, reach, traffic.related),
+      limits: reasonsOf(traffic.limits, reach),
     };
   });
   const causes = causesOf(rows, shape.edges);

@@ -11,6 +11,12 @@ import type { State } from "../../metadata/state/state.ts";
 import { storedIds } from "../../plan/shown_ids.ts";
 import { recentErrorsMax } from "../../records/limits.ts";
 import { sidecarsAskedAtOnce } from "../limits.ts";
+import type { Reach } from "../../net/access/reach.ts";
+import { stageErrors } from "../../net/access/shown_answers.ts";
+import {
+  shownProcess,
+  shownSentence,
+} from "../../net/access/shown_sentences.ts";
 import { shownBytes, shownFields } from "./cluster_letters.ts";
 import { reasonsMax } from "./limits.ts";
 import type { Places } from "./places.ts";
@@ -23,6 +29,7 @@ export async function stageFailures(
   places: Pick<Places, "stageErrors">,
   traffic: Traffic,
   query: Query,
+  reach?: Reach,
 ): Promise<StageFailures> {
   const { pipelineId, stage } = storedIds(pipelines, query.text("pipeline"));
   const stageId = stage(query.text("stage"));
@@ -35,14 +42,20 @@ export async function stageFailures(
   }
   const surveyed = traffic.pipelines.get(pipelineId)?.stages.get(stageId);
   const errors = (surveyed?.sourceErrors?.newestFirst ?? [])
-    .map((error): ErrorRow => ({ ...error, places: [] }));
+    .map((error): ErrorRow => ({
+      ...error,
+      reason: shownSentence(error.reason, reach),
+      places: [],
+    }));
   const stuck: StuckRow[] = [];
   const warnings: string[] = [];
   const left = places.stageErrors({ pipelineId, stageId }).entries();
   const ask = async (): Promise<void> => {
-    for (const [place, question] of left) {
+    for (const [process, question] of left) {
+      const place = shownProcess(process, reach);
       try {
-        const answer = await question();
+        const whole = await question();
+        const answer = reach ? stageErrors(whole, reach) : whole;
         for (const error of answer.errors) {
           errors.push({ ...error, places: [place] });
         }

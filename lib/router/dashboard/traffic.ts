@@ -14,6 +14,8 @@ import {
 } from "../../records/pipeline/buffer_stages.ts";
 import { reasonText } from "../../records/flow/limit/limit_reason.ts";
 import { RecentErrors } from "../../records/flow/recent_errors.ts";
+import type { Related } from "../../../proto/messages/common.ts";
+import { mergedRelated } from "../../base/related.ts";
 import { historiesMax, pointMs, reasonsMax } from "./limits.ts";
 import { Series } from "./series.ts";
 
@@ -37,6 +39,8 @@ export class StageTraffic extends Series {
   sourceErrors: RecentErrors | undefined;
   /** The processes at which the stage waits, by reason. */
   readonly troubles: Map<string, string[]> = new Map();
+  /** The names that belong to each trouble. */
+  readonly related: Map<string, readonly Related[]> = new Map();
   /** The processes at which it limits its pipeline, by reason and advice. */
   readonly limits: Map<string, string[]> = new Map();
   /** Records per second, by the id of the next stage. */
@@ -51,6 +55,7 @@ export class StageTraffic extends Series {
         0;
     this.lagError = "";
     this.troubles.clear();
+    this.related.clear();
     this.limits.clear();
     this.edgeRates.clear();
   }
@@ -148,6 +153,13 @@ export class Traffic {
       stage.errors += Number(status.errors);
       const { trouble, limit } = status;
       if (trouble !== "") addPlace(stage.troubles, trouble, place);
+      if (status.related.length > 0) {
+        const known = stage.related.get(trouble) ?? [];
+        stage.related.set(
+          trouble,
+          mergedRelated([...known, ...status.related]),
+        );
+      }
       if (
         trouble !== "" &&
         (stages.get(stageId) || stageId.endsWith(readerSuffix))

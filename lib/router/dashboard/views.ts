@@ -37,7 +37,6 @@ import {
   type ShownSurvey,
   shownSurvey,
 } from "./shown_parts.ts";
-import { shownTexts } from "./shown_texts.ts";
 import type { Survey } from "./survey.ts";
 import type { StageTraffic } from "./traffic.ts";
 import type {
@@ -88,7 +87,7 @@ export async function frameOf(
     );
   }
   const deadLetters = letterCount(survey.letters);
-  const frame = {
+  return {
     nowMs: systemClock.nowMs(),
     nodeId,
     deadLetters,
@@ -98,7 +97,6 @@ export async function frameOf(
     intervalMs: Math.max(surveyMs, parts.survey.watchedPauseMs),
     view,
   };
-  return shownTexts(frame, reach);
 }
 
 async function viewOf(

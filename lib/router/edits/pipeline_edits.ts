@@ -78,7 +78,7 @@ export class PipelineEdits {
     return async () => {
       requireOwnId(request.action, id, edit.pipelineId, state.pipelines);
       const change = { steps: [edit.step] };
-      this.readers.require(change, call);
+      this.readers.require(change);
       const { pipeline } = await this.#replicated.change(
         `${request.action} pipeline "${id}"`,
         edit.step,

@@ -2,8 +2,7 @@
 /** Words the refusal of a change that would make a reader of a shared source miss records. */
 import type { Pipeline } from "../../../proto/messages/state.ts";
 import { Code, ConveyorError, quote } from "../../base/errors.ts";
-import { shellWord } from "../../base/option_words.ts";
-import type { Reach } from "../../net/access/reach.ts";
+import { commandLine, relatedNames, relatedStep } from "../../base/related.ts";
 import { type ReaderConflict, shownIdsOf } from "../../plan/paused_readers.ts";
 
 type Readers = readonly Readonly<Pipeline>[];
@@ -13,84 +12,79 @@ export interface RefusedChange {
   readonly isEdit: boolean;
   /** The pipelines that it enables. */
   readonly enabled: Readers;
-  /** Undefined for a token without limits. */
-  readonly reach: Reach | undefined;
 }
 
-/** The reason only counts the other pipelines. Their names are in the advised commands, if the caller may see them. */
+/** The message only counts the other pipelines. Their names are in `related`, for the advised commands. */
 export function readerRefusal(
   conflict: ReaderConflict,
   change: RefusedChange,
 ): ConveyorError {
-  const sentences = conflict.kind === "pause"
-    ? pauseSentences(conflict, change)
-    : startSentences(conflict, change);
-  return new ConveyorError(Code.FailedPrecondition, sentences.join(". "));
+  return conflict.kind === "pause"
+    ? pauseRefusal(conflict, change)
+    : startRefusal(conflict, change);
 }
 
-function pauseSentences(
+function pauseRefusal(
   { reader, source, others, together }: ReaderConflict,
-  { isEdit, reach }: RefusedChange,
-): readonly string[] {
+  { isEdit }: RefusedChange,
+): ConveyorError {
   const first = isEdit ? "first " : "";
   const joint = `To lose nothing, ${first}pause all readers together: ${
-    step("disable", together, reach)
+    relatedStep("disable")
   }`;
-  return [
+  const leave = commandFor("disable --leave", [reader]);
+  const sentences = [
     `Cannot pause pipeline ${quote(shownIdsOf([reader])[0])}: it would miss ` +
     `the records of source ${quote(source)}, which ${
       counted(others, "other")
     } would go on to ack`,
     ...together.length > 0 ? [joint] : [],
-    `To let it miss them, ${first}${step("disable --leave", [reader], reach)}`,
+    `To let it miss them, ${first}run "${leave}"`,
   ];
+  return refusal(sentences, { "disable": together });
 }
 
-function startSentences(
+function startRefusal(
   { reader, source, others, together }: ReaderConflict,
-  { isEdit, enabled, reach }: RefusedChange,
-): readonly string[] {
+  { isEdit, enabled }: RefusedChange,
+): ConveyorError {
   const joint = isEdit
-    ? `apply all readers together with "enabled: true", or first ${
-      step("enable", together, reach)
-    }`
-    : `resume all readers together: ${
-      step("enable", [...enabled, ...together], reach)
-    }`;
-  return [
+    ? 'apply all readers together with "enabled: true", or first'
+    : "resume all readers together:";
+  const sentences = [
     `Cannot start pipeline ${quote(shownIdsOf([reader])[0])}: it would ack ` +
     `the records of source ${quote(source)}, which ${
       counted(others, "paused")
     } would then miss`,
-    `To lose nothing, ${joint}`,
+    `To lose nothing, ${joint} ${relatedStep("enable")}`,
     `To go on without the paused readers, first ${
-      step("disable --leave", others, reach)
+      relatedStep("disable --leave")
     }`,
   ];
+  return refusal(sentences, {
+    "enable": isEdit ? together : [...enabled, ...together],
+    "disable --leave": others,
+  });
+}
+
+function refusal(
+  sentences: readonly string[],
+  byCommand: Readonly<Record<string, Readers>>,
+): ConveyorError {
+  const related = Object.entries(byCommand)
+    .filter(([, readers]) => readers.length > 0)
+    .map(([command, readers]) =>
+      relatedNames("pipeline", shownIdsOf(readers), command)
+    );
+  const message = sentences.join(". ");
+  return new ConveyorError(Code.FailedPrecondition, message, { related });
 }
 
 function counted({ length }: Readers, adjective: string): string {
   return `${length} ${adjective} ${length === 1 ? "pipeline" : "pipelines"}`;
 }
 
-/** The only place that names other pipelines. */
-function step(
-  command: string,
-  readers: Readers,
-  reach: Reach | undefined,
-): string {
-  const isReached = readers
-    .every(({ pipelineId }) =>
-      reach?.has(pipelineId, "storedPipeline") ?? true
-    );
-  return isReached
-    ? `run "${commandFor(command, readers)}"`
-    : "ask an operator whose token reaches them";
-}
-
 /** `command` is a name, which flags can follow. */
 export function commandFor(command: string, readers: Readers): string {
-  const [name, ...flags] = command.split(" ");
-  const ids = [...new Set(shownIdsOf(readers))].map((id) => shellWord(id));
-  return ["conveyor", name, ...ids, ...flags].join(" ");
+  return commandLine(command, [...new Set(shownIdsOf(readers))]);
 }

@@ -19,7 +19,6 @@ import {
 } from "../../hosting/stages/replicated_gaps.ts";
 import type { ReplicatedState } from "../../metadata/consensus/replicated_state.ts";
 import type { StateEvent } from "../../metadata/state/types.ts";
-import type { CallContext } from "../../net/rpc/handler.ts";
 import {
   awaitedStages,
   isRead,
@@ -61,7 +60,6 @@ export class SharedReaders {
   /** Throws FailedPrecondition if a reader that does not leave would miss records. */
   require(
     { steps, leavingIds }: ReadersChange,
-    { reach }: Pick<CallContext, "reach">,
   ): void {
     const { services, groups, pipelines, checkpoints, history } =
       this.#replicated.state;
@@ -82,7 +80,6 @@ export class SharedReaders {
       isEdit: steps.some((step) => !step.setPipelineEnabled),
       enabled: ids.flatMap((id) => draft.get(id) ?? [])
         .filter(({ enabled }) => enabled),
-      reach,
     });
   }
 

@@ -25,6 +25,7 @@ import type {
   ServiceInstance,
 } from "../../records/flow/ports.ts";
 import { groupAskPauseMs, groupMoveMs } from "../limits.ts";
+import { relatedNames } from "../../base/related.ts";
 import { OpenCalls } from "./open_calls.ts";
 import { type Owner, Ownership, waitFor } from "./ownership.ts";
 
@@ -70,8 +71,9 @@ export class GroupRoutes implements GroupsPort {
     }
     const { partitions } = group, partition = request.keyHash % partitions;
     const { ownership, waitsSinceMs, instances } = this.#routesOf(group);
-    const absent = (reason: string): PickedMember => ({
+    const absent = (reason: string, serviceId?: string): PickedMember => ({
       absence: `partition ${partition} of group ${quote(groupId)} ${reason}`,
+      ...serviceId && { related: [relatedNames("service", [serviceId])] },
     });
     const owner = this.#unlessLeaving(ownership.ownerOf(partition));
     if (owner.kind !== "member") {
@@ -79,7 +81,9 @@ export class GroupRoutes implements GroupsPort {
       const sinceMs = waitsSinceMs.get(partition) ?? nowMs;
       waitsSinceMs.set(partition, sinceMs);
       const isUsual = owner.kind === "moving" && nowMs - sinceMs < groupMoveMs;
-      return isUsual ? { picked: "busy" } : absent(owner.reason);
+      return isUsual
+        ? { picked: "busy" }
+        : absent(owner.reason, owner.serviceId);
     }
     waitsSinceMs.delete(partition);
     const { serviceId } = owner;
@@ -90,7 +94,7 @@ export class GroupRoutes implements GroupsPort {
     if (typeof picked === "string") return { picked };
     if (!picked) {
       const why = "is unhealthy, or does not fit the stage or the record type";
-      return absent(`belongs to ${quote(serviceId)}, which ${why}`);
+      return absent(`belongs to a member which ${why}`, serviceId);
     }
     const listed = instances.get(picked) ?? [];
     instances.set(picked, listed);
@@ -115,7 +119,7 @@ export class GroupRoutes implements GroupsPort {
   #unlessLeaving(owner: Owner): Owner {
     const { services } = this.#replicated.state;
     return owner.kind === "member" && services.get(owner.serviceId)?.draining
-      ? waitFor(`${quote(owner.serviceId)} to deregister`)
+      ? waitFor("a member to deregister", owner.serviceId)
       : owner;
   }
 

@@ -2,12 +2,16 @@
 /** Decides whether the member of a partition may get calls. There is one of these for each assignment of a group. */
 import type { GroupCall } from "../../../proto/messages/placement.ts";
 import type { Group } from "../../../proto/messages/state.ts";
-import { quote } from "../../base/errors.ts";
 
 /** A `reason` continues a sentence about the partition. "moving" ends by itself. */
 export type Owner =
   | { readonly kind: "member"; readonly serviceId: string }
-  | { readonly kind: "moving" | "none"; readonly reason: string };
+  | {
+    readonly kind: "moving" | "none";
+    readonly reason: string;
+    /** The member that the reason is about. */
+    readonly serviceId?: string | undefined;
+  };
 
 export class Ownership {
   readonly #partitions: number;
@@ -44,7 +48,7 @@ export class Ownership {
 
   ownerOf(partition: number): Owner {
     const releasing = this.#releasing.get(partition);
-    if (releasing) return waitFor(`${quote(releasing)} to release it`);
+    if (releasing) return waitFor("a member to release it", releasing);
     const serviceId = this.#owners.get(partition);
     if (!serviceId) return { kind: "none", reason: "has no live member" };
     if (!this.#earlier) return waitFor(this.#silence);
@@ -53,11 +57,11 @@ export class Ownership {
       each.partition === partition || each.partitions !== this.#partitions
     );
     return call
-      ? waitFor(`the last call to ${quote(call.serviceId)}`)
+      ? waitFor("the last call to a member", call.serviceId)
       : { kind: "member", serviceId };
   }
 }
 
-export function waitFor(what: string): Owner {
-  return { kind: "moving", reason: `waits for ${what}` };
+export function waitFor(what: string, serviceId?: string): Owner {
+  return { kind: "moving", reason: `waits for ${what}`, serviceId };
 }

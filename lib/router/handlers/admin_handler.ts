@@ -29,8 +29,10 @@ import { guardedStages } from "../../hosting/stages/guard_notes.ts";
 import type { HostedLifecycle } from "../../hosting/stages/hosted_lifecycle.ts";
 import { gapsByStage, openGaps } from "../../hosting/stages/open_gaps.ts";
 import { sourceSchedules } from "../../hosting/stages/scheduled_sources.ts";
-import { pipelinePageBytes, pipelinesPerPage } from "../limits.ts";
+import { firstPage } from "./pipeline_page.ts";
 import { withExclusions } from "../../hosting/placement/excluded_routers.ts";
+import { withRelated } from "../../base/related.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import { audit, authorOf } from "./audit.ts";
 import { clusterView, type LeaderStatusPort } from "./cluster_view.ts";
 import { checkedPlan, versionOf } from "./pipeline_checks.ts";
@@ -58,6 +60,7 @@ export interface PipelineActivity {
   /** The same, summed over all sidecars. */
   sidecarStatuses(
     pipelineId: string,
+    reach?: Reach,
   ): Promise<Record<string, MessageInit<StageStatus>>>;
   /** The lag of all sources in the whole cluster. */
   lags(signal: AbortSignal): Promise<ClusterLags>;
@@ -239,7 +242,12 @@ export class AdminHandler implements AdminHandlers {
       found: true,
       ...known,
       config: configFor(context, fileOf(pipeline)),
-      status: await this.#statusOf(pipeline, includeSidecars, lags),
+      status: await this.#statusOf(
+        pipeline,
+        includeSidecars,
+        lags,
+        context.reach,
+      ),
     };
   };
 
@@ -260,7 +268,9 @@ export class AdminHandler implements AdminHandlers {
     const { page, nextPageToken } = firstPage(wanted);
     const lags = includeLag ? await this.#activity.lags(signal) : undefined;
     const statuses = await Promise.all(
-      page.map((pipeline) => this.#statusOf(pipeline, includeSidecars, lags)),
+      page.map((pipeline) =>
+        this.#statusOf(pipeline, includeSidecars, lags, reach)
+      ),
     );
     return { pipelines: page.map(shown), statuses, nextPageToken };
   };
@@ -344,6 +354,7 @@ export class AdminHandler implements AdminHandlers {
     pipeline: Readonly<Pipeline>,
     includeSidecars: boolean,
     cluster: ClusterLags | undefined,
+    reach: Reach | undefined,
   ): Promise<MessageInit<PipelineStatus>> {
     const { pipelineId } = pipeline;
     const isRenamed = this.#replicated.state.pipelines.withRenames.has(
@@ -367,7 +378,10 @@ export class AdminHandler implements AdminHandlers {
       lags: Object.fromEntries(cluster?.lags.get(pipelineId) ?? []),
       lagWarnings: cluster?.warnings,
       ...includeSidecars && {
-        sidecarStatuses: await this.#activity.sidecarStatuses(pipelineId),
+        sidecarStatuses: await this.#activity.sidecarStatuses(
+          pipelineId,
+          reach,
+        ),
       },
     };
     return isRenamed ? shownStatus(storedPlan(pipeline), status) : status;
@@ -394,7 +408,7 @@ export class AdminHandler implements AdminHandlers {
     const step = { setPipelineEnabled: { pipelineId, enabled, author } };
     const leavingIds = new Set(kind === "leave" ? [pipelineId] : []);
     const change = { steps: [step], leavingIds };
-    this.edits.readers.require(change, context);
+    this.edits.readers.require(change);
     await this.#replicated.change(
       `${action} pipeline "${id}"`,
       step,
@@ -410,25 +424,10 @@ function fileOf(pipeline: Readonly<Pipeline>): PipelineConfig {
   return shownConfig(configOf(pipeline));
 }
 
-function firstPage(
-  pipelines: Iterable<Readonly<Pipeline>>,
-): { page: Readonly<Pipeline>[]; nextPageToken: string } {
-  const page = [];
-  let bytes = 0;
-  for (const pipeline of pipelines) {
-    if (page.length === pipelinesPerPage || bytes >= pipelinePageBytes) {
-      return { page, nextPageToken: pipeline.pipelineId };
-    }
-    page.push(pipeline);
-    bytes += pipeline.config.length;
-  }
-  return { page, nextPageToken: "" };
-}
-
-/** Converts a refusal to the text for the response body. Other errors are thrown. */
+/** Converts a refusal to the text for the response body, which no limited token gets. Other errors are thrown. */
 function domainRefusal(error: unknown): string {
   if (
     !hasCode(error, Code.AlreadyExists, Code.Aborted, Code.FailedPrecondition)
   ) throw error;
-  return error.message;
+  return withRelated(error.message, error.related);
 }

@@ -33,6 +33,7 @@ import { progressName } from "../../records/flow/admission/progress_name.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
 import { shareKeysPrefix } from "../../records/pull/stored_share.ts";
 import { gapKeysPrefix } from "../../hosting/stages/gap_checkpoints.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import { audit } from "./audit.ts";
 import { GlobalWatermark } from "./global_watermark.ts";
 import { bySource, holdsIn } from "./offset_maps.ts";
@@ -53,7 +54,7 @@ export type OffsetsPort = Pick<Flow, "commitOffsets" | "resumesAt">;
 /** The sidecars of the cluster, which can also hold offsets back. */
 export interface HoldingSidecars {
   /** Makes all sidecars skip refused records. Unavailable if one does not answer. */
-  skipRefused(request: SkipRefusedRecordsRequest): Promise<void>;
+  skipRefused(request: SkipRefusedRecordsRequest, reach?: Reach): Promise<void>;
 }
 
 type CheckpointHandlers = Required<Handlers<CheckpointServiceMethods>>;
@@ -176,13 +177,13 @@ export class CheckpointHandler implements CheckpointHandlers {
     );
     audit(context, "offsets skip", { source: sourceId });
     // A sidecar that does not know would commit its hold again.
-    await this.#sidecars?.skipRefused(request);
+    await this.#sidecars?.skipRefused(request, context.reach);
     return { skipped: holds };
   };
 
   reportWatermark: CheckpointHandlers["reportWatermark"] = async (
     { watermark },
-    { signal },
+    { signal, reach },
   ) => {
     if (watermark === undefined) {
       throw invalidArgument("watermark", "must be set", watermark);
@@ -190,13 +191,13 @@ export class CheckpointHandler implements CheckpointHandlers {
     requiredString("watermark.source_id", watermark.sourceId);
     const accepted = await this.#watermarks.add(watermark, signal);
     const { watermarks } = this.#replicated.state;
-    const currentGlobalWatermark = this.#global.of(watermarks);
+    const currentGlobalWatermark = this.#global.of(watermarks, reach);
     return { accepted, currentGlobalWatermark };
   };
 
   getWatermark: CheckpointHandlers["getWatermark"] = async (
     { sourceId, partition },
-    { signal },
+    { signal, reach },
   ) => {
     const { watermarks } = await this.#replicated.upToDate(signal);
     const found = sourceId === ""
@@ -207,7 +208,7 @@ export class CheckpointHandler implements CheckpointHandlers {
       : found.filter((each) => each.partition === partition);
     return {
       watermarks: wanted,
-      globalWatermark: this.#global.of(watermarks),
+      globalWatermark: this.#global.of(watermarks, reach),
     };
   };
 

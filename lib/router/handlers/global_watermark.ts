@@ -16,27 +16,38 @@ import type {
   KnownWatermark,
   WatermarksView,
 } from "../../metadata/state/watermarks.ts";
+import type { Reach } from "../../net/access/reach.ts";
+
+interface Search {
+  readonly found: KnownWatermark | undefined;
+  readonly atMs: number;
+}
 
 export class GlobalWatermark {
   readonly #clock: SteadyClock;
   readonly #startMs: number;
-  #found: KnownWatermark | undefined;
-  #foundMs = -Infinity;
+  /** By the patterns of a token. */
+  readonly #last = new Map<string, Search>();
 
   constructor(clock: Clock) {
     this.#clock = new SteadyClock(clock);
     this.#startMs = clock.monotonicMs();
   }
 
-  /** The lowest watermark of the active partitions; undefined if none is active. */
-  of(watermarks: WatermarksView): KnownWatermark | undefined {
+  /** The lowest watermark of the active partitions in reach; undefined if none is active. */
+  of(watermarks: WatermarksView, reach?: Reach): KnownWatermark | undefined {
     const nowMs = this.#clock.monotonicMs();
-    const fresh = nowMs - this.#foundMs < globalWatermarkFreshMs;
-    if (fresh && watermarks.size > globalWatermarkScanMax) return this.#found;
+    const key = `${reach?.patterns ?? ""}`;
+    const last = this.#last.get(key);
+    const fresh = last && nowMs - last.atMs < globalWatermarkFreshMs;
+    if (fresh && watermarks.size > globalWatermarkScanMax) return last.found;
     const idleSinceMs = this.#clock.nowMs() - watermarkIdleMs;
     const isSettled = nowMs - this.#startMs >= watermarkIdleMs;
-    this.#found = watermarks.global(isSettled ? idleSinceMs : -Infinity);
-    this.#foundMs = nowMs;
-    return this.#found;
+    const found = watermarks.global(
+      isSettled ? idleSinceMs : -Infinity,
+      reach && ((sourceId) => reach.has(sourceId)),
+    );
+    this.#last.set(key, { found, atMs: nowMs });
+    return found;
   }
 }

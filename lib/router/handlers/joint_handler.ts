@@ -151,7 +151,7 @@ export class JointHandler {
       ...isRefused ? [] : retired,
     ];
     const leavingIds = new Set(leaving.map(({ pipelineId }) => pipelineId));
-    readers.require({ steps, leavingIds }, call);
+    readers.require({ steps, leavingIds });
     const requestId = requestIdOf(call);
     for (const command of jointCommands(steps, state)) {
       await replicated.change(action, command, call.signal, requestId);

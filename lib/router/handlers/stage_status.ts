@@ -6,6 +6,7 @@ import type {
 } from "../../records/flow/front/flow_report.ts";
 import type { StageStatus } from "../../../proto/messages/router.ts";
 import type { StageActivities } from "../../../proto/messages/sidecar.ts";
+import { mergedRelated } from "../../base/related.ts";
 
 /** A failure as text; empty if there is none. */
 export function textOf(failure: Failure | undefined): string {
@@ -20,6 +21,7 @@ export function statusOf(stage: StageReport, skipped = 0): StageStatus {
     errors: BigInt(stage.errors),
     avgLatencyMs: stage.avgLatencyMs,
     trouble: textOf(stage.trouble),
+    related: [...stage.trouble?.related ?? []],
     conditionFailures: 0n,
     conditionFailure: "",
     recordsFiltered: BigInt(stage.filtered + stage.dropped),
@@ -39,6 +41,7 @@ export const idleStatus: StageStatus = {
   errors: 0n,
   avgLatencyMs: 0,
   trouble: "",
+  related: [],
   conditionFailures: 0n,
   conditionFailure: "",
   recordsFiltered: 0n,
@@ -105,6 +108,7 @@ export function sumOf(
     avgLatencyMs: latencyOf(a, b),
     oldestMs: a.oldestMs > b.oldestMs ? a.oldestMs : b.oldestMs,
     trouble: [...troubles].join("; "),
+    related: mergedRelated([...a.related, ...b.related]),
   };
 }
 

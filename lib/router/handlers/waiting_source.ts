@@ -2,6 +2,8 @@
 import type { PushInit } from "../../../proto/messages/sidecar.ts";
 import { quote } from "../../base/errors.ts";
 import type { Flow } from "../../records/flow/front/flow.ts";
+import type { Reach } from "../../net/access/reach.ts";
+import { sentenceFor } from "../../net/access/shown_sentences.ts";
 import { textOf } from "./stage_status.ts";
 
 export type WaitingFlow = Pick<Flow, "entriesOf" | "report" | "troubledIds">;
@@ -12,14 +14,23 @@ const opening = "records wait at stage";
 export function waitingReason(
   flow: WaitingFlow,
   { sourceId, pipelineId }: PushInit,
+  reach?: Reach,
 ): string {
   for (const id of flow.troubledIds) {
     if (pipelineId !== "" && pipelineId !== id) continue;
     if (flow.entriesOf(id, sourceId).length === 0) continue;
     for (const [stageId, stage] of flow.report(id)?.stages ?? []) {
       if (stage.trouble === undefined || stage.buffered === 0) continue;
+      if (reach?.has(id, "storedPipeline") === false) {
+        return `${opening}s of another pipeline that reads this source`;
+      }
+      const text = sentenceFor(
+        textOf(stage.trouble),
+        stage.trouble.related,
+        reach,
+      );
       const place = `${quote(stageId)} of pipeline ${quote(id)}`;
-      return `${opening} ${place}: ${textOf(stage.trouble)}`;
+      return `${opening} ${place}: ${text}`;
     }
   }
   return "";

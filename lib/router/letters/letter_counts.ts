@@ -22,6 +22,7 @@ import {
   letterCountTimeoutMs,
 } from "../limits.ts";
 import type { WrittenFiles } from "../../hosting/placement/written_files.ts";
+import type { Reach } from "../../net/access/reach.ts";
 import {
   lettersText,
   type Report,
@@ -65,8 +66,11 @@ export class LetterCounts {
   }
 
   /** The number that a router has last reported. Undefined if it has never had dead letters. */
-  of(nodeId: number): number | undefined {
-    return this.#reportOf(nodeId)?.count;
+  of(nodeId: number, reach?: Reach): number | undefined {
+    const report = this.#reportOf(nodeId);
+    if (!reach || reach.patterns.matchesAll) return report?.count;
+    return report?.pipelines.filter(([id]) => reach.has(id, "storedPipeline"))
+      .reduce((sum, [, count]) => sum + count, 0);
   }
 
   /** Resolves when the cluster knows the present number of this router. */

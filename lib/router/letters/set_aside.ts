@@ -33,6 +33,8 @@ import {
 import { askRouters } from "../ask_routers.ts";
 import { askSidecars } from "../ask_sidecars.ts";
 import { audit } from "../handlers/audit.ts";
+import type { Reach } from "../../net/access/reach.ts";
+import { shownProcess } from "../../net/access/shown_sentences.ts";
 import { setAsideHere } from "./set_aside_here.ts";
 
 const method = sidecarDataService.methods.setAsideHere;
@@ -89,7 +91,9 @@ export async function setAside(
   if (refused) throw refused.error;
   if (done) return { ...done, stageId: stage };
   const isMirror = mirrorStages(storedPlan(stored)).size > 0;
-  throw isMirror ? mirrorRefusal(request) : missing(request, answers);
+  throw isMirror
+    ? mirrorRefusal(request)
+    : missing(request, answers, context.reach);
 }
 
 async function askAll(
@@ -147,12 +151,15 @@ function failuresIn(
 function missing(
   request: SetAsideRequest,
   answers: readonly Answer[],
+  reach: Reach | undefined,
 ): ConveyorError {
   const [old] = failuresIn(answers, Code.Unimplemented);
   if (old) {
     return refusal(
       request,
-      `${old.place} may hold it, but its version cannot set records aside. Upgrade it, or set "on_error: dead_letter" on the stage`,
+      `${
+        shownProcess(old.place, reach)
+      } may hold it, but its version cannot set records aside. Upgrade it, or set "on_error: dead_letter" on the stage`,
       Code.FailedPrecondition,
     );
   }
@@ -160,7 +167,9 @@ function missing(
   if (silent) {
     return refusal(
       request,
-      `${silent.place} may hold it, but does not answer: ${silent.error.message}`,
+      `${
+        shownProcess(silent.place, reach)
+      } may hold it, but does not answer: ${silent.error.message}`,
       Code.Unavailable,
     );
   }

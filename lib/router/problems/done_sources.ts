@@ -8,8 +8,9 @@ import type { State } from "../../metadata/state/state.ts";
 import { advisedPipelinesMax } from "../../monitor/limits.ts";
 import type { Finding } from "../../monitor/problems/finding.ts";
 import { shownIds } from "../../plan/shown_ids.ts";
+import { relatedNames, relatedStep } from "../../base/related.ts";
 
-export interface DoneStep extends Pick<Finding, "together"> {
+export interface DoneStep extends Pick<Finding, "related"> {
   readonly words: string;
 }
 
@@ -41,9 +42,17 @@ export function doneSteps(
 }
 
 function pauseOf(together: readonly string[]): DoneStep {
+  if (together.length === 1) {
+    return { words: 'run "conveyor disable PIPELINE"' };
+  }
   return together.length > advisedPipelinesMax
     ? {
       words: "disable all pipelines that read only this source, in one command",
     }
-    : { words: 'run "conveyor disable PIPELINE"', together };
+    : {
+      words: `disable its ${together.length} readers together: ${
+        relatedStep("disable")
+      }`,
+      related: [relatedNames("pipeline", together, "disable")],
+    };
 }

@@ -22,6 +22,7 @@ import {
 import type { State } from "../../metadata/state/state.ts";
 import { absenceSeenMs, sourceReturnMs } from "../../monitor/limits.ts";
 import type { Finder, Finding } from "../../monitor/problems/finding.ts";
+import { relatedNames } from "../../base/related.ts";
 import { type DoneStep, doneSteps, removal } from "./done_sources.ts";
 import { type LostSource, lostSources } from "./lost_sources.ts";
 
@@ -166,11 +167,13 @@ function missing(stage: StageName, { words, ...ids }: DoneStep): Finding {
 
 /** Each edit forgets the lost sources. So would a pause, but meanwhile another reader would ack records alone. */
 function partlyMissing(stage: StageName, lost: readonly LostSource[]): Finding {
-  const ids = lost.map(({ sourceId }) => sourceId).join(", ");
+  const ids = lost.map(({ sourceId }) => sourceId);
+  const sources = ids.length === 1 ? "1 source" : `${ids.length} sources`;
   return {
     ...unreadable(stage),
     text: "A source of the stage cannot be read",
-    detail: `no working replica has all partitions of: ${ids}`,
+    detail: `no working replica has all partitions of ${sources}`,
+    related: [relatedNames("source", ids)],
     nextStep:
       'Start or repair the service. If it is gone for good, apply the pipeline with a new "description"',
     stopsNothing: true,

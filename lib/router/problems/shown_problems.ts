@@ -6,6 +6,11 @@ import type {
 } from "../../../proto/messages/router.ts";
 import type { ProblemKind } from "../../monitor/problems/kinds.ts";
 import type { Reach } from "../../net/access/reach.ts";
+import {
+  shownProcess,
+  shownRelated,
+  shownSentence,
+} from "../../net/access/shown_sentences.ts";
 
 /** The kinds without a pipeline that name no source, service or caller. */
 const healthKinds: readonly ProblemKind[] = [
@@ -29,9 +34,21 @@ export function shownProblems(
   if (reach === undefined || reach.patterns.matchesAll) return report;
   const shown = (problems: readonly ListedProblem[]) =>
     problems.filter((each) => isShown(each, reach)).map((each) =>
-      roomKinds.includes(each.kind) ? { ...each, detail: "" } : each
+      shownProblem(each, reach)
     );
   return { ...report, open: shown(report.open), ended: shown(report.ended) };
+}
+
+function shownProblem(problem: ListedProblem, reach: Reach): ListedProblem {
+  const { kind, text, detail, advice, places, related } = problem;
+  return {
+    ...problem,
+    text: shownSentence(text, reach),
+    detail: roomKinds.includes(kind) ? "" : shownSentence(detail, reach),
+    advice: shownSentence(advice, reach),
+    places: places.map((each) => shownProcess(each, reach)),
+    related: shownRelated(related, reach),
+  };
 }
 
 function isShown(problem: ListedProblem, reach: Reach): boolean {

@@ -27,6 +27,7 @@ import type { PipelineRun } from "../../records/flow/pipelines/pipeline_run.ts";
 import type { HeldRecord } from "../../records/flow/stages/held_record.ts";
 import type { StageRun } from "../../records/flow/stages/stage_run.ts";
 import { textOf } from "../handlers/stage_status.ts";
+import { withRelated } from "../../base/related.ts";
 import { HeldSinks } from "./held_sinks.ts";
 
 export function stageFinder(
@@ -155,7 +156,11 @@ function failureAt(
   const line: OwnLine = {
     message: "Stage waiting",
     endMessage: "Stage resumed",
-    fields: { ...ids, buffered, reason: textOf(trouble) },
+    fields: {
+      ...ids,
+      buffered,
+      reason: withRelated(textOf(trouble), trouble.related),
+    },
     problem: { stage: ids.stage, ...lasts && { kind: "needs_repair" } },
   };
   return { ...ids, ...explained(trouble), line };

@@ -11,7 +11,6 @@ import {
   ConveyorError,
   hasCode,
   type NoAnswer,
-  quote,
   reasonIn,
   UnansweredError,
 } from "../../base/errors.ts";
@@ -20,6 +19,7 @@ import { noAnswerOfHop } from "../../net/hop_failure.ts";
 import { releaseBytes } from "../../net/runtime/release_bytes.ts";
 import type { CallBytes } from "../../records/flow/calls/stage_ports.ts";
 import type { ReplicaConnection } from "../../records/replicas/replica.ts";
+import { relatedNames } from "../../base/related.ts";
 
 const passCall = podService.methods.passCall;
 const passBytes = rawMethod(passCall);
@@ -78,11 +78,12 @@ function errorOf(sidecarId: string, error: PassedError): ConveyorError {
     Object.entries(trailers).map(([name, value]) => [name, [value]]),
   );
   if (noAnswer) {
-    const text = `In the pod of sidecar ${quote(sidecarId)}: ${reason}`;
+    const text = `In the pod of the service: ${reason}`;
     const { resetCode } = error;
     return new UnansweredError(noAnswer as NoAnswer, code, text, {
       resetCode,
       metadata,
+      related: [relatedNames("sidecar", [sidecarId])],
     });
   }
   return new ConveyorError(code, message, {
@@ -93,10 +94,11 @@ function errorOf(sidecarId: string, error: PassedError): ConveyorError {
 }
 
 function notPassed(sidecarId: string, error: ConveyorError): ConveyorError {
-  const text = `Cannot pass the call through sidecar ${quote(sidecarId)}: ${
-    reasonIn(error)
-  }`;
+  const text = `Cannot pass the call through the sidecar: ${reasonIn(error)}`;
+  const related = [relatedNames("sidecar", [sidecarId])];
   return hasCode(error, Code.DeadlineExceeded, Code.Canceled, Code.OutOfRange)
     ? error
-    : new UnansweredError(noAnswerOfHop(error), Code.Unavailable, text);
+    : new UnansweredError(noAnswerOfHop(error), Code.Unavailable, text, {
+      related,
+    });
 }

@@ -38,6 +38,8 @@ import {
 import { ReplicaSet } from "../../records/replicas/replica_set.ts";
 import type { Role } from "../../records/replicas/statement.ts";
 import { CallsInFlight } from "../calls_in_flight.ts";
+import { relatedNames } from "../../base/related.ts";
+import type { Failure } from "../../records/flow/failure.ts";
 import { throughSidecar } from "./passed_call.ts";
 import { PodSets } from "./pod_sets.ts";
 import { memoized } from "../../base/memoized.ts";
@@ -233,8 +235,9 @@ export class ReplicaDirectory {
       ? new ReplicaSet(selector, this.#random)
       : undefined;
     near?.set(own.map(replicaOf));
-    const message = fitting.length === 0 && whyNone(role, selector, named);
-    const absence = message ? { code: "UNAVAILABLE", message } : undefined;
+    const absence = fitting.length === 0
+      ? whyNone(role, selector, named)
+      : undefined;
     const selected = { all, near, absence, healthy, from: named };
     this.#selected.set(selector, selected);
     return selected;
@@ -314,17 +317,20 @@ function whyNone(
   role: Role,
   selector: ServiceSelection,
   named: readonly Listing[],
-): string | undefined {
+): Failure | undefined {
+  const code = "UNAVAILABLE";
   const service = `${role} ${quote(selector.serviceName)}`;
   const inPod = ofType(named, roleTypes[role]).find(({ pod }) => pod);
   if (inPod && selector.serviceName !== "") {
-    const sidecar = `sidecar ${quote(inPod.pod!.sidecarId)}`;
-    return isCallable(inPod)
-      ? `the ${service} of ${sidecar} ${lackOfPod(selector)}`
-      : `the ${service} is behind ${sidecar}, which passes no calls: run "conveyor sidecar" of this version in that pod`;
+    const related = [relatedNames("sidecar", [inPod.pod!.sidecarId])];
+    const message = isCallable(inPod)
+      ? `the ${service} of a sidecar ${lackOfPod(selector)}`
+      : `the ${service} is behind a sidecar, which passes no calls: run "conveyor sidecar" of this version in that pod`;
+    return { code, message, related };
   }
   const other = named.find((each) => isSelected(selector, each))?.type;
   if (!other) return undefined;
   const type = ServiceType[other]?.toLowerCase();
-  return `no ${service} is registered, only a ${type} of that name`;
+  const message = `no ${service} is registered, only a ${type} of that name`;
+  return { code, message };
 }

@@ -214,7 +214,7 @@ test(
     };
     await using _reader = await openReader(readerDriver, options);
     await server.use(({ manager }) => manager.streams.add({ name: "theirs" }));
-    assertMatch(await refusal({}, "other"), /belongs to pipeline "test"/);
+    assertMatch(await refusal({}, "other"), /belongs to another pipeline/);
     assertMatch(await refusal({ stream: "theirs" }), /another program/);
     assertMatch(await refusal({ replicas: 3 }), /without a cluster/);
     await writerDriver.remove!(options, stageOf("other"));

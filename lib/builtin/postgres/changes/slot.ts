@@ -211,8 +211,10 @@ export function removeSlot(
   return withDatabase(options, async (sql) => {
     // An operator may have stopped the application's writes with this setting.
     await sql`set default_transaction_read_only = off`;
-    const reason = await otherOwner(sql, slot, stage.pipelineId);
-    if (reason) return `Replication slot "${slot}" stays, because ${reason}`;
+    const owner = await otherOwner(sql, slot, stage.pipelineId);
+    if (owner !== undefined) {
+      return `Replication slot "${slot}" stays, because it belongs to Conveyor pipeline "${owner}"`;
+    }
     const [found] = await sql`
       select from pg_replication_slots
       where slot_name = ${

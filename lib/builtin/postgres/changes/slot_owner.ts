@@ -4,8 +4,10 @@
  * the id of the pipeline.
  */
 import { crc32c } from "../../../base/crc32c.ts";
+import { Code, ConveyorError } from "../../../base/errors.ts";
+import { relatedNames } from "../../../base/related.ts";
 import { identifier } from "../../../sql/clauses.ts";
-import { misfit, type Sql, textParameter } from "../database.ts";
+import { type Sql, textParameter } from "../database.ts";
 
 /** The comment that names the owner of the slot, if it has one. */
 async function markOf(sql: Sql, slot: string): Promise<string | undefined> {
@@ -15,16 +17,15 @@ async function markOf(sql: Sql, slot: string): Promise<string | undefined> {
   return found?.mark ?? undefined;
 }
 
-/** Says why the pipeline may not use the slot, if another pipeline owns it. */
+/** The id of the pipeline that owns the slot, if that is another one. A user can have changed the mark. */
 export async function otherOwner(
   sql: Sql,
   slot: string,
   pipelineId: string,
 ): Promise<string | undefined> {
   const mark = await markOf(sql, slot);
-  return mark === undefined || mark === markFor(pipelineId)
-    ? undefined
-    : `it belongs to ${mark}`;
+  if (mark === undefined || mark === markFor(pipelineId)) return undefined;
+  return /^Conveyor pipeline "(.*)"$/s.exec(mark)?.[1] ?? mark;
 }
 
 export async function refuseOtherOwner(
@@ -32,13 +33,15 @@ export async function refuseOtherOwner(
   slot: string,
   pipelineId: string,
 ): Promise<void> {
-  const reason = await otherOwner(sql, slot, pipelineId);
-  if (reason === undefined) return;
-  throw misfit(
-    `Cannot use replication slot "${slot}": ${reason}. Only for a new source, set another "slot". ` +
+  const owner = await otherOwner(sql, slot, pipelineId);
+  if (owner === undefined) return;
+  throw new ConveyorError(
+    Code.FailedPrecondition,
+    `Cannot use replication slot "${slot}": it belongs to another pipeline. Only for a new source, set another "slot". ` +
       `To go on where that pipeline has ended, disable it and run: drop publication ${
         identifier(holderOf(slot))
       }`,
+    { related: [relatedNames("pipeline", [owner])] },
   );
 }
 

@@ -18,6 +18,7 @@ import type {
   Feed,
   InstanceRequest,
   Picked,
+  PickedMember,
   Replicas,
   ServedKind,
   ServedStage,
@@ -85,8 +86,8 @@ export class StageService {
   #overflow: Overflow;
   readonly #kept: KeptReplica;
   #requests = 0;
-  /** Why the latest choice has found no member of the group. */
-  #noMember: string | undefined;
+  /** The last choice for a partition. */
+  #member: PickedMember | undefined;
   /** How often in a row there was no instance, and when to look again. */
   #outages = 0;
   #outageUntilMs = 0;
@@ -349,12 +350,12 @@ export class StageService {
   #pick(request: InstanceRequest): Picked<ServedKind> {
     const { run: { context: { ports } }, settings } = this.#stage;
     if (!isByPartition(settings)) return ports.services.pick(request);
-    const { picked, absence } = ports.groups?.pick(request) ??
+    const member: PickedMember = ports.groups?.pick(request) ??
       {
         absence: "only a router can send partitions to the members of a group",
       };
-    this.#noMember = absence;
-    return picked;
+    this.#member = member;
+    return member.picked;
   }
 
   /** Undefined if no other replica could take the call. */
@@ -394,9 +395,11 @@ export class StageService {
 
   #missInstance(): number {
     const { serviceName } = this.#served.selector;
+    const { absence, related } = this.#member ?? {};
     this.trouble = this.replicas?.absence ?? {
       code: "UNAVAILABLE",
-      message: this.#noMember ??
+      ...related && { related },
+      message: absence ??
         `no healthy instance of service "${serviceName}" is registered for the stage`,
     };
     noteError(this.#stage, this.trouble);

@@ -28,11 +28,6 @@ Deno.test("nameFactsOf() knows a renamed pipeline by both ids, also while it is 
   assertEquals(facts.serviceName("enrich-1"), "enrich");
 });
 
-Deno.test("nameFactsOf() knows which names are in use", () => {
-  const used = ["old", "new/in", "archive", "enrich-1", "pod", "in-pod"];
-  assertEquals([...used, "", "mid", "x/in"].filter(facts.isInUse), used);
-});
-
 Deno.test("nameFactsOf() counts the readers of each possible name for a source that has stopped", () => {
   assertEquals(facts.readers("shop-1", (name) => name === "shop"), ["old"]);
   assertEquals(facts.readers("shop-1", () => false), []);

@@ -59,3 +59,15 @@ Deno.test("Reach changes a source only if it has all readers", () => {
   const reach = reachOf("a-*", { readers });
   assertReaches(reach, "sharedSource", ["a-2"], ["a-1", "b-1"]);
 });
+
+Deno.test("follow() keeps to the pipeline of a stage through a further rename", () => {
+  let present = "shop-b";
+  const reach = reachOf("shop-*", {
+    storedId: (id) => id === present ? "shop-a" : undefined,
+    presentIds: (id) => ["shop-a", present].includes(id) ? [present] : [],
+  });
+  const isReached = reach.follow("shop-b/out", "name");
+  assertEquals(isReached(), true);
+  present = "hr";
+  assertEquals(isReached(), false);
+});

@@ -21,7 +21,7 @@ Deno.test("showsSeries() shows a team's own series and the health of the router,
   assertEquals(all.filter((each) => shown.showsSeries(each, reach)), own);
 });
 
-Deno.test("watermarks() keeps the time of the global watermark, but not its source", () => {
+Deno.test("watermarks() leaves out a global watermark of another team", () => {
   const [own, other] = ["shop", "hr"].map((sourceId) =>
     ({ sourceId, partition: 1 }) as never
   );
@@ -30,7 +30,7 @@ Deno.test("watermarks() keeps the time of the global watermark, but not its sour
       { watermarks: [own!, other!], globalWatermark: other },
       reach,
     ),
-    { watermarks: [own], globalWatermark: { sourceId: "", partition: 1 } },
+    { watermarks: [own], globalWatermark: undefined },
   );
 });
 
@@ -46,4 +46,27 @@ Deno.test("services() leaves out the services of others, and hides their sidecar
 Deno.test("deadLetter() does not find a letter of another team", () => {
   const letter = { deadLetterId: "7", pipelineId: "hr" } as never;
   assertThrows(() => shown.deadLetter(letter, reach), Error, "Cannot find");
+});
+
+Deno.test("cluster() and disabled() name no pipeline and no sidecar of another team", () => {
+  const nodes = [{
+    nodeId: 2n,
+    note: "stays, because only it has 1 dead letter of zebra",
+  }];
+  const wayBack = {
+    reason: 'that release lacks a setting of pipeline "zebra"',
+  };
+  const status = shown.cluster({ nodes, wayBack });
+  assertEquals(Deno.inspect(status).match(/zebra/), null);
+
+  const places = [
+    "router 1 at a:1",
+    "sidecar shop at b:1",
+    "sidecar hr at c:1",
+  ];
+  const answer = { pending: places.map((place) => ({ place })) };
+  assertEquals(
+    shown.disabled(answer, reach).pending.map(({ place }) => place),
+    ["router 1 at a:1", "sidecar shop at b:1", "sidecar (hidden)"],
+  );
 });

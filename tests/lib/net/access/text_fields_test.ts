@@ -1,7 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import {
   type Choice,
-  choiceOfFields,
   choiceOfPaths,
   visitTexts,
 } from "../../../../lib/net/access/text_fields.ts";
@@ -34,14 +33,9 @@ Deno.test("visitTexts() finds a field in each element, also in messages that a r
   assertEquals(textsIn(joined, ids), ["a", "b", "c"]);
 });
 
-Deno.test("a path chooses the keys of a map, and a rule chooses its values", () => {
+Deno.test("a path chooses the keys of a map", () => {
   const keys = choiceOfPaths(batchType, [["records.metadata", "key"]]);
-  const values = choiceOfFields(
-    batchType,
-    ({ name }) => name === "records" || name === "metadata",
-  );
   assertEquals(textsIn(batchOf("a"), keys), ["key"]);
-  assertEquals(textsIn(batchOf("a"), values), ["value"]);
 });
 
 Deno.test("visitTexts() refuses cut bytes, and a chosen field of another wire type", () => {

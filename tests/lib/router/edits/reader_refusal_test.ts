@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { readerRefusal } from "../../../../lib/router/edits/reader_refusal.ts";
 import { reachOf } from "../../../fixtures/net/team_tokens.ts";
+import { sentenceFor } from "../../../../lib/net/access/shown_sentences.ts";
 
 const [shop, payroll] = ["shop", "payroll"]
   .map((pipelineId) => ({ pipelineId, config: new Uint8Array(0) }));
@@ -10,8 +11,11 @@ Deno.test("a refusal names other pipelines only to a token that reaches them", (
     for (const isEdit of [false, true]) {
       const others = [payroll], together = [shop, payroll];
       const conflict = { kind, reader: shop, source: "s", others, together };
-      const told = (reach) =>
-        readerRefusal(conflict, { isEdit, enabled: [shop], reach }).message;
+      const { message, related } = readerRefusal(conflict, {
+        isEdit,
+        enabled: [shop],
+      });
+      const told = (reach) => sentenceFor(message, related, reach);
       assertMatch(told(undefined), /"conveyor \w+ payroll shop"/);
       assertMatch(told(reachOf("shop*")), /1 \w+ pipeline .*ask an operator/);
       assertEquals(told(reachOf("shop*")).match(/payroll|\*/), null);

@@ -22,8 +22,8 @@ Deno.test("a call to an earlier member holds only its own partition", () => {
   ownership.noteCalls([call, { ...call, partition: 1 }]);
   assertEquals([0, 1, 2, 3].map((each) => ownership.ownerOf(each)), [
     { kind: "member", serviceId: "a" },
-    waitFor('the last call to "a"'),
-    waitFor('"a" to release it'),
+    waitFor("the last call to a member", "a"),
+    waitFor("a member to release it", "a"),
     { kind: "none", reason: "has no live member" },
   ]);
   ownership.noteCalls([call]);
@@ -33,5 +33,5 @@ Deno.test("a call to an earlier member holds only its own partition", () => {
 Deno.test("a call under another number of partitions holds all of them", () => {
   const ownership = new Ownership(group);
   ownership.noteCalls([{ serviceId: "a", partition: 0, partitions: 1 }]);
-  assertEquals(ownership.ownerOf(1), waitFor('the last call to "a"'));
+  assertEquals(ownership.ownerOf(1), waitFor("the last call to a member", "a"));
 });

@@ -41,3 +41,15 @@ Deno.test("withSafeRelays() names another sidecar only if both have a node token
   assertEquals(relays({}, false), []);
   assertEquals(relays({ secret: "s", only: "*" }, true), []);
 });
+
+Deno.test("shareOf() names no source of another pod", () => {
+  const machine = new Machine();
+  machine.run({ registerSidecar: sidecarNamed("a", ["shop"]) });
+  machine.run({ registerSidecar: sidecarNamed("b", ["enrich", "archive"]) });
+  machine.run({
+    createPipeline: { pipelineId: "audit", config: orders, enabled: true },
+  });
+  const placed = machine.state.assignments.of("b");
+  assertEquals(placed.length, 1);
+  assertEquals(shareOf(placed, reachOf("b,enrich,archive")), { held: [] });
+});

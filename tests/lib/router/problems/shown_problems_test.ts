@@ -2,12 +2,16 @@ import { assertEquals } from "@std/assert";
 import { shownProblems } from "../../../../lib/router/problems/shown_problems.ts";
 import type { ListedProblem } from "../../../../proto/messages/router.ts";
 import { reachOf } from "../../../fixtures/net/team_tokens.ts";
+import { relatedNames } from "../../../../lib/base/related.ts";
 
 function problem(kind: string, more: Partial<ListedProblem> = {}) {
   const plain = {
     pipelineId: "",
     subject: "",
+    text: "",
     detail: "",
+    advice: "",
+    related: [],
     places: ["router 1"],
   };
   return { ...plain, kind, ...more } as ListedProblem;
@@ -39,4 +43,14 @@ Deno.test("shownProblems() keeps a team's own problems and the health of the clu
 Deno.test("shownProblems() does not say which pipelines hold the room", () => {
   const full = problem("room_short", { detail: "held by hr" });
   assertEquals(shown([full]), [problem("room_short")]);
+});
+
+Deno.test("shownProblems() filters the names beside a problem", () => {
+  const related = [relatedNames("source", ["shop-eu", "hr-eu"])];
+  const places = ["sidecar hr-1"];
+  const [own] = shown([
+    problem("source_failing", { pipelineId: "shop", related, places }),
+  ]);
+  assertEquals(own.related, [{ ...related[0], names: ["shop-eu"], hidden: 1 }]);
+  assertEquals(own.places, ["sidecar (hidden)"]);
 });
