@@ -4,6 +4,7 @@ import { AdminClient } from "@conveyor/grpc";
 import { tokenOf, tokensFor } from "../fixtures/net/role_tokens.ts";
 import { ctl } from "../fixtures/process/ctl.ts";
 import { inFolder } from "../fixtures/process/in_folder.ts";
+import { DashboardLogin } from "../fixtures/routers/dashboard_login.ts";
 import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
 
@@ -20,7 +21,7 @@ function shop(secret: string): string {
   });
 }
 
-Deno.test("a viewer gets no secret from a pipeline, its history or a backup's file", () =>
+Deno.test("a viewer gets no secret from a pipeline, its history, the dashboard or a backup's file", () =>
   inFolder(async (folder) => {
     const write = (name: string, text: string) =>
       Deno.writeTextFileSync(`${folder}/${name}`, text, { mode: 0o600 });
@@ -29,6 +30,7 @@ Deno.test("a viewer gets no secret from a pipeline, its history or a backup's fi
     await using cluster = await RouterCluster.start(1, {}, [
       ...["--tokens-file", `${folder}/tokens`],
       ...["--node-token-file", `${folder}/node`],
+      ...["--http-addr", "127.0.0.1:0"],
     ]);
     const run = (role: string, line: string) =>
       ctl([
@@ -48,6 +50,16 @@ Deno.test("a viewer gets no secret from a pipeline, its history or a backup's fi
       assertStringIncludes(await output("operator", line), "marked");
       const shown = await output("viewer", line);
       assert(!shown.includes("marked") && shown.includes("orders?***"), shown);
+    }
+    const dashboard = await cluster.nodes[0].dashboard();
+    for (const role of ["viewer", "operator"]) {
+      const login = await DashboardLogin.open(dashboard, tokenOf(role));
+      for (const version of ["1", "2"]) {
+        const file = { pipeline: "shop", version };
+        const { text } = await login.ask("GET /api/file", file);
+        assertStringIncludes(text, "orders?");
+        assertEquals(text.includes("marked"), role === "operator", text);
+      }
     }
 
     write("seen.yaml", await output("viewer", "get shop"));

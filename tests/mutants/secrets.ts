@@ -13,6 +13,14 @@ export const secretMutants: readonly Mutant[] = [{
     to: "reach",
   }],
 }, {
+  name: "secrets: the dashboard shows a password to a viewer",
+  job,
+  edits: [{
+    file: "lib/router/dashboard/pipeline_text.ts",
+    from: "mayOperate && only",
+    to: "only",
+  }],
+}, {
   name: "secrets: another user of the machine reads a password",
   job,
   edits: [{

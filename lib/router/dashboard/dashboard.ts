@@ -202,7 +202,7 @@ export class Dashboard {
       case "GET /api/file": {
         requireFileReader(session);
         const { pipelineText } = await import("./pipeline_text.ts");
-        return json(pipelineText(this.#state, query));
+        return json(pipelineText(this.#state, query, session));
       }
       case "GET /api/letters":
       case "GET /api/download":

@@ -1,4 +1,4 @@
-/** Writes a kept version of a pipeline as its file. References to secrets stay references. */
+/** Writes a kept version of a pipeline as its file. Only a login that may apply it gets its secrets. */
 import { stringify } from "yaml";
 import { shortPipeline } from "../../../clients/forms/short_pipeline.ts";
 import { writeForm } from "../../../clients/forms/write_form.ts";
@@ -8,15 +8,20 @@ import { Code, ConveyorError, quote } from "../../base/errors.ts";
 import { versionAt } from "../../metadata/state/history.ts";
 import { storedConfig } from "../../metadata/state/pipeline_outline.ts";
 import type { State } from "../../metadata/state/state.ts";
+import { withoutSecrets } from "../../plan/hidden_secrets.ts";
 import { configOf } from "../../plan/stored_plan.ts";
 import { fileLineCharsMax } from "./limits.ts";
 import type { Query } from "./query.ts";
-import type { PipelineText } from "./types.ts";
+import type { PipelineText, Session } from "./types.ts";
 import { shownConfig, storedIds } from "../../plan/shown_ids.ts";
 
 const pipelineType = schema.lookupType("conveyor.router.PipelineConfig");
 
-export function pipelineText(state: State, query: Query): PipelineText {
+export function pipelineText(
+  state: State,
+  query: Query,
+  { mayOperate, only }: Session,
+): PipelineText {
   const id = query.text("pipeline"), version = query.integer("version");
   const { pipelineId } = storedIds(state.pipelines, id);
   const present = state.pipelines.get(pipelineId);
@@ -30,7 +35,10 @@ export function pipelineText(state: State, query: Query): PipelineText {
   const config = present?.version === version
     ? configOf(present)
     : storedConfig(bytes)!;
-  const lines = configText(shownConfig(config), query.text("form") === "short")
+  const shown = mayOperate && only === undefined
+    ? config
+    : withoutSecrets(config);
+  const lines = configText(shownConfig(shown), query.text("form") === "short")
     .split("\n").map((line) =>
       line.length > fileLineCharsMax
         ? `${line.slice(0, fileLineCharsMax)}…`
