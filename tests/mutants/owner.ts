@@ -49,8 +49,8 @@ export const ownerMutants: readonly Mutant[] = [
   }),
   ofOwner("the dashboard trusts a proxy on loopback", "logs in once", {
     file: "lib/router/dashboard/logins.ts",
-    from: " && access.tokensDisabled",
-    to: "",
+    from: "mayOperate: false",
+    to: "mayOperate: isLocal",
   }),
   ofOwner("a link logs in twice", "logs in once", {
     file: "lib/router/dashboard/logins.ts",

@@ -236,7 +236,7 @@ export class Dashboard {
   /** The context of an operator's call. Throws for any other browser. */
   #operator({ session, reach }: Call): CallContext {
     requireOperator(session);
-    const { signal } = this.#closing, caller = session.name ?? "loopback";
+    const { signal } = this.#closing, caller = session.name;
     return { signal, metadata: {}, caller, reach, peer: "dashboard" };
   }
 

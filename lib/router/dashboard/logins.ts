@@ -18,7 +18,6 @@ export interface LoginsParts {
     | "hasTokens"
     | "isRequired"
     | "metricsRefusal"
-    | "tokensDisabled"
   >;
   /** The address on which the dashboard listens: `host:port`. */
   readonly httpAddr: string;
@@ -97,14 +96,13 @@ export class Logins {
     const isGuarded = access.metricsRefusal(undefined) !== undefined ||
       !isLocal && grpc.tls?.clientCa !== undefined;
     const mayRead = !isRequired && !isRebound && !isGuarded;
-    // A proxy and another user look like the owner's browser, so only the waiver trusts loopback.
-    const isTrusted = mayRead && isLocal && access.tokensDisabled;
+    // A proxy and another user look like the owner's browser, so loopback gives no further right.
     return {
       name: undefined,
       hasTokens,
       mayRead,
-      mayReadFiles: isTrusted && grpc.tls?.clientCa === undefined,
-      mayOperate: isTrusted,
+      mayReadFiles: false,
+      mayOperate: false,
     };
   }
 

@@ -24,7 +24,6 @@ function setup(isRequired: boolean, parts: Partial<LoginsParts> = {}) {
     access: {
       isRequired,
       hasTokens: true,
-      tokensDisabled: false,
       metricsRefusal: () => undefined,
       callerOfToken: (token) => tokens.get(token),
     },
@@ -42,14 +41,14 @@ function setup(isRequired: boolean, parts: Partial<LoginsParts> = {}) {
 
 const waived = { access: new Access({ tokensDisabled: true }) };
 
-Deno.test("Logins lets a browser without a login operate only on loopback, with the waiver", () => {
+Deno.test("Logins lets a browser without a login only read, also on loopback with the waiver", () => {
   const httpAddr = "0.0.0.0:1";
   assertEquals(setup(false).rights(), "read");
   assertEquals(setup(false, { access: new Access() }).rights(), "read");
-  assertEquals(setup(false, waived).rights(), "operate");
+  assertEquals(setup(false, waived).rights(), "read");
   assertEquals(
     setup(false, { ...waived, httpAddr: "[::1]:1" }).rights("", "[::1]:1"),
-    "operate",
+    "read",
   );
   assertEquals(setup(false, waived).rights("", "127.0.0.1.example"), "none");
   assertEquals(setup(false, { ...waived, httpAddr }).rights(), "read");
@@ -66,16 +65,13 @@ Deno.test("Logins lets a browser without a login operate only on loopback, with 
   assertEquals(setup(false, { access }).rights(), "none");
 });
 
-Deno.test("Logins shows the file of a pipeline only to a browser that could get it by gRPC", () => {
-  const shows = (parts: Partial<LoginsParts>): boolean =>
-    setup(false, { ...waived, ...parts }).logins.sessionOf(
-      new Headers({ host: "localhost:1" }),
-    )
-      .mayReadFiles;
-  assertEquals(shows({}), true);
-  assertEquals(shows({ access: new Access() }), false);
-  assertEquals(shows({ httpAddr: "0.0.0.0:1" }), false);
-  assertEquals(shows({ grpc: { tls: { clientCa: "ca" } } }), false);
+Deno.test("Logins shows the file of a pipeline only after a login", () => {
+  const { logins } = setup(false, waived), host = "localhost:1";
+  const shows = (cookie: string): boolean =>
+    logins.sessionOf(new Headers({ host, cookie })).mayReadFiles;
+  assertEquals(shows(""), false);
+  const code = logins.newCode("");
+  assertEquals(shows(logins.logInOnce(new Headers({ host }), code)), true);
 });
 
 Deno.test("Logins gives each token the rights of its role", () => {
