@@ -30,6 +30,20 @@ export function partsOf(secret: string): string[] {
   ].filter((part) => part !== "");
 }
 
+/** A path, a URL, a media type or several words. An error must be able to name these. */
+const noKey = /^[/.~]|:\/\/|^(application|text)\/|\s/;
+
+/** The parts that cannot be ordinary words. A written password is often one, such as "postgres". */
+export function keysIn(secret: string): string[] {
+  return [
+    secret.trim(),
+    ...loginsOfUrls(secret),
+    ...webParts(secret),
+    ...credentialsOf(secret.trim()),
+    ...secretFields(secret),
+  ].filter((part) => looksRandom(part) && !noKey.test(part));
+}
+
 /**
  * A user without a password is a token, unless the URL names a database: advice for that has the names of its roles.
  * `URL` cannot parse a URL with several hosts.

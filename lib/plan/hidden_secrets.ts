@@ -4,6 +4,7 @@ import type {
   PipelineConfig,
   Stage,
 } from "../../proto/messages/router.ts";
+import { keysIn } from "../base/secret_parts.ts";
 import { definitionOf } from "../builtin/connectors.ts";
 import type { GroupType } from "../connector/option.ts";
 import {
@@ -39,6 +40,22 @@ export function hasHiddenSecret({ connector, address }: Work): boolean {
   const count = (work: Work): number =>
     JSON.stringify(work).split(probe).length;
   return count(hiddenStage(probed)) < count(probed);
+}
+
+/** The keys that are written into the options, each behind its mark. A server can quote them in an error. */
+export function writtenKeys(
+  { name, options }: ConnectorConfig,
+): [mark: string, key: string][] {
+  const shown = hiddenConnector({ name, options }).options;
+  if (shown === options || shown === hiddenMark) return [];
+  return textsIn(JSON.parse(options)).flatMap(keysIn)
+    .filter((key) => !shown.includes(JSON.stringify(key).slice(1, -1)))
+    .map((key) => [hiddenMark, key]);
+}
+
+function textsIn(value: unknown): string[] {
+  if (typeof value === "string") return [value];
+  return Object.values(value ?? {}).flatMap(textsIn);
 }
 
 function hiddenStage<Part extends Work>(stage: Part): Part {

@@ -7,6 +7,7 @@ import { inFolder } from "../fixtures/process/in_folder.ts";
 import { DashboardLogin } from "../fixtures/routers/dashboard_login.ts";
 import { EmbeddedRouter } from "../fixtures/routers/embedded_router.ts";
 import { RouterCluster } from "../fixtures/routers/router_cluster.ts";
+import { until } from "../fixtures/time/until.ts";
 
 function shop(secret: string): string {
   const http = {
@@ -94,4 +95,38 @@ Deno.test("a router without tokens shows secrets only to its owner", async () =>
   ]);
   Deno.removeSync(`${router.folder}/data/owner.token`);
   assertEquals(await seen(), [false, false]);
+});
+
+Deno.test("the status has no written secret that a server quotes", async () => {
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    ({ headers, url }) =>
+      new Response(`${[...headers.values(), url]} is wrong`, { status: 401 }),
+  );
+  await using router = await EmbeddedRouter.start();
+  const http = {
+    url: `http://127.0.0.1:${server.addr.port}/hooks/marked111?key=marked222`,
+    headers: {
+      Authorization: "Bearer marked333",
+      Accept: "application/x-ndjson",
+    },
+  };
+  const stages = [
+    { id: "in", connector: { generate: { count: 1 } } },
+    { id: "out", connector: { http } },
+  ];
+  await router.apply(
+    JSON.stringify({ id: "shop", enabled: true, stages, edges: ["in -> out"] }),
+  );
+  await using admin = await AdminClient.connect(router.url);
+  let trouble = "";
+  await until(async () => {
+    const { status } = await admin.getPipeline("shop");
+    trouble = status?.stageStatuses.out?.trouble ?? "";
+    return trouble.includes("401");
+  });
+  assertStringIncludes(trouble, "application/x-ndjson,");
+  assertStringIncludes(trouble, "Bearer ***");
+  assert(!trouble.includes("marked"), trouble);
+  await admin.deletePipeline("shop", true);
 });

@@ -21,6 +21,14 @@ export const secretMutants: readonly Mutant[] = [{
     to: "only",
   }],
 }, {
+  name: "secrets: the status has a written key that a server quotes",
+  job,
+  edits: [{
+    file: "lib/hosting/stages/remote_driver.ts",
+    from: "...writtenKeys(stage)",
+    to: "",
+  }],
+}, {
   name: "secrets: another user of the machine reads a password",
   job,
   edits: [{

@@ -64,6 +64,7 @@ import { SourceAcks } from "./source_acks.ts";
 import type { SourceRequests } from "./source_requests.ts";
 import type { ValueCounts } from "./value_counts.ts";
 import { withAdviceByPhrase } from "../../base/advice.ts";
+import { writtenKeys } from "../../plan/hidden_secrets.ts";
 import { areSameSecrets } from "./secrets.ts";
 
 /** The router, as far as its connectors need it. */
@@ -152,7 +153,7 @@ export class RemoteDriver implements Tenant {
   ) {
     const { nodeId, grants, cursors, gaps, memoryOf, workers, values } = host;
     const name = hostedName(stage.pipelineId, stage.stageId);
-    this.#hide = secretHider(secrets);
+    this.#hide = secretHider([...secrets, ...writtenKeys(stage)]);
     const hide = (text: string) => this.#hide(text);
     const { explanations } = connectorNamed(stage.name) ?? {};
     // The error for an invalid record can quote that record in any form.
@@ -402,9 +403,8 @@ export class RemoteDriver implements Tenant {
   }
 
   #hidden(thrown: unknown): ConveyorError {
-    const { code, message, retryDelayMs, related, problem } = asConveyorError(
-      thrown,
-    );
+    const error = asConveyorError(thrown);
+    const { code, message, retryDelayMs, related, problem } = error;
     const explain = (text: string) => this.#explain(text, code);
     return new ConveyorError(code, explain(message), {
       retryDelayMs,
