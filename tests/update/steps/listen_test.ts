@@ -3,6 +3,7 @@
  * close it. Method: three routers with the flags of that release's manual, each in a network namespace.
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { root } from "../../fixtures/manual/manual_blocks.ts";
 import { Machines, machinesMissing } from "../../fixtures/net/machines.ts";
 import { NumbersLoad, numbersPeer } from "../../fixtures/net/numbers_load.ts";
 import { testOrSkip } from "../../fixtures/process/test_or_skip.ts";
@@ -10,6 +11,7 @@ import {
   lastRelease,
   packageOf,
 } from "../../fixtures/releases/released_source.ts";
+import { until } from "../../fixtures/time/until.ts";
 
 const addresses = [1, 2, 3].map((number) => `10.0.0.${number}`);
 const urls = (scheme: string) =>
@@ -149,5 +151,52 @@ testOrSkip(
     const { code, stderr } = await first.run("conveyor serve");
     assertEquals(code, 64, stderr);
     assertStringIncludes(stderr, '"10.0.0.1:50052" is beyond loopback');
+  },
+);
+
+testOrSkip(
+  machinesMissing,
+  "a sidecar with only its own token, and a service without an address, work after their steps",
+  async () => {
+    await using machines = await Machines.start();
+    const [router, pod, own] = await Array.fromAsync(
+      [1, 2, 9],
+      (number) => machines.add(number),
+    );
+    await own.output(`for role in operator sidecar source; do
+      conveyor token create $role --role $role --tokens-file tokens > $role.token; done`);
+    const tokens = "--tokens-file ../10.0.0.9/tokens";
+    await router.start(
+      `conveyor serve ${tokens} --tls disabled --connector-hosts 10.0.0.9`,
+      "The router is ready",
+    );
+    const service = (options: string) =>
+      own.start(
+        `deno eval --config ${root}deno.json 'import { serveSink } from "${root}lib/connector/connector.ts";
+          await serveSink(({ text }) => console.log("stored", text), { ${options} }); console.log("ready")'`,
+        "ready",
+      );
+    const before = await service("");
+    assertEquals(await own.listeners(), ["127.0.0.1:50051", "[::1]:50051"]);
+    await before.end("SIGKILL");
+    const sink = await service('address: "0.0.0.0:50051"');
+    own.write("numbers.yaml", pipeline.replace("50061", "50051"));
+    await own.output(
+      "conveyor apply -f numbers.yaml --router 10.0.0.1:50051 --bearer-token $(cat operator.token)",
+    );
+
+    const sidecar =
+      "conveyor sidecar --sidecar-id pod --node-token-file ../10.0.0.9/sidecar.token --tls disabled";
+    const env = {
+      CLUSTER_ENDPOINT: "10.0.0.1:50051",
+      LOCAL_SERVICES: "numbers=source",
+      POD_IP: pod.address,
+    };
+    assertEquals((await pod.run(sidecar, env)).code, 64);
+    await pod.start(`${sidecar} ${tokens}`, " is ready", env);
+    const push = "echo 17 | conveyor push numbers --router 10.0.0.2:9091";
+    assertEquals((await own.run(push)).code, 77);
+    await own.output(`${push} --bearer-token $(cat source.token)`);
+    await until(() => sink.output().includes("stored 17"));
   },
 );
