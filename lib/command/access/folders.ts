@@ -71,6 +71,8 @@ export async function createFolders(
       else writePrivate(files.tokens, tokens);
       await writeCertificate(files, authority, holder, hosts);
     }
+    // The folder often lies beside pipeline files, which are in Git.
+    writePrivate(join(part, ".gitignore"), "*\n");
     renameSync(part, target);
   });
 }

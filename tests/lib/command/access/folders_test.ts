@@ -6,6 +6,7 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
+import { execFileSync } from "node:child_process";
 import {
   hostsOf,
   issued,
@@ -24,11 +25,12 @@ import { inFolder } from "../../../fixtures/process/in_folder.ts";
 
 function textsIn(directory: string): Record<string, string> {
   return Object.fromEntries(
-    [...Deno.readDirSync(directory)].flatMap(({ name: role }) =>
-      [...Deno.readDirSync(`${directory}/${role}`)].map(({ name }) => [
-        `${role}/${name}`,
-        Deno.readTextFileSync(`${directory}/${role}/${name}`),
-      ])
+    [...Deno.readDirSync(directory)].filter((each) => each.isDirectory).flatMap(
+      ({ name: role }) =>
+        [...Deno.readDirSync(`${directory}/${role}`)].map(({ name }) => [
+          `${role}/${name}`,
+          Deno.readTextFileSync(`${directory}/${role}/${name}`),
+        ]),
     ),
   );
 }
@@ -140,4 +142,13 @@ Deno.test("the command sends the token of ./access only over TLS", () =>
     Deno.chdir(folder);
     const found = OperatorFolder.found()!;
     assertEquals([found.token(true), found.token(false)], [token, undefined]);
+  }));
+
+Deno.test("Git adds no token and no key of a new folder", () =>
+  inFolder(async (folder) => {
+    await createFolders(`${folder}/access`, []);
+    const git = (...args: string[]) =>
+      execFileSync("git", args, { cwd: folder, encoding: "utf8" });
+    git("init", "--quiet");
+    assertEquals(git("status", "--short"), "");
   }));
