@@ -87,21 +87,22 @@ Deno.test("quoted secrets stay out of logs, dead letters, the dashboard and the 
 });
 
 Deno.test("a secret stays out of the fields of a warning of a connector", async () => {
-  await using server = new QuotingServer();
-  server.status = 207;
-  await using router = await HostedRouter.start({
-    env: { HOOK: server.origin },
-  });
+  const secret = "drop-7f3k9q2x";
+  await using router = await HostedRouter.start({ env: { DROP: secret } });
+  const folder = `${router.folder}/${secret}`;
+  Deno.mkdirSync(folder);
+  Deno.writeTextFileSync(`${folder}/a.jsonl`, "1\n");
+  Deno.writeTextFileSync(`${folder}/b.jsonl`, "%PDF-1.7\n");
   await router.apply(JSON.stringify({
     id: "p",
     enabled: true,
     stages: [
-      { id: "in", connector: { generate: { count: 1 } } },
-      { id: "out", connector: { http: { url: "${env:HOOK}" } } },
+      { id: "in", connector: { file: { path: "${env:DROP}/*.jsonl" } } },
+      { id: "out", connector: "log" },
     ],
     edges: ["in -> out"],
   }));
-  const warning = await router.process.line("the status 207");
-  assertStringIncludes(warning, "${env:HOOK}");
-  assertEquals(shows(warning, server.origin), false);
+  const warning = await router.process.line("b.jsonl");
+  assertStringIncludes(warning, "${env:DROP}");
+  assertEquals(shows(warning, secret), false);
 });
