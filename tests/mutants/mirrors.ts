@@ -383,6 +383,14 @@ export const mirrorMutants: readonly Mutant[] = [{
     to: "if (!known) return false;",
   }],
 }, {
+  name: "a stop lets later changes pass a dropped one",
+  job: "lib/records/flow/stops",
+  edits: [{
+    file: "lib/records/flow/stages/batch_run.ts",
+    from: "if (hasGap && ",
+    to: "if (false && ",
+  }],
+}, {
   name: "mirror writes the old row of a dropped delete",
   job: "update/steps/mirrors",
   edits: [{

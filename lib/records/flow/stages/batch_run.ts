@@ -378,6 +378,10 @@ export class BatchRun {
   #giveBack(): void {
     if (this.#state !== "ready") return;
     const { batch } = this;
+    // Later results would go on first, and a mirror skips a change that comes after a newer one.
+    const finished = batch.count - this.#calls.count;
+    const hasGap = !this.isFinishedBefore(finished);
+    if (hasGap && this.#stage.settings.stopsAtFailure) return;
     const left = Uint32Array.from(this.#calls.takeOut(() => true)).sort();
     for (const at of left.toReversed()) {
       this.#stage.putBack(batch.buffer(at), batch.indexes.slice(at, at + 1));

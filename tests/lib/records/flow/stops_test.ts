@@ -1,5 +1,8 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Code } from "../../../../lib/base/errors.ts";
+import { ByteWriter } from "../../../../lib/data/byte_writer.ts";
+import { endAnswer } from "../../../../lib/data/function_answer.ts";
+import { batchCodec } from "../../../../proto/shared_codecs.ts";
 import { retries, through } from "../../../fixtures/flow/flow_pipelines.ts";
 import { FlowWorld } from "../../../fixtures/flow/flow_world.ts";
 import {
@@ -59,3 +62,30 @@ for (const [how, failing] of Object.entries(failures)) {
     world.flow.close();
   });
 }
+
+Deno.test("a stop lets no later change pass one that a function with hosts has dropped", () => {
+  const world = new FlowWorld();
+  const pipeline = through("transform");
+  world.serve("enrich", (records) => {
+    world.flow.holdStages(pipeline.id, new Set(["enrich"]));
+    const kept = records.filter(({ id }) => id.sequenceNumber !== 1n);
+    const outputs = new ByteWriter().raw(batchCodec.encode({ records: kept }));
+    return { bytes: endAnswer(outputs, records.length, [[0, 0]]).slice() };
+  });
+  world.serve("archive", writesAll);
+  const hosted = { kind: "function", network: { concurrency: 4 } };
+  const stages = pipeline.stages.map((stage) => ({
+    ...stage,
+    ...stage.id === "enrich" && { selector: { ...stage.selector, hosted } },
+    stopsAtFailure: true,
+  }));
+  world.flow.setPipeline({ ...pipeline, stages } as typeof pipeline);
+  world.source().push(orders(1, 3, {
+    recordType: "s.t.update",
+    payload: new TextEncoder().encode('{"op":"update","after":{"id":1}}'),
+    metadata: { "conveyor.table": '{"key":["id"],"columns":[["id"]]}' },
+  }));
+  world.time.runUntil(() => false, 10_000);
+  assertEquals(world.sequencesOf("archive").flat(), [1, 2, 3]);
+  world.flow.close();
+});
