@@ -360,6 +360,15 @@ export const connectorMutants: readonly Mutant[] = [{
     to: "return position >= this.#position ||",
   }],
 }, {
+  name: "nats drops the spaces around metadata",
+  job: "connectors/nats/nats",
+  filter: "spaces at an end",
+  edits: [{
+    file: "lib/builtin/nats/sink.ts",
+    from: "value !== value.trim()",
+    to: "false",
+  }],
+}, {
   name: "nats sends metadata as a command that empties the stream",
   job: "connectors/nats/nats",
   filter: "sends no commands",

@@ -40,10 +40,8 @@ const isBusy =
 
 const commandWarning =
   'Metadata dropped: a header that begins with "Nats-" is a command to the server. To keep the value, rename it in a function';
-const spaceWarning =
-  "Metadata changed: NATS drops the spaces around the value of a header";
 
-type Warn = (text: string, header: string) => void;
+type Warn = (header: string) => void;
 
 interface Message extends Outgoing {
   /** The index of its record in the batch. */
@@ -61,10 +59,10 @@ export const driver: SinkDriver<NatsSinkOptions> = {
   open: (options, { log }) => {
     const connections = joinNats(options);
     const warned = new Set<string>();
-    const warn: Warn = (text, header) => {
+    const warn: Warn = (header) => {
       if (warned.has(header) || warned.size >= warnedNamesMax) return;
       warned.add(header);
-      log.warn(text, { header });
+      log.warn(commandWarning, { header });
     };
     return {
       write: async (batch, call) => {
@@ -209,11 +207,17 @@ function messageFor(
     const value = given ?? "";
     // Such headers are commands to the server. "Nats-Rollup" would empty the stream.
     if (/^nats-/i.test(name)) {
-      warn(commandWarning, name);
+      warn(name);
       continue;
     }
     sent.append(name, value);
-    if (value !== value.trim()) warn(spaceWarning, name);
+    if (value !== value.trim()) {
+      throw refusal(
+        `NATS would drop the spaces around the metadata ${
+          quote(name)
+        }. Trim or encode the value in a function`,
+      );
+    }
   }
   // A stream compares the ids of all its subjects, and two sinks can get the same record.
   const id = `${subject}:${batch.idempotencyKey(i).toBase64()}`;

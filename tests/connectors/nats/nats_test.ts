@@ -118,6 +118,20 @@ test("nats sink refuses only the bad records, and sends no commands in headers",
   assertMatch(stage.logged.join(), /Metadata dropped.*Nats-Rollup/s);
 });
 
+test("nats sink refuses metadata with spaces at an end, until it is trimmed or encoded", async (server) => {
+  await addStream(server);
+  await using sink = await openSink(sinkDriver, sinkOptions(server));
+  const padded = " a b ", mended = [padded.trim(), encodeURIComponent(padded)];
+  const [refused, ...others] = await sink.write(
+    [padded, ...mended].map((note) => ({ metadata: { note } })),
+  );
+  assertMatch(refused!, /spaces around the metadata "note"/);
+  assertEquals(others, ["ok", "ok"]);
+  await using reader = await openReader(sourceDriver, sourceOptions(server));
+  const records = await readAfter(reader, undefined, 2);
+  assertEquals(records.map(({ metadata }) => metadata!.note), mended);
+});
+
 test("nats sink refuses a subject outside its stream, but waits for a missing stream", async (server) => {
   await using sink = await openSink(
     sinkDriver,
@@ -313,8 +327,7 @@ test("nats sink blames no record for a limit of one subject, or for a full strea
   assertEquals(await sink.write(["a", "a", "b"]), ["ok", "not tried", "ok"]);
   assertMatch(stage.logged.join(), /out of order/);
   await rejection(sink.write(["b"]), Code.Aborted);
-  await sink.write([{ payload: bytesOf("c"), metadata: { note: " padded" } }]);
-  assertMatch(stage.logged.at(-1)!, /drops the spaces.*note/);
+  assertEquals(await sink.write(["c"]), ["ok"]);
   await rejection(sink.write(["d"]), Code.Unavailable);
 });
 
