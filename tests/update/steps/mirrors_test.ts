@@ -82,6 +82,38 @@ testOrSkip(postgresMissing, "changes and functions", async (t) => {
   );
 
   await t.step(
+    "a filter keeps deleted rows only if it sees their columns, and drops the delete",
+    async () => {
+      using shop = new Shop();
+      const tables = ["kept", "keyed", "passed"];
+      for (const name of tables) {
+        await sql.unsafe(
+          `create table ${name} (id int primary key, is_paid bool); insert into ${name} values (1, true);
+          alter table ${name} replica identity ${
+            name === "keyed" ? "default" : "full"
+          }`,
+        );
+      }
+      shop.chain(
+        { url, tables, existing_rows: true, slot: "kept" },
+        `(record) => {
+      const { op, table, after } = record.json;
+      if (table !== "public.passed" && op === "delete") return null;
+      return !after || after.is_paid ? record : null;
+    }`,
+        { mirror: true },
+      );
+      await shop.ends(0);
+      await sql.unsafe(tables.map((name) => `delete from ${name}`).join(";"));
+      await shop.ends(0);
+      assertEquals(
+        tables.map((name) => shop.query(`select id from public_${name}`)),
+        ["1", "", ""],
+      );
+    },
+  );
+
+  await t.step(
     "a reshaped delete marks its row only with another type",
     async () => {
       const row =
