@@ -135,6 +135,10 @@ Deno.test("the directories of once of release d4ace07", (t) =>
           "letters replay --all --data-dir load-data",
         );
         assertEquals(code, 0, stderr);
+        // The changelog's step for cells that reach `dedupe` or a function.
+        const pipeline = Deno.readTextFileSync(`${cwd}/load.yaml`)
+          .replace('"load.csv"', '$&,"types":{"name":"text"}');
+        writeFileSync(`${cwd}/load.yaml`, pipeline);
         appendFileSync(`${cwd}/load.csv`, "1,duplicate\n3,new\n");
         const { read, written, filtered } = await once({ cwd }, "load");
         assertEquals([read, written, filtered], [2, 1, 1]);

@@ -46,8 +46,9 @@ Deno.test("a function gets cells only after a choice of types", async () => {
     assertMatch(refused.stderr, /needs "types".*types: auto.*types: text/);
     assertEquals(refused.code, code);
   }
+  const add = file("out.jsonl", { require_empty: false });
   for (const types of ["auto", "text", { name: "text" }]) {
-    await folder.pipeline({ read: file("in.csv", { types }), ship, out })
+    await folder.pipeline({ read: file("in.csv", { types }), ship, add })
       .once();
   }
   assertEquals(folder.lines("out.jsonl"), [
