@@ -113,12 +113,11 @@ Deno.test("a folder in a zip keeps its type beside the cells of CSV", async () =
   });
 });
 
-Deno.test("delete keeps a file with an unread sheet or member, also after a restart", () =>
+Deno.test("delete keeps a file with an unread member, also after a restart", () =>
   inFolder(async (folder) => {
     const given = { when_done: { delete: true, after: "0s" } };
     for (
       const [content, isKept] of [
-        [workbookOf({ x: sheet(1, 2), y: sheet(3) }), true],
         [zipOf({ "a.csv": damaged, "b.csv": "n\n1\n2\n" }), true],
         [workbookOf({ x: sheet(1, 2), y: "" }), false],
       ] as const
@@ -132,6 +131,21 @@ Deno.test("delete keeps a file with an unread sheet or member, also after a rest
       next.files.stored(next.cursor);
       await next.read();
       assertEquals(existsSync(path), isKept);
+    }
+  }));
+
+Deno.test("delete keeps a workbook that is refused for its several sheets", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/a.xlsx`;
+    const given = { when_done: { delete: true, after: "0s" } };
+    Deno.writeFileSync(path, workbookOf({ x: sheet(1, 2), y: sheet(3) }));
+    using first = new Follower(path, "", given);
+    assertMatch(`${await first.read()}`, /several sheets with data/);
+    using next = new Follower(path, first.cursor, given);
+    for (const each of [first, next]) {
+      each.files.stored(each.cursor);
+      assertEquals(await each.read(), []);
+      assert(existsSync(path));
     }
   }));
 
