@@ -46,6 +46,16 @@ export const fileMutants: readonly Mutant[] = [{
   job: "update/steps/files",
   filter: "choice of types",
 }, {
+  name:
+    "files: routers of two versions refuse each other's calls of a function",
+  edits: [{
+    file: "lib/hosting/placement/stage_digest.ts",
+    from: "...untyped, ",
+    to: "",
+  }],
+  job: "update/stage_digests",
+  filter: "has the digest",
+}, {
   name: "files: a function gets the cells of a request as text",
   edits: [{
     file: "lib/builtin/http/request_typing.ts",

@@ -1,5 +1,5 @@
 /** A router passes a call to another one only if both have the same digest of the stage, also during an update. */
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { pathToFileURL } from "node:url";
 import { digest } from "../../lib/connector/digest.ts";
 import { digestOf } from "../../lib/hosting/placement/stage_digest.ts";
@@ -22,11 +22,16 @@ const functions = [{ code }, { code, hosts }, {
   hosts,
   secrets: { key: "${env:KEY}" },
 }];
+const file = (options) => ({ connector: { file: options } });
+const out = file({ path: "out.jsonl" });
+const sources = [{}, { types: { n: "text" } }]
+  .map((more) => file({ path: "in.jsonl", ...more }));
+const buffer = { jetstream: { servers: ["127.0.0.1:4222"], stream: "a" } };
 const { Test, Block, DeadLetter } = ErrorPolicy;
 
 testOrSkip(
   await releaseMissing(lastRelease),
-  "a function has the digest that the last release gives it, with each on_error",
+  "a function has the digest that the last release gives it, with each on_error and source",
   async () => {
     const root = await packageOf(lastRelease);
     const load = (path) => import(pathToFileURL(`${root}/${path}`).href);
@@ -34,15 +39,26 @@ testOrSkip(
       ...await load("lib/plan/plan.ts"),
       ...await load("lib/plan/hosted_stages.ts"),
     };
+    const assertSame = (config) => {
+      const plan = new Plan(config), stages = hostedStages(plan);
+      assert(stages.length > 0);
+      assertEquals(
+        stages.map((stage) => digestOf(stage, plan)),
+        old.hostedStages(new old.Plan(config))
+          .map((stage) => digest([JSON.stringify(stage)])),
+      );
+    };
     for (const each of functions) {
       for (const onError of [undefined, Test, Block, DeadLetter]) {
         const { config } = linePlan("p", [orders, { function: each }, book]);
         const stages = config.stages.with(1, { ...config.stages[1], onError });
-        const [released] = old.hostedStages(
-          new old.Plan({ ...config, stages }),
-        );
-        const [current] = hostedStages(new Plan({ ...config, stages }));
-        assertEquals(digestOf(current), digest([JSON.stringify(released)]));
+        assertSame({ ...config, stages });
+      }
+    }
+    for (const source of sources) {
+      const parts = [source, { function: { code } }, { function: { code } }];
+      for (const more of [{}, { buffer }]) {
+        assertSame(linePlan("p", [...parts, out], more).config);
       }
     }
   },
