@@ -38,13 +38,13 @@ export function readableReport(report: ProblemReport): ProblemReport {
   };
 }
 
-export function readableError(error: unknown): unknown {
+export function throwReadable(error: unknown): never {
   if (!(error instanceof ConveyorError) || error.related.length === 0) {
-    return error;
+    throw error;
   }
   const { code, message, related, problem } = error;
   const text = problem?.text && withRelated(problem.text, related);
-  return new ConveyorError(code, withRelated(message, related), {
+  throw new ConveyorError(code, withRelated(message, related), {
     ...error,
     ...text && { problem: { ...problem, text } },
   });
