@@ -8,7 +8,11 @@
  *
  * The router stores the decision with the pipeline. So a pipeline that was stored without it runs on as it is.
  */
-import type { Stage } from "../../proto/messages/router.ts";
+import type {
+  ConnectorConfig,
+  PipelineConfig,
+  Stage,
+} from "../../proto/messages/router.ts";
 import type { FieldViolation } from "../base/errors.ts";
 import { otherColumns, typesAdvice } from "../formats/cells/given_types.ts";
 import type { CompiledStage } from "../records/pipeline/types.ts";
@@ -56,10 +60,26 @@ export function withImpliedOptions(plan: Plan): Plan {
   }));
 }
 
-export function withoutImpliedOptions(stage: Stage): Stage {
-  if (stage.connector?.impliedOptions === undefined) return stage;
-  const { name, options } = stage.connector;
-  return { ...stage, connector: { name, options } };
+/** A program can send them with any connector, but only the router decides. */
+export function withoutImpliedOptions(config: PipelineConfig): PipelineConfig {
+  const { stages, buffer, deadLetter } = config;
+  return {
+    ...config,
+    stages: stages.map(withWrittenConnector),
+    ...buffer && { buffer: written(buffer) },
+    ...deadLetter && { deadLetter: withWrittenConnector(deadLetter) },
+  };
+}
+
+function withWrittenConnector<Part extends Pick<Stage, "connector">>(
+  part: Part,
+): Part {
+  if (part.connector?.impliedOptions === undefined) return part;
+  return { ...part, connector: written(part.connector) };
+}
+
+function written({ name, options }: ConnectorConfig): ConnectorConfig {
+  return { name, options };
 }
 
 /** If the options do not show the format, the source refuses the first cell that it finds. */
@@ -83,7 +103,9 @@ function impliedBy(
   const use = cellUse(plan, id);
   if (use === "open" && !cells.haveRules) return { types: {} };
   if (use !== "auto") return undefined;
-  const { types, keep_values = true } = JSON.parse(config.connector!.options);
+  const { types, keep_values = true } = JSON.parse(
+    config.connector!.options || "{}",
+  );
   return {
     types: { [otherColumns]: "auto", ...types },
     // A folder can also have JSON, whose values stay as they are.

@@ -37,8 +37,7 @@ import { scheduleWarnings } from "./schedule_checks.ts";
 /** The plan of a pipeline as a user wrote it. */
 export function planOf(written: PipelineConfig): Plan {
   const form = longForm(written);
-  const stages = form.config.stages.map(withoutImpliedOptions);
-  return withImpliedOptions(new Plan({ ...form.config, stages }, form));
+  return withImpliedOptions(new Plan(withoutImpliedOptions(form.config), form));
 }
 
 export class Plan {

@@ -28,6 +28,15 @@ export const fileMutants: readonly Mutant[] = [{
   job: "lib/builtin/file/stream_source",
   filter: "charset of its type",
 }, {
+  name: "files: the sink of dead letters keeps implied options",
+  edits: [{
+    file: "lib/plan/cell_paths.ts",
+    from: "withWrittenConnector(deadLetter)",
+    to: "deadLetter",
+  }],
+  job: "lib/plan/cell_paths",
+  filter: "that a program sends",
+}, {
   name: "files: a table gets cells as text",
   edits: [{
     file: "lib/plan/cell_paths.ts",

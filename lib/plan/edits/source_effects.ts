@@ -133,7 +133,7 @@ export function skipOf(
   const connector = stage.config.connector && connectorOf(stage.config);
   if (connector === undefined || input.names.length === 0) return undefined;
   const name = { pipelineId: plan.config.id, stageId: stage.id };
-  const all = { ...JSON.parse(connector.options), ...options };
+  const all = { ...JSON.parse(connector.options || "{}"), ...options };
   const source = { ...connector, ...name, options: JSON.stringify(all) };
   return { plan, source, place: placeOf(input), gapAt: name, ...more };
 }

@@ -1,5 +1,9 @@
 /** The settings of a stage that names a connector or a function in place of a service. */
-import { type Stage, StageType } from "../../../proto/messages/router.ts";
+import {
+  type ConnectorConfig,
+  type Stage,
+  StageType,
+} from "../../../proto/messages/router.ts";
 import { hostedName } from "../../metadata/state/pipeline_outline.ts";
 import { hostedNameCharsMax } from "../limits.ts";
 import { dedupeSettings } from "./dedupe_settings.ts";
@@ -71,11 +75,20 @@ export function connectorOf(stage: Stage): ConnectorSettings | undefined {
       : stageType === StageType.Lookup
       ? "lookup"
       : "sink",
-    options: connector.impliedOptions === undefined
-      ? connector.options
-      : JSON.stringify({
-        ...JSON.parse(connector.options),
-        ...JSON.parse(connector.impliedOptions),
-      }),
+    options: allOptions(connector),
   };
+}
+
+/** A backup can have options that are no JSON. Such a text is passed on, so that its reader names the fault. */
+function allOptions({ options, impliedOptions }: ConnectorConfig): string {
+  if (impliedOptions === undefined) return options;
+  const all = {};
+  for (const text of [options, impliedOptions]) {
+    try {
+      Object.assign(all, JSON.parse(text || "{}"));
+    } catch {
+      return text;
+    }
+  }
+  return JSON.stringify(all);
 }

@@ -82,9 +82,43 @@ Deno.test("a source that may find cells is refused only when it does", () => {
 
 Deno.test("a stored pipeline keeps its cells, and a file shows no implied option", () => {
   const { config } = planWith(file("a.csv"), [table]);
-  const stages = config.stages.map(withoutImpliedOptions);
-  const stored = new Plan({ ...config, stages });
+  const stored = new Plan(withoutImpliedOptions(config));
   assertEquals(stored.stages[0]!.options.types, undefined);
   assertEquals(textOf(config), textOf(stored.config));
   assertEquals(planOf(stored.config).config, config);
+});
+
+/** The pipeline with the same fields in each of its connectors. */
+function withEachConnector(more: object) {
+  const { config } = planOf(planWith(file("a.jsonl"), [lines]).config);
+  const connector = { name: "stdout", options: "", ...more };
+  return {
+    ...config,
+    stages: config.stages.map((stage) => (
+      { ...stage, connector: { ...stage.connector!, ...more } }
+    )),
+    buffer: { name: "jetstream", options: "{}", ...more },
+    deadLetter: { sinkService: "", maxRecords: 0n, connector },
+  };
+}
+
+Deno.test("no connector keeps implied options that a program sends", () => {
+  for (const impliedOptions of ["a/b", "", '{"path":"other"}']) {
+    assertEquals(
+      planOf(withEachConnector({ impliedOptions })).config,
+      planOf(withEachConnector({})).config,
+    );
+  }
+});
+
+Deno.test("stored options that are no JSON are a fault, also beside implied ones", () => {
+  const damaged = [
+    { impliedOptions: "a/b" },
+    { options: "a/b", impliedOptions: "{}" },
+  ];
+  for (const more of damaged) {
+    const plan = new Plan(withEachConnector(more));
+    assertEquals(plan.level, new Plan(withEachConnector({})).level);
+    assertMatch(JSON.stringify(plan.faults), /JSON/);
+  }
 });
