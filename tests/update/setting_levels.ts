@@ -92,7 +92,7 @@ const laterFields: Readonly<Record<string, object>> = {};
 const laterOfPipeline: Readonly<Record<string, object>> = {};
 
 /** No user asks for this field. A router of the last release skips it, and reads cells as that release does. */
-const ignored = new Set(["ConnectorConfig.implied_options"]);
+const ignored = new Set(["ConnectorConfig.impliedOptions"]);
 
 export async function testSettingLevels(): Promise<void> {
   testOrSkip(
