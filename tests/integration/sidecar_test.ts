@@ -49,6 +49,7 @@ Deno.test("a sidecar runs the stages of its pod, and acks the records that the s
   await using source = await SourceClient.connectToSidecar(
     [pod.url],
     "numbers",
+    { replays: true },
   );
   await source.push(numbers(2_000));
   assertEquals(source.refusal, undefined);
@@ -57,7 +58,9 @@ Deno.test("a sidecar runs the stages of its pod, and acks the records that the s
   assertEquals(lines[0], "1 clean enrich");
   // The offset is committed to the cluster, so that the source can resume there.
   await until(async () => (await source.resumePositions()).get(0) === 2_001n);
-  await using again = await SourceClient.connectToSidecar(pod.url, "numbers");
+  await using again = await SourceClient.connectToSidecar(pod.url, "numbers", {
+    replays: true,
+  });
   await again.push(numbers(2_000));
   assertEquals((await linesOf(file)).length, 2_000);
 });

@@ -54,20 +54,22 @@ testOrSkip(postgres18Missing, "postgres source after edits", async (t) => {
     const readySlots = async () =>
       (await sql`select from pg_replication_slots where confirmed_flush_lsn is not null`)
         .length;
-    const apply = async (id: string, more = "") => {
+    const apply = async (id: string, table: string, more = "") => {
       const slots = await readySlots();
       const warnings = await router.apply(`id: edited
 enabled: true
 stages:
-  - { id: ${id}, connector: { postgres: { url: "\${env:PG_URL}", tables: [plain]${more} } } }
+  - { id: ${id}, connector: { postgres: { url: "\${env:PG_URL}", tables: [${table}]${more} } } }
   - { id: out, connector: log }
 edges: [${id} -> out]`);
       await until(async () => await readySlots() > slots);
       return warnings;
     };
-    await apply("first");
-    await dropAsAdvised(await apply("second"));
-    await dropAsAdvised(await apply("second", ", slot: named"));
+    // With the same table, "second" would be refused as a rename without `was`.
+    await sql`create table later (id int primary key)`;
+    await apply("first", "plain");
+    await dropAsAdvised(await apply("second", "later"));
+    await dropAsAdvised(await apply("second", "later", ", slot: named"));
     await router.ctl("delete", "edited", "--force");
     assertEquals(await readySlots(), 0);
   });
