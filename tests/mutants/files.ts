@@ -63,7 +63,7 @@ export const fileMutants: readonly Mutant[] = [{
     to: "",
   }],
   job: "update/stage_digests",
-  filter: "has the digest",
+  filter: "keeps the digest",
 }, {
   name: "files: a function gets the cells of a request as text",
   edits: [{

@@ -63,3 +63,12 @@ testOrSkip(
     }
   },
 );
+
+// This one needs no Git history.
+Deno.test("a function behind a source without types keeps the digest of 0.1.3", () => {
+  const plan = linePlan("p", [orders, { function: { code } }, book]);
+  assertEquals(
+    digestOf(hostedStages(plan)[0], plan),
+    "f47914e332ddf3b70e2726ce5ce9fa45",
+  );
+});
