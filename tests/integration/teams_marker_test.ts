@@ -184,6 +184,7 @@ Deno.test(
         await shown(teams, push, urls.join());
         await teams.pushFirst("shop-source", "shop-notes");
         await teams.pushFirst("shop-source", "shop-orders");
+        await teams.pushFirst("shop-source", "shop-carts");
       });
 
       const before = await foreignState(teams);
