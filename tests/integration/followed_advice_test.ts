@@ -388,8 +388,10 @@ Deno.test('the advice of "tables" works, and --table only names the table in a d
   assertEquals([rows("set.db", "a"), rows("set.db", "b")], [[[1]], [["x"]]]);
   await copy(folder, "*.csv one.db --table a");
   assertEquals(rows("one.db", "a"), [[null, "x"], [1, null], [2, null]]);
-  const book = await copy(folder, "in.xlsx first.db --table b");
-  assertEquals(rows("first.db", "b"), [[1]]);
+  const book = await copy(folder, "in.xlsx book.db --table b");
+  assertEquals(book.code, 1);
+  assertMatch(book.stderr, /several sheets with data/);
+  assertEquals(rows("book.db", "sqlite_schema"), []);
   const advised = /(--tables) (\w+) in its place/.exec(book.stderr)!.slice(1);
   await copy(folder, "in.xlsx named.db", ...advised);
   assertEquals(rows("named.db", "b"), [[2]]);
