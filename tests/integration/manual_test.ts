@@ -174,7 +174,7 @@ Deno.test("a sidecar registers with the command in the manual", async () => {
 });
 
 Deno.test("the pipeline in a pod works as written, and its source continues when it runs again", async () => {
-  const usual = ["50051", "9464", "9091", "50061"];
+  const usual = ["50051", "9091", "50061"];
   const ports = freePorts(usual.length);
   const commands =
     (await blockUnder("docs/tasks/sidecar.md", "Run a pipeline in a pod"))
@@ -186,7 +186,8 @@ Deno.test("the pipeline in a pod works as written, and its source continues when
   const printed = await new Shell(folder, {
     ...withCommand,
     CONVEYOR_LISTEN_ADDR: `127.0.0.1:${ports[0]}`,
-    CONVEYOR_HTTP_ADDR: `127.0.0.1:${ports[1]}`,
+    // The sidecar reads this variable too, so a port would be taken twice.
+    CONVEYOR_HTTP_ADDR: "off",
     CONVEYOR_ROUTER: `http://127.0.0.1:${ports[0]}`,
   }).output(
     `trap 'kill -9 $(jobs -p)' EXIT\n${commands}\ndeno run -A pod.ts`,
