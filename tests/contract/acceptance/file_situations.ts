@@ -36,7 +36,7 @@ export const fileSituations = {
     for (const [path, content] of Object.entries(files)) {
       await folder.put(path, content);
     }
-    await trial.apply(folder.options);
+    await trial.apply({ ...folder.options, types: { city: "text" } });
     await assertNext(trial, [
       { n: 1, year: 2026, city: "São Paulo" },
       { n: "2", year: 2025, city: null },
@@ -76,7 +76,7 @@ export const fileSituations = {
     const line = `7,${"x".repeat(100)}\n`, cell = line.repeat(1_200);
     const tooLong = line.repeat(lineBytesMax / 100);
     await folder.put("a.csv", `n,v\n1,"${cell}"\n2,"${tooLong}"\n3,y\n`);
-    await trial.apply(folder.options);
+    await trial.apply({ ...folder.options, types: { v: "text" } });
     await assertNext(trial, [{ n: "1", v: cell }, { n: "3", v: "y" }]);
     await trial.until(async () =>
       (await trial.stages())["in"]!.recordsDeadLettered > 0n
