@@ -126,7 +126,10 @@ testOrSkip(postgresMissing, "totals of a source of changes", async (t) => {
     // Only the end of a second copy brings this row.
     await run(router, "disable d");
     await db.run("insert into d values (3002, 100000)");
-    await router.apply(chain("again", { read, sum }));
+    const paused = { was: "d", enabled: false };
+    await router.apply(chain("again", { read, sum }, paused));
+    await run(router, "offsets reset again/read --to earliest --yes");
+    await run(router, "enable again");
     await assertReaches(db, "of_d", [3_002, 113_000]);
     await assertRefused("again", []);
   });
