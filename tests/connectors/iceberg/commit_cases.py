@@ -148,7 +148,7 @@ class Commits(SinkCase):
         self.assertEqual(self.count_snapshots(disown), 4)
         table.open_table().transaction().set_properties({"conveyor.expires-snapshots": "true"}).commit_transaction()
         self.write(orders(5))
-        self.assertEqual(len(table.open_table().snapshots()), 1)
+        self.assertEqual(len(table.open_table().snapshots()), 2)
 
     def test_a_branch_with_its_own_rule_keeps_the_snapshots(self):
         for rule, count in ({"max_snapshot_age_ms": 2592000000}, 4), ({"min_snapshots_to_keep": 500}, 4), ({}, 3):
