@@ -652,6 +652,7 @@ Deno.test("three routers share the partitions of a source at an address, and pul
     await admin.apply({
       ...chain({ source: { url: `http://${source.address}`, partitions } }, {
         sink: { url: store.url },
+        own_keys: true,
       }),
       id,
     });
