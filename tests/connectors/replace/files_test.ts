@@ -229,7 +229,8 @@ testOrSkip(
 
     await t.step("a prefix", async () => {
       const prefix = "{{json.k}}/";
-      await folder.send(s3({ prefix }), [1, 2]);
+      // The template also matches the prefixes of the steps above, which have rows.
+      await folder.send(s3({ prefix, require_empty: false }), [1, 2]);
       await folder.send(s3({ prefix, require_empty: true }), [3], 78);
       const again = s3({ prefix, replace: true });
       const foreign = `lake/a/${"a".repeat(32)}.jsonl`;
