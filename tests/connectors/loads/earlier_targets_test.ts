@@ -219,7 +219,8 @@ testOrSkip(
     create table meters (id int);
     create view sorted as select n, repeat('x', 200) from generate_series(1, 100000) n order by n`);
 
-    await copy(url, url, { tables: "logs*", into: "old", ...replace });
+    const read = { exclude: ["old.*"] };
+    await copy(url, url, { tables: "logs*", read, into: "old", ...replace });
     assertEquals(await values("table old.logs"), [1, 3]);
     assertEquals(await values("table old.logs_a"), [2]);
     assertEquals(await values("table old.logs_c"), [4]);
@@ -234,7 +235,7 @@ testOrSkip(
 
     const load = `conveyor copy a.csv '${url}' --replace --table`;
     await folder.sh(
-      `${load} METERS`,
+      `${load} '"METERS"'`,
       0,
       /"METERS" was written[^]*"meters" is another/,
     );
