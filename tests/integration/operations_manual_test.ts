@@ -114,8 +114,16 @@ testPage(
   "a router with the tokens of the manual refuses a caller without one",
   ["access", "Tokens and roles"],
   async (recipe) => {
-    assertStringIncludes(await recipe.run(), "HEALTHY");
-    await recipe.shell("conveyor nodes && exit 1; [ $? = 77 ]");
+    await recipe.shell("conveyor access init");
+    await recipe.run();
+    const nodes = await recipe.shell("conveyor serve & conveyor nodes");
+    assertStringIncludes(nodes, "HEALTHY");
+    // This caller knows the authority, but finds no token.
+    await recipe.shell(`mkdir caller; cd caller
+      export CONVEYOR_ROUTER=https://$CONVEYOR_ROUTER
+      export CONVEYOR_TLS_CA=../access/operator/ca.pem
+      conveyor services && exit 1; [ $? = 77 ]
+      CONVEYOR_BEARER_TOKEN=$(cat ../checkout.token) conveyor services`);
   },
 );
 
