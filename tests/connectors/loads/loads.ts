@@ -26,6 +26,8 @@ export interface Load {
   readonly name: string;
   readonly path: string;
   readonly rows: number;
+  /** The source's option. */
+  readonly types?: Record<string, string>;
 }
 
 /** Each load has its own connections, and PostgreSQL allows 100. */
@@ -98,9 +100,9 @@ async function runOnce(load: Load, folder: string, url: string): Promise<void> {
   assertEquals(code, 0, `${load.path}: ${stderr}`);
 }
 
-function pipelineOf({ name, path }: Load, url: string): string {
+function pipelineOf({ name, path, types }: Load, url: string): string {
   const connectors = {
-    read: { file: { path, last_line_after: "0s" } },
+    read: { file: { path, types, last_line_after: "0s" } },
     lite: { sqlite: { path: `${name}.db`, table: "t", create: true } },
     server: { postgres: { url, table: name, create: true } },
     lake: { file: { folder: name, format: "parquet" } },

@@ -45,6 +45,9 @@ def types_of(kind, name):
         return (*ANNOUNCED[kind][:2], "time64[ns]")
     if re.search("parquet|avro", name):
         return ANNOUNCED[kind]
+    # Cells with whole seconds get the coarsest unit of Parquet.
+    if kind in ("time", "timestamp", "shift") and re.search("csv|tsv|zip|cells", name):
+        return (*INFERRED[kind][:2], "time32[ms]" if kind == "time" else "timestamp[ms]")
     # These files have the double 5.0 as 5.
     if kind == "whole_double" and re.search("xlsx|pyarrow", name):
         return INTEGER

@@ -1,5 +1,5 @@
 """Writes tables as the tools do at their defaults. Each writer lists the kinds whose type its files show."""
-import json, sys, zipfile
+import json, re, sys, zipfile
 import duckdb, openpyxl, pandas as pd, polars as pl, pyarrow as pa, pyarrow.csv, pyarrow.parquet as pq
 from tables import KINDS, table
 
@@ -81,7 +81,10 @@ def write(writer, seed, rows):
     made, name = table(kinds, seed, rows), f"{writer.replace('.', '_')}_{seed}"
     save(made, f"{seed}_{writer}")
     pq.write_table(made, f"{name}.wanted")
-    return {"name": name, "path": f"{seed}_{writer}", "rows": rows}
+    load = {"name": name, "path": f"{seed}_{writer}", "rows": rows}
+    # Cells with such texts become dates and numbers, unless the source names their columns.
+    texts = {column: "text" for column in made.column_names if column.startswith(("us_date", "digits"))}
+    return {**load, "types": texts} if texts and re.search("csv|tsv|zip|xlsx", writer) else load
 
 
 # Each job has a seed and a number of rows, and each writer gets each job.
