@@ -100,7 +100,8 @@ Deno.test("a data directory of release a257a774", (t) =>
 
     await t.step("keeps the history of problems", async () => {
       const problems = JSON.parse(await said(router, "problems", "-o", "json"));
-      assertEquals(problems, jsonIn(`${cwd}/problems.json`));
+      const written: object[] = jsonIn(`${cwd}/problems.json`);
+      assertEquals(problems, written.map((it) => ({ ...it, related: [] })));
     });
 
     await t.step("disables the pipeline of a removed file", async () => {
