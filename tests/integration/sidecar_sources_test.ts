@@ -347,14 +347,16 @@ Deno.test("a planned stop repeats nothing under a backlog that outlasts the drai
     callMs: 70,
     settings: { drainTimeoutMs: 1_000 },
   });
-  const source = await protocols.SidecarDataPlane(first.url);
+  const replaying = (url: string) =>
+    SourceClient.connectToSidecar(url, "numbers", { replays: true });
+  const source = await replaying(first.url);
   const pushed = source.push(numbers(700)).catch(() => {});
   await until(() => first.stored.length > 0);
   await first.sidecar.close();
   await Promise.all([source.close(), pushed]);
   assert(first.stored.length < 700);
   const second = await podOf(setup);
-  await using next = await protocols.SidecarDataPlane(second.url);
+  await using next = await replaying(second.url);
   await next.push(numbers(700));
   assertEquals([...first.stored, ...second.stored], upTo(700));
 });
