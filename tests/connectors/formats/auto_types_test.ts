@@ -94,26 +94,26 @@ Deno.test(`SEED=${seed}: tables of several locales arrive as typed, also in a se
   }
 });
 
-Deno.test("once and peek warn of a column without types, and the line of the warning mends it", async () => {
+Deno.test("once and peek warn of an ambiguous column, and the line of the warning mends it", async () => {
   const load = (types?: unknown) =>
     folder.pipeline({ read: file({ path: "in.csv", types }), store }).once();
   using folder = new OnceFolder()
     .write("in.csv", "n,day\n9.9,01/02/2024\nNA,03/02/2024\n");
   const warnings = (await load()).warnings as string[];
-  assertEquals(rowsIn(folder, "n, day")[1], "'NA','03/02/2024'");
-  assertEquals(warnings.length, 2);
-  assertMatch(warnings[0]!, /"n" has "NA" for NULL. Set types: auto /);
+  assertEquals(rowsIn(folder, "n, day")[1], "NULL,'03/02/2024'");
+  assertEquals(warnings.length, 1);
   assertMatch(
     (await folder.run("peek p.yaml")).stderr,
     /Warning: Column "day"/,
   );
-  const [dayFirst] = offersOf(warnings[1]!.replace(/ stage=.*/, ""));
-  assertEquals((await load(dayFirst)).warnings, [
-    'Column got another type, because of "types" stage=p/store table=t column=n type=REAL was=TEXT',
-  ]);
+  const [dayFirst] = offersOf(warnings[0]!.replace(/ stage=.*/, ""));
+  assertEquals((await load(dayFirst)).warnings, []);
   assertEquals(rowsIn(folder, "n, day"), [
     "9.9,'2024-02-01'",
     "NULL,'2024-02-03'",
+  ]);
+  assertEquals((await load({ ...Object(dayFirst), n: "text" })).warnings, [
+    'Column got another type, because of "types" stage=p/store table=t column=n type=TEXT was=REAL',
   ]);
 });
 
