@@ -1,5 +1,5 @@
 /** Why the sources of one process cannot be pulled now. */
-import { codeName, type Failure } from "../flow/failure.ts";
+import { type Failure, failureOf } from "../flow/failure.ts";
 import type { LocalSource } from "./local_source.ts";
 import type { SourcePull } from "./source_pull.ts";
 
@@ -12,8 +12,8 @@ export function pullTroubles(
   for (const each of [...pulls, ...sources]) {
     if (each.trouble === undefined) continue;
     const { sourceId } = "target" in each ? each.target : each;
-    const { code, message } = each.trouble;
-    troubles.set(sourceId, { code: codeName(code), message });
+    const { code, message, related } = failureOf(each.trouble);
+    troubles.set(sourceId, { code, message, ...related && { related } });
   }
   return troubles;
 }
