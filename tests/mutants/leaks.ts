@@ -70,6 +70,15 @@ export const leakMutants: readonly Mutant[] = [{
     to: "error.related",
   }],
 }, {
+  name: "teams: the trouble of a pulled source lacks its related names",
+  job: "integration/taken_addresses",
+  filter: "in its pulls",
+  edits: [{
+    file: "lib/records/pull/pull_troubles.ts",
+    from: ", ...related && { related }",
+    to: "",
+  }],
+}, {
   name: "teams: a producer learns of another team's reader",
   job: "integration/teams_pods",
   filter: "get no name",
