@@ -42,7 +42,9 @@ testOrSkip(postgresMissing, "a mirror that lacks rows", async (t) => {
       await trial.apply();
       await trial.equal();
       await trial.target`create table ops (op text)`;
-      await trial.apply({ sink: { mirror: false, table: "ops" } });
+      await trial.apply({
+        sink: { mirror: false, table: "ops", unknown_fields: "ignore" },
+      });
       await trial.source`delete from items where id = 1`;
       await until(async () =>
         (await trial.target`select from ops where op = 'delete'`).length > 0
