@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import postgres from "postgres";
 import { AdminClient } from "../../../lib/apply/admin_client.ts";
 import { Code } from "../../../lib/base/errors.ts";
+import { withRelated } from "../../../lib/base/related.ts";
 import { postgresSource } from "../../../lib/builtin/postgres/definition.ts";
 import { driver } from "../../../lib/builtin/postgres/source.ts";
 import type { Reader } from "../../../lib/connector/contract.ts";
@@ -211,8 +212,12 @@ edges: [in -> out]`);
     const copy = trialOn(server, "copy");
     {
       await using source = await trialOn(server, "first").open(given);
-      assertStringIncludes(await copy.refusal(copied), 'pipeline "first"');
       const options = copy.options(copied);
+      const { message, related } = await rejection(
+        driver.check!(options, copy.stage),
+        Code.FailedPrecondition,
+      );
+      assertStringIncludes(withRelated(message, related), 'pipeline "first"');
       const reader = await driver.open(options, copy.stage) as Reader;
       await using reading = new Reading(reader);
       await rejection(reading.next(), Code.FailedPrecondition);
