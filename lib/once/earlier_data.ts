@@ -22,7 +22,7 @@ import type { StartedRecords } from "../router/start_records.ts";
 import { writtenBy } from "./once_run.ts";
 import { type Patience, targetHasData } from "./target_question.ts";
 
-/** In the memory of a sink: "true" if it has written no record yet, so that its empty target lacks nothing. */
+/** In the memory of a sink: "true" if no run is known to have written a record, so that its empty target lacks nothing. */
 const unusedName = "unused";
 /** In the memory of a sink: "true" if a run has begun, and may have written rows before its first cursor. */
 const begunName = "begun";
@@ -65,8 +65,10 @@ export async function checkEarlierData(
     }
     if (sources.length === 0) continue;
     const behind = sources.find(({ id }) => resumed.has(id));
-    const isUnused = !behind || await memory.load(unusedName) === "true";
-    if (!isUnused && await sink.hasData() === false) {
+    const hasData = behind && await sink.hasData();
+    const isUnused = !behind ||
+      !hasData && await memory.load(unusedName) === "true";
+    if (!isUnused && hasData === false) {
       const text = lackText(plan, behind, stage, {
         other: advised("", mayLack),
       });
@@ -83,13 +85,15 @@ export async function checkEarlierData(
     }
   };
   await noteBegun(resumed);
-  const unused = followers.filter(({ isUnused }) => isUnused);
-  for (const { memory } of unused) await memory.save(unusedName, "false");
+  // A source can store a cursor before its first record, and a kill can follow.
+  for (const { memory, isUnused } of followers) {
+    await memory.save(unusedName, `${isUnused}`);
+  }
   const finish = async () => {
     const reports = flow.report(plan.config.id)?.stages;
-    for (const { stage, memory } of unused) {
-      if (writtenBy(reports?.get(stage.id)) > 0) continue;
-      await memory.save(unusedName, "true");
+    for (const { stage, memory, isUnused } of followers) {
+      if (!isUnused || writtenBy(reports?.get(stage.id)) === 0) continue;
+      await memory.save(unusedName, "false");
     }
     await noteBegun(await resumedSources(plan, host.cursors));
   };

@@ -122,7 +122,9 @@ testOrSkip(
 
 Deno.test("peek and head end an endless pipe", async () => {
   using folder = new OnceFolder().pipeline({ read: from("-"), out: stdout });
-  const peeked = await folder.script("yes 1,2 | conveyor peek p.yaml");
+  const peeked = await folder.script(
+    "(echo a,b; yes 1,2) | conveyor peek p.yaml",
+  );
   assertEquals(peeked.code, 0, peeked.stderr);
   assertEquals(
     await folder.script(
