@@ -81,7 +81,7 @@ export const tableMutants: readonly Mutant[] = [
     "a dropped table gets only the new rows",
     steps,
     "once/earlier_data.ts",
-    "await sink.hasData() === false",
+    "hasData === false",
     "false",
   ),
   mutant(
