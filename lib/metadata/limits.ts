@@ -266,5 +266,5 @@ export const historyAlertElections = 15;
 /** Election timeouts for which candidates wait for a peer that has come with more committed entries. */
 export const longerLogElections = 5;
 
-/** Ids of leases with which a router without tokens proves that it is one. A single one that the callee knows is enough. */
+/** A router without tokens proves its membership with these lease ids. The callee needs to know only one of them. */
 export const proofIdsMax = 8;

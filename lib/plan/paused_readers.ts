@@ -39,7 +39,7 @@ export interface ReaderConflict {
   readonly reader: Reader;
   /** The name that the file of `reader` gives the source. */
   readonly source: string;
-  /** For a pause, the readers that would go on. For a start, those that wait. */
+  /** For a pause, the readers that would go on. For a start, the paused readers. */
   readonly others: Readers;
   /** If all of these switch with one command, nobody misses a record. Empty if no such command exists. */
   readonly together: Readers;

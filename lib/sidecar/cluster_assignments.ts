@@ -325,7 +325,7 @@ function replaced(sidecarId: string, holder: string): ConveyorError {
   );
 }
 
-/** An unknown token can be one that has not reached this router yet. A name beyond its limits stays refused. */
+/** An unknown token may not have reached this router yet. A name beyond its limits stays refused. */
 function isBeyondLimits(error: unknown): error is ConveyorError {
   return hasCode(error, Code.PermissionDenied) &&
     beyondLimitsKey in error.metadata;

@@ -56,7 +56,7 @@ export function mounted({ volumes }, volume: string, secrets: Secrets): Texts {
   }));
 }
 
-/** The variables of a container. `fields` has those that Kubernetes knows, by their names. */
+/** The variables of a container. `fields` has the pod's fields, by their names. */
 export function variablesOf(
   { env = [] },
   secrets: Secrets,

@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-console -- a test reads its output
 /**
- * Calls each method and each route at the addresses in its arguments, without a credential. It prints those that
- * answer, as a list for each address. `closed_test.ts` runs it in a network of its own.
+ * Calls each method and each route at the addresses in its arguments, without a credential. It prints the calls
+ * that get an answer, as a list for each address. `closed_test.ts` runs it in a network of its own.
  */
 import { once } from "node:events";
 import { connect } from "node:http2";

@@ -17,7 +17,7 @@ import {
 } from "../fixtures/routers/shared_site.ts";
 import { until } from "../fixtures/time/until.ts";
 
-/** Each way resolves with what its user is told. */
+/** Each way resolves with the message for its user. */
 type Ways = Record<string, (site: Site) => Promise<string>>;
 
 const command = (...words: string[]) => async ({ load }: Site) =>

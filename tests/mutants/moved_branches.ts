@@ -35,7 +35,7 @@ export const movedBranchMutants: readonly Mutant[] = [
     "return false &&",
   ),
   inEdit(
-    "a later one overtakes one that starts again",
+    "a later record overtakes a restarted record",
     "flow/pipelines/record_restart",
     "this.#passed.add(station)",
     "void station",

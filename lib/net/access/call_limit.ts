@@ -107,7 +107,7 @@ export class CallLimit {
       refusal?.(codecOf(rpc.request).decode(request) as never, this.#reach);
   }
 
-  /** A rename can move a name out of reach. Later requests of the stream are then checked anew. */
+  /** A rename can move a name out of reach. The router then checks the stream's later requests again. */
   refusalAfterRename(): string | undefined {
     this.#accepted = new Uint8Array();
     this.#acceptedSource = "";

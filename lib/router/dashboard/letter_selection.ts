@@ -33,7 +33,7 @@ export async function selectLetters(
   reach: Reach | undefined,
 ): Promise<Selection> {
   const asked = query.text("reason");
-  // The page sends a reason back as it was shown. The routers cannot find one that was withheld.
+  // The page sends a reason back as it was shown. The routers cannot find a withheld reason.
   const isHidden = reach !== undefined && asked === withheldSentence;
   const id = query.text("id"), upTo = query.text("upTo");
   const request = {

@@ -63,7 +63,7 @@ for (const [how, failing] of Object.entries(failures)) {
   });
 }
 
-Deno.test("a stop lets no later change pass one that a function with hosts has dropped", () => {
+Deno.test("a stop lets no later change pass an update that a function with hosts has dropped", () => {
   const world = new FlowWorld();
   const pipeline = through("transform");
   world.serve("enrich", (records) => {
